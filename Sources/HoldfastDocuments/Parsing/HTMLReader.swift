@@ -153,7 +153,7 @@ struct HTMLReader: BlockReader {
             return
         }
         if Self.inline.contains(name) || name.isEmpty { return }
-        // Chapters of e-books are XML, where `<script src="…"/>` is a whole element. Its text would be the rest of them.
+        // Chapters of e-books are XML, where `<script src="…"/>` is a whole element without an end tag.
         if isWhole, Self.raw.contains(name) || Self.open.contains(name) { return }
         if !isEnd, Self.raw.contains(name) {
             (state, buffer) = (.raw(name), [])

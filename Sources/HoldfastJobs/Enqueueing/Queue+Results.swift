@@ -14,7 +14,7 @@ extension Queue {
     /// It goes on waiting if an execution only threw ``RetryLater``, or if a failed job was requeued. For a job that
     /// repeats it returns the newest success, even if more runs follow.
     ///
-    /// The server does the waiting, on a leased connection. The wait survives failures of the server until the deadline.
+    /// The server does the waiting, on a leased connection. The wait survives server failures until the deadline.
     /// - Throws: ``JobsError`` with `timedOut` if there is no result after `patience`. With `noSuchJob` if there is no
     ///   such job; that includes a finished job whose result is kept for zero seconds. With `wrongState` if the job was
     ///   canceled, or waits for one that has failed or was canceled. With `redis`, also if the caller is cancelled.

@@ -68,8 +68,8 @@ struct Handshake {
         case (.name, .error(let text)): return refuse("the client name was refused: \(text)")
         case (.info, .error(let text)) where text.hasPrefix("NOAUTH"):
             return refuse("the server requires a password: give one in the URL")
-        // An ACL with `-@dangerous` forbids INFO, or `rename-command` has removed it. Jobs and resources do without; lock
-        // nodes need the run id.
+        // An ACL with `-@dangerous` forbids INFO, or `rename-command` has removed it. Jobs and resources do without;
+        // lock nodes need the run id.
         case (.info, .error(let text)) where text.hasPrefix("NOPERM") || text.hasPrefix("ERR unknown command"):
             info = .untold
         case (.info, .error(let text)): return refuse("INFO was refused: \(text)")

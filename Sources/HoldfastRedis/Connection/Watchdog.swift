@@ -39,8 +39,8 @@ struct Watchdog {
     /// An answer became due; before, none was.
     mutating func expects(at now: Instant) { lastSign = now }
 
-    /// The peer has taken so many parts of long writes since the beginning. That is a sign of life while more parts wait
-    /// for it: a large command can take longer than `commandTimeout` to get there.
+    /// Notes how many parts of long writes the peer has taken in all. Progress is a sign of life while more parts wait:
+    /// a large command can take longer than `commandTimeout` to arrive.
     mutating func sent(parts: Int, moreWait: Bool, at now: Instant) {
         if moreWait, parts > partsTaken { lastSign = now }
         partsTaken = parts

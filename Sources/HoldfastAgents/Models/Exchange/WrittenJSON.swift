@@ -1,4 +1,4 @@
-/// An answer that should be JSON, and that the model has written as a block of code in Markdown, often behind a sentence.
+/// A JSON answer that the model has written as a block of code in Markdown, often after a sentence.
 ///
 /// Servers that do not force their models to write JSON send it so.
 enum WrittenJSON {
