@@ -2,12 +2,14 @@ package import HoldfastJobs
 
 /// Splits a command line as a shell does its words, without anything else that a shell does.
 package enum CommandWords {
+    /// - Parameter hasComments: Whether a word that begins with `#` ends the line.
     /// - Throws: ``JobsError`` with `invalid` for a quote that is not closed or a backslash at the end.
-    package static func split(_ line: String) throws(JobsError) -> [String] {
+    package static func split(_ line: String, hasComments: Bool = false) throws(JobsError) -> [String] {
         var words: [String] = []
         var word: String?
         var quote: Character?
         var rest = line[...]
+        func append(_ text: String) { if word == nil { word = text } else { word?.append(text) } }
         while let character = rest.popFirst() {
             switch (character, quote) {
             case (quote, .some): quote = nil
@@ -17,14 +19,15 @@ package enum CommandWords {
                 }
                 // Within double quotes a shell keeps the backslash before ordinary characters.
                 let isPlain = quote != nil && next != "\"" && next != "\\"
-                word = (word ?? "") + (isPlain ? "\\" : "") + String(next)
+                append((isPlain ? "\\" : "") + String(next))
             case ("'", nil), ("\"", nil):
                 quote = character
-                word = word ?? ""
+                append("")
             case (_, nil) where character.isWhitespace:
                 if let complete = word { words.append(complete) }
                 word = nil
-            default: word = (word ?? "") + String(character)
+            case ("#", nil) where hasComments && word == nil: return words
+            default: append(String(character))
             }
         }
         guard quote == nil else {

@@ -50,4 +50,15 @@ import Testing
         let failure = try failure(text)
         #expect(failure.contains(reason), "\(failure)")
     }
+
+    @Test func commentsMayFollowALine() throws {
+        let entries = try read("CRON_TZ=Europe/Berlin # ours\n0 3 * * 5#2 a q f '\"# 1\"' # Ann's report\n").entries
+        #expect(entries.map { "\($0.schedule) \($0.schedule.zone)" } == ["0 3 * * 5#2 Europe/Berlin"])
+        #expect(try failure("MAILTO=ann\n").contains("the only variable"))
+    }
+
+    @Test func anEndlessFileIsRefused() {
+        let failure = #expect(throws: CommandFailure.self) { try CronFile(path: "/dev/zero") }
+        #expect(failure?.sentence.contains("128 MiB") == true)
+    }
 }

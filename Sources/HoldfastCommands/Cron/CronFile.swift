@@ -34,13 +34,15 @@ struct CronFile {
         }
     }
 
-    private static var zoneLine: Regex<(Substring, Substring)> { /CRON_TZ\s*=\s*["']?([^"'\s]+)["']?\s*/ }
+    private static var zoneLine: Regex<(Substring, Substring)> { /CRON_TZ\s*=\s*["']?([^"'\s]+)["']?\s*(?:#.*)?/ }
 
     /// - Returns: nil for a blank line or a comment.
     private static func entry(_ line: String, zone: String) throws -> CronEntry? {
-        let start = line.drop(while: \.isWhitespace)
-        if start.isEmpty || start.first == "#" { return nil }
-        let words = try CommandWords.split(line)
+        let words = try CommandWords.split(line, hasComments: true)
+        if words.isEmpty { return nil }
+        if words[0].contains("=") {
+            throw CommandFailure("CRON_TZ=ZONE is the only variable of a cron file; delete this line", code: .usage)
+        }
         // `@daily`, `@every 15m`, or five fields.
         let length = words[0].first != "@" ? 5 : words[0].lowercased() == "@every" ? 2 : 1
         guard words.count >= length + 3 else {

@@ -118,8 +118,9 @@ struct EnqueueOptions: ParsableArguments {
         if let delay { return .after(delay.duration) }
         guard let at else { return nil }
         guard let date = GivenDate(at)?.date else {
+            let cause = GivenDate(at + "Z") == nil ? "" : "its offset from UTC is missing, such as Z or +01:00; "
             throw CommandFailure(
-                "'\(at)' is not a valid time: write it like 2026-12-24T18:00:00Z", code: .usage)
+                "'\(at)' is not a valid time: \(cause)write it like 2026-12-24T18:00:00Z", code: .usage)
         }
         return .at(WallTime(microseconds: Int64((date.timeIntervalSince1970 * 1e6).rounded())))
     }

@@ -7,8 +7,9 @@ struct GivenDate {
     let date: Date
 
     init?(_ text: String) {
-        let form = /(\d{4})-(\d\d)-(\d\d)[Tt ](\d\d):(\d\d)(?::(\d\d)(?:\.\d+)?)? ?(?:[Zz]|UTC|([+-])(\d\d):?(\d\d))/
-        guard let match = text.wholeMatch(of: form)?.output else { return nil }
+        let form =
+            /(\d{4})-(\d\d)-(\d\d)[Tt ](\d\d):(\d\d)(?::(\d\d)(?:[.,]\d+)?)? ?(?:[Zz]|UTC|([+-])(\d\d)(?::?(\d\d))?)/
+        guard let match = text.wholeMatch(of: form.asciiOnlyDigits())?.output else { return nil }
         func number(_ digits: Substring?) -> Int { digits.flatMap { Int($0) } ?? 0 }
         var calendar = Calendar(identifier: .gregorian)
         calendar.timeZone = .gmt

@@ -4,6 +4,9 @@ import HoldfastRuntime
 
 /// A text that an argument names: a file, or standard input.
 enum GivenFile {
+    /// Enough for the largest arguments of a job in UTF-16, or for three million ids.
+    private static let maximumBytes: Int = 128 << 20
+
     /// The file that `@FILE` names, or `-` for standard input; nil for an argument that stands for itself.
     static func path(in argument: String) -> String? {
         argument == "-" ? "-" : argument.hasPrefix("@") ? String(argument.dropFirst()) : nil
@@ -22,14 +25,17 @@ enum GivenFile {
         let bytes: Data
         do {
             if path == "-" {
-                bytes = try FileHandle.standardInput.readToEnd() ?? Data()
+                bytes = try FileHandle.standardInput.read(upToCount: maximumBytes + 1) ?? Data()
             } else {
                 let file = try FileHandle(forReadingFrom: URL(filePath: path))
                 defer { try? file.close() }
-                bytes = try file.readToEnd() ?? Data()
+                bytes = try file.read(upToCount: maximumBytes + 1) ?? Data()
             }
         } catch {
             throw CommandFailure("cannot read \(source): \(error.localizedDescription)", code: .usage)
+        }
+        guard bytes.count <= maximumBytes else {
+            throw CommandFailure("\(source) is longer than the limit of \(maximumBytes >> 20) MiB", code: .usage)
         }
         do throws(TextError) { return try String(given: bytes) } catch {
             throw CommandFailure("\(source): \(error)", code: .usage)

@@ -3,6 +3,8 @@
 /// Also accepts `@yearly`, `@annually`, `@monthly`, `@weekly`, `@daily`, `@midnight` and `@hourly`. If both day fields
 /// restrict the days, one match is enough: `0 0 */2 * 1` is due on every odd day and on every Monday. RQ (croniter)
 /// reads it the same way. Cron itself is due on odd Mondays only, because it takes `*/2` for a star.
+///
+/// The day fields also take croniter's `?`, `L`, `15W`, `fri#2` and `L5`. With one of the last three, both must match.
 public struct CronExpression: Sendable, Hashable, CustomStringConvertible {
     public let description: String
     let minute: CronField
@@ -15,8 +17,8 @@ public struct CronExpression: Sendable, Hashable, CustomStringConvertible {
         "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *", "@monthly": "0 0 1 * *", "@weekly": "0 0 * * 0",
         "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@hourly": "0 * * * *",
     ]
-    /// A line without a match within this many years is refused. Two leap days are at most eight years apart.
-    static let horizonYears: Int64 = 12
+    /// A line without a match within this many years is refused. A February with five Mondays can take 40 years.
+    static let horizonYears: Int64 = 41
 
     /// - Throws: ``JobsError`` with `invalid`, also for dates that do not exist, such as 30 February.
     public init(_ text: String) throws(JobsError) {
@@ -61,8 +63,9 @@ public struct CronExpression: Sendable, Hashable, CustomStringConvertible {
     }
 
     private func matches(_ date: CivilDate) -> Bool {
-        let (byDay, byWeekday) = (day.allows(date.day), weekday.allows(date.weekday))
-        return day.isAny || weekday.isAny ? byDay && byWeekday : byDay || byWeekday
+        let (byDay, byWeekday) = (day.allows(date.day, on: date), weekday.allows(date.weekday, on: date))
+        let needsBoth = [day, weekday].contains { $0.isAny || $0.movingDays.contains { $0 != .last } }
+        return needsBoth ? byDay && byWeekday : byDay || byWeekday
     }
 
     private func firstMinute(from start: Int64) -> Int64? {

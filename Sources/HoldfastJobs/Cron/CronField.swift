@@ -14,6 +14,9 @@ struct CronField: Hashable, Sendable {
             }
         }
 
+        /// After how many steps the values repeat.
+        var period: Int { self == .weekday ? 7 : range.count }
+
         var names: [String] {
             switch self {
             case .month: ["", "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
@@ -29,21 +32,34 @@ struct CronField: Hashable, Sendable {
     let isStar: Bool
     /// Whether the field is a star without a step, so that it restricts nothing. Both day fields have to match then.
     let isAny: Bool
+    /// The allowed days whose date differs from month to month.
+    private(set) var movingDays: Set<MovingDay> = []
 
     /// - Throws: ``JobsError`` with `invalid`.
     init(_ text: Substring, _ kind: Kind) throws(JobsError) {
+        let text = text == "?" && (kind == .day || kind == .weekday) ? "*" : text
         isStar = text.hasPrefix("*")
         let parts = text.split(separator: ",", omittingEmptySubsequences: false)
         isAny = parts.contains("*")
         for part in parts {
+            if let day = MovingDay(part, kind) {
+                movingDays.insert(day)
+                continue
+            }
             let (range, step) = try Self.parse(part, kind)
+            let first = kind.range.lowerBound
             for number in stride(from: range.lowerBound, through: range.upperBound, by: step) {
-                bits |= 1 << UInt64(kind == .weekday && number == 7 ? 0 : number)
+                bits |= 1 << UInt64(first + (number - first) % kind.period)
             }
         }
     }
 
     func allows(_ number: Int64) -> Bool { bits >> UInt64(number) & 1 == 1 }
+
+    /// For the two day fields.
+    func allows(_ number: Int64, on date: CivilDate) -> Bool {
+        allows(number) || movingDays.contains { $0.falls(on: date) }
+    }
 
     /// The first allowed number that is not less than `number`.
     func first(from number: Int64) -> Int64? {
@@ -53,12 +69,12 @@ struct CronField: Hashable, Sendable {
     }
 
     /// Reads `*`, `5`, `1-5` or `mon-fri`, each optionally with `/step`. As in Vixie's cron, `5/15` means from 5 to the
-    /// end.
+    /// end. A range such as `22-2` or `fri-mon` ends in the next period.
     private static func parse(_ part: Substring, _ kind: Kind) throws(JobsError) -> (ClosedRange<Int>, Int) {
         let halves = part.split(separator: "/", omittingEmptySubsequences: false)
         var step = 1
         if halves.count == 2 {
-            guard let given = Int(halves[1]), (1...kind.range.upperBound).contains(given) else {
+            guard let given = Int(halves[1]), (1...kind.period).contains(given) else {
                 throw refusal(part, kind)
             }
             step = given
@@ -71,14 +87,12 @@ struct CronField: Hashable, Sendable {
         let ends = halves[0].split(separator: "-", omittingEmptySubsequences: false)
         guard (1...2).contains(ends.count), let low = number(ends[0], kind) else { throw refusal(part, kind) }
         if ends.count == 1 { return (low...(halves.count == 2 ? kind.range.upperBound : low), step) }
-        guard var high = number(ends[1], kind) else { throw refusal(part, kind) }
-        // In `fri-sun` Sunday is day 7.
-        if kind == .weekday && high == 0 && low > 0 { high = 7 }
-        guard low <= high else { throw refusal(part, kind) }
-        return (low...high, step)
+        let isLastDay = kind == .day && ends[1].lowercased() == "l"
+        guard let high = isLastDay ? 31 : number(ends[1], kind) else { throw refusal(part, kind) }
+        return (low...(high < low ? high + kind.period : high), step)
     }
 
-    private static func number(_ text: Substring, _ kind: Kind) -> Int? {
+    static func number(_ text: Substring, _ kind: Kind) -> Int? {
         if let index = kind.names.firstIndex(of: text.lowercased()), !text.isEmpty { return index }
         guard text.count <= 2, text.allSatisfy(\.isASCII), text.first != "+", text.first != "-",
             let number = Int(text), kind.range.contains(number)
@@ -92,6 +106,7 @@ struct CronField: Hashable, Sendable {
         return JobsError(
             .invalid,
             "\"\(part.prefix(40))\" is not a \(kind.rawValue) of a crontab line: use \(range.lowerBound) to "
-                + "\(range.upperBound)\(names), lists a,b, ranges a-b and steps */n; L, W and # are not supported")
+                + "\(range.upperBound)\(names), lists a,b, ranges a-b and steps up to */\(kind.period); for other "
+                + "intervals write @every, as in @every 90m")
     }
 }

@@ -22,8 +22,8 @@ public struct CronSchedule: Sendable, Hashable, CustomStringConvertible {
     public var zone: String { timeZone.identifier }
 
     /// - Parameters:
-    ///   - text: A crontab line (see ``CronExpression``), or `@every` and a whole number of `s`, `m`, `h` or `d`, such
-    ///     as `@every 15m`. That is due whenever the Unix time is a multiple of the interval.
+    ///   - text: A crontab line (see ``CronExpression``), or `@every` and an interval of whole seconds, such as
+    ///     `@every 1h30m`. That is due whenever the Unix time is a multiple of the interval.
     ///   - zone: The name of a time zone, such as `Europe/Vienna`.
     /// - Throws: ``JobsError`` with `invalid`. An abbreviation such as `BST` is refused, because it can mean several
     ///   zones, and `EST` has no summer time.
@@ -86,16 +86,14 @@ public struct CronSchedule: Sendable, Hashable, CustomStringConvertible {
     }
 
     private static func interval(_ text: String) throws(JobsError) -> Int64 {
-        let words = text.split(separator: " ")
-        let units: [Character: Int64] = ["s": 1, "m": 60, "h": 3600, "d": 86_400]
-        guard words.count == 2, let unit = words[1].last.flatMap({ units[$0] }),
-            let count = Int64(words[1].dropLast()), (1...366 * 86_400).contains(count),
-            (1...366 * 86_400).contains(count * unit)
+        guard text.last(where: { !$0.isWhitespace })?.isLetter == true,
+            let (seconds, fraction) = Duration(written: String(text.dropFirst("@every".count)))?.components,
+            fraction == 0, (1...366 * 86_400).contains(seconds)
         else {
             throw JobsError(
                 .invalid, "\"\(text.prefix(80))\" is not an interval: use @every and 1s to 366d, such as @every 15m")
         }
-        return count * unit
+        return seconds
     }
 }
 
@@ -107,6 +105,13 @@ extension CronSchedule {
         let horizon = start + CronExpression.horizonYears * 366 * 1440
         while from < horizon {
             let offset = offset(at: from)
+            // A time that a change skips is due at the moment of the change.
+            let before = self.offset(at: from - 1)
+            if !line.isWildcard, before < offset, let skipped = line.firstMatch(from: from + before),
+                skipped < from + offset
+            {
+                return from
+            }
             let change = nextChange(after: from) ?? horizon
             // Until the next change of the offset, local time advances evenly.
             var local = from + offset
@@ -114,14 +119,6 @@ extension CronSchedule {
                 let minute = found - offset
                 if line.isWildcard || !isRepetition(minute) { return minute }
                 local = found + 1
-            }
-            guard change < horizon else { return nil }
-            // A time that the change skips is due at the moment of the change.
-            let later = self.offset(at: change)
-            if !line.isWildcard, later > offset, let skipped = line.firstMatch(from: change + offset),
-                skipped < change + later
-            {
-                return change
             }
             from = change
         }

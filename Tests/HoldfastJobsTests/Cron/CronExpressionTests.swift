@@ -44,6 +44,9 @@ import Testing
         ("0 12 */2 * 5", "2026-11-21T13:00", "2026-11-23T12:00"),
         ("0 12 */9 * 5", "2026-11-19T13:00", "2026-11-20T12:00"),
         ("0 12 *,13 * 5", "2026-11-21T00:00", "2026-11-27T12:00"),
+        ("@every 1h30m", "1970-01-01T00:00", "1970-01-01T01:30"),
+        ("0 0 * * 5L", "2026-11-01T00:00", "2026-11-27T00:00"),
+        ("0 0 * 2 1#5", "2072-03-01T00:00", "2112-02-29T00:00"),
         ("0 12 * * 5", "2026-11-21T00:00", "2026-11-27T12:00"),
     ])
     func comesNext(_ line: String, _ after: String, _ expected: String) throws {
@@ -58,10 +61,11 @@ import Testing
 
     @Test(arguments: [
         "", "* * * *", "* * * * * *", "60 * * * *", "* 24 * * *", "* * 0 * *", "* * 32 * *", "* * * 13 *", "* * * * 8",
-        "*/0 * * * *", "*/x * * * *", "5-1 * * * *", "1-2-3 * * * *", "a * * * *", "* * * * mo", "1,, * * * *",
-        "* * L * *", "* * * * 5#2", "@reboot", "-1 * * * *", "+1 * * * *", "1/2/3 * * * *", "0 0 30 2 *",
+        "*/0 * * * *", "*/x * * * *", "*/90 * * * *", "1-2-3 * * * *", "a * * * *", "* * * * mo", "1,, * * * *",
+        "* L * * *", "* * * * 5#6", "? * * * *", "* * 32W * *", "@reboot", "-1 * * * *", "+1 * * * *", "1/2/3 * * * *",
+        "0 0 30 2 *",
         "0 0 31 4,6 *",
-        "@every", "@every 0s", "@every 5", "@every 1.5h", "@every 367d", "@every 9223372036854775807d",
+        "@every", "@every 0s", "@every 5", "@every 1.5s", "@every 367d", "@every 9223372036854775807d",
     ])
     func refusesOtherLines(_ line: String) {
         #expect { try CronSchedule(line) } throws: { ($0 as? JobsError)?.code == .invalid }
@@ -123,7 +127,7 @@ import Testing
 
     /// Against a slow reading of the same rules, minute by minute.
     @Test(arguments: [
-        "30 2 * * *", "0 3 * * *", "15 * * * *", "*/20 1-3 * * *", "45 1,2 * * 0", "0 0 25,29 3,10 *",
+        "30 2 * * *", "0 3 * * *", "15 * * * *", "*/20 1-3 * * *", "45 1,2 * * 0", "0 0 25,29 3,10 *", "59 1,2 * * *",
     ]) func agreesWithTryingEveryMinute(_ line: String) throws {
         let zone = try #require(TimeZone(identifier: "Europe/Vienna"))
         var calendar = Calendar(identifier: .gregorian)
