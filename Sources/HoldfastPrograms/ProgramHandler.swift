@@ -64,22 +64,19 @@ public struct ProgramHandler: Sendable {
     }
 
     private func result(_ written: [UInt8]) throws -> [UInt8]? {
-        func isBlank(_ byte: UInt8) -> Bool { [9, 10, 13, 32].contains(byte) }
-        guard let first = written.firstIndex(where: { !isBlank($0) }),
-            let last = written.lastIndex(where: { !isBlank($0) })
-        else { return nil }
-        let bytes = Array(written[first...last])
-        let value: Any
         do {
+            // Programs on .NET may write a byte-order mark, which Python would not read in a result.
+            let text = try String(given: written).trimmingCharacters(in: .whitespacesAndNewlines)
+            if text.isEmpty { return nil }
             // Foundation accepts texts that Python does not read, such as `{"a": 1,}`.
-            try JSONSyntax.check(try String(given: bytes))
-            value = try JSONSerialization.jsonObject(with: Data(bytes), options: .fragmentsAllowed)
+            try JSONSyntax.check(text)
+            let value = try JSONSerialization.jsonObject(with: Data(text.utf8), options: .fragmentsAllowed)
+            return value is NSNull ? nil : Array(text.utf8)
         } catch {
-            let head = String(decoding: bytes.prefix(80), as: UTF8.self)
+            let head = String(decoding: written.prefix(80), as: UTF8.self).trimmingCharacters(in: .newlines)
             let place = (error as? TextError).map { " (\($0))" } ?? ""
             throw PermanentFailure("the program \(words[0]) succeeded, but its output is not JSON: \(head)\(place)")
         }
-        return value is NSNull ? nil : bytes
     }
 }
 

@@ -236,4 +236,12 @@ import Testing
     func aProgramThatCannotRunIsRefusedAtOnce(_ line: String) {
         #expect(throws: (any Error).self) { try ProgramHandler(line) }
     }
+
+    @Test(arguments: [#"\357\273\277[1]\r\n"#, #"\377\376[\0001\000]\000"#])
+    func aResultIsStoredAsPlainUTF8(_ bytes: String) async throws {
+        try await withScene { scene in
+            let result = try await scene.run(scene.script("marked", "printf '\(bytes)'"))
+            #expect(result.returnValue == Array("[1]".utf8))
+        }
+    }
 }

@@ -13,7 +13,7 @@ struct ProgramTool: Sendable {
     @Sendable func call(_ arguments: JSONValue, _ context: ToolContext, _ lease: Lease?) async throws -> JSONValue {
         switch try await ending(arguments, context, lease) {
         case .succeeded(let output):
-            let text = String(decoding: output, as: UTF8.self)
+            let text = (try? String(given: output)) ?? String(decoding: output, as: UTF8.self)
             if text.allSatisfy(\.isWhitespace) { return .null }
             // The call had its effect, whatever the program wrote.
             return (try? JSONValue(exactly: text)) ?? .string(text)

@@ -29,15 +29,9 @@ public struct JobResult: Sendable, Hashable {
     /// Longer texts of failures are cut when they are written.
     static let maximumFailureBytes = 64 << 10
 
-    /// The line of ``failure`` that names the error. In a traceback of Python that is the first line after the list of
-    /// calls: messages can have more lines, which end with hints. Otherwise it is the last line. Empty for a success.
-    public var reason: String {
-        let lines = (failure ?? "").split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }
-        let error = lines.lastIndex { $0.hasPrefix("Traceback (most recent call last)") }.flatMap { start in
-            lines[(start + 1)...].first { $0.first?.isWhitespace == false }
-        }
-        return (error ?? lines.last).map(String.init) ?? ""
-    }
+    /// The line of ``failure`` that names the error, also within the stack trace of a common language. Otherwise it is
+    /// the last line. Empty for a success.
+    public var reason: String { StackTrace(failure ?? "").reason }
 
     /// The return value as a `Value`. A missing value decodes as JSON's `null`.
     /// - Throws: ``JobsError`` with `unreadable`.

@@ -90,6 +90,22 @@ import Testing
                 + "Traceback (most recent call last):\n  File \"b.py\"\nValueError: two\n",
             "ValueError: two"
         ),
+        (
+            "  + Exception Group Traceback (most recent call last):\n  |   File \"a.py\"\n  | ExceptionGroup: g\n"
+                + "  +-+---- 1 ----\n    | Traceback (most recent call last):\n    |   File \"b.py\"\n"
+                + "    | KeyError: 1\n    +---------\n", "KeyError: 1"
+        ),
+        (
+            "  throw err;\n  ^\n\nError: Cannot find module 'x'\nRequire stack:\n- /a.js\n    at f (a.js:1:1) {\n"
+                + "  code: 'MODULE_NOT_FOUND'\n}\n\nNode.js v20.19.0\n", "Error: Cannot find module 'x'"
+        ),
+        (
+            "Exception in thread \"main\" a.Outer\n\tat A.main(A.java:1)\nCaused by: a.Inner: full\n"
+                + "\tat A.f(A.java:2)\n\t... 1 more\n", "Caused by: a.Inner: full"
+        ),
+        ("panic: full\n\ngoroutine 1 [running]:\nmain.main()\n\t/a.go:4 +0x25\n", "panic: full"),
+        ("thread 'main' panicked at a.rs:1:1:\nfull\nnote: run with `RUST_BACKTRACE=1` environment variable", "full"),
+        ("Error: logged\n    at f (a.js:1:1)\ngiving up", "giving up"),
     ])
     func theReasonIsTheLineThatNamesTheError(_ failure: String, _ reason: String) throws {
         let fields = ["type": Array("2".utf8), "exc_string": Array(JobResult.encode(failure: failure).utf8)]

@@ -1,0 +1,52 @@
+/// The text of a failure, as Python's workers and programs in other languages write it.
+struct StackTrace {
+    private let lines: [Substring]
+
+    init(_ text: String) {
+        var lines = text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }
+        while let last = lines.last, Self.footers.contains(where: last.hasPrefix) { lines.removeLast() }
+        self.lines = lines
+    }
+
+    /// Node.js and Rust end each failure so.
+    private static let footers: [String] = ["Node.js v", "note: run with `RUST_BACKTRACE"]
+
+    /// The line that names the error.
+    var reason: String { String(ofPython ?? ofPanic ?? aboveCalls ?? lines.last ?? "") }
+
+    /// The first line after the last list of calls. Messages can have more lines, which end with hints.
+    private var ofPython: Substring? {
+        let start = lines.lastIndex {
+            $0.unboxed.trimmingPrefix("Exception Group ").hasPrefix("Traceback (most recent")
+        }
+        guard let start else { return nil }
+        let isBoxed = lines[start].isIndented
+        return lines[(start + 1)...].map { isBoxed ? $0.unboxed : $0 }.first { !$0.isIndented }
+    }
+
+    /// Go names the error first.
+    private var ofPanic: Substring? { lines.first { $0.hasPrefix("panic: ") } }
+
+    /// JavaScript, Java, .NET and Ruby list the calls below the error. Java's last list is that of the root cause.
+    private var aboveCalls: Substring? {
+        guard let call = lines.lastIndex(where: \.isCall), lines[call...].allSatisfy({ $0.isIndented || $0 == "}" }),
+            let end = lines[..<call].lastIndex(where: { !$0.isIndented })
+        else { return nil }
+        let above = lines[...end].reversed().prefix { !$0.isCall }
+        return above.first { !$0.isIndented && ($0.contains("Error") || $0.contains("Exception")) } ?? lines[end]
+    }
+}
+
+extension Substring {
+    fileprivate var isIndented: Bool { first?.isWhitespace == true }
+
+    fileprivate var isCall: Bool {
+        isIndented && ["at ", "from "].contains(where: drop(while: \.isWhitespace).hasPrefix)
+    }
+
+    /// Python draws boxes around the errors of an exception group.
+    fileprivate var unboxed: Substring {
+        let text = drop { $0 == " " }
+        return text.hasPrefix("| ") || text.hasPrefix("+ ") ? text.dropFirst(2) : self
+    }
+}
