@@ -8,8 +8,10 @@ public struct Instant: InstantProtocol, Sendable, Hashable {
 
     public init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
 
+    /// Stops at the ends of the clock, because programs write `.seconds(Int.max)` for a wait without a limit.
     public func advanced(by duration: Duration) -> Instant {
-        Instant(nanoseconds: nanoseconds + duration.nanoseconds)
+        let (sum, overflow) = nanoseconds.addingReportingOverflow(duration.nanoseconds)
+        return Instant(nanoseconds: overflow ? (duration < .zero ? .min : .max) : sum)
     }
 
     public func duration(to other: Instant) -> Duration {

@@ -9,7 +9,7 @@ public enum Retention: Sendable, Hashable {
     var seconds: Int64 {
         switch self {
         case .forever: -1
-        case .span(let duration): max(0, (duration.nanoseconds + 999_999_999) / 1_000_000_000)
+        case .span(let duration): max(0, Duration.nanoseconds(duration.nanoseconds).secondsRoundedUp)
         }
     }
 

@@ -149,4 +149,13 @@ import Testing
         await #expect { try await queue.enqueue("f") } throws: { ($0 as? JobsError)?.redis?.code == .unreachable }
         await client.close()
     }
+
+    @Test func theLongestDurationsMeanNoLimit() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let id = try await queue.enqueue("f", options: JobOptions(resultTTL: .span(.seconds(Int.max))))
+            _ = try await redis.finish(redis.take(from: "q", lease: .seconds(60))[0], value: "1")
+            #expect(try await queue.wait(for: id, patience: .seconds(Int.max)).value(as: Int.self) == 1)
+        }
+    }
 }
