@@ -18,12 +18,13 @@ extension JobScripts {
         local hash = P .. ':job:' .. job
         local status = redis.call('HGET', hash, 'status') or ''
         local function obstacle()
-          local waiting, seen, looked = { job }, {}, 0
+          local waiting, seen, looked, read = { job }, {}, 0, 0
           while #waiting > 0 do
             local one = table.remove(waiting)
             local tolerant = redis.call('HGET', P .. ':job:' .. one, 'allow_dependency_failures') == '1'
-            for _, other in ipairs(redis.call('SMEMBERS', P .. ':job::' .. one .. ':dependencies')) do
-              if looked >= 1000 then return {} end
+            for _, other in ipairs(redis.call('SRANDMEMBER', P .. ':job::' .. one .. ':dependencies', 1000)) do
+              read = read + 1
+              if looked >= 1000 or read > 10000 then return {} end
               if not seen[other] then
                 seen[other], looked = true, looked + 1
                 local state = redis.call('HGET', P .. ':job:' .. other, 'status')

@@ -17,7 +17,7 @@ extension JobScripts {
         Lua.prelude + Lua.lenient + Lua.push + Lua.wake + """
             forgive()
             local function work(entry)
-              local job, status = string.match(entry, '^([^:]+):([^:]+):')
+              local job, status = string.match(entry, '^(.+):(%a+):[%d.]+:%d+$')
               local hash, rest, tally = P .. ':job:' .. job, P .. ':hf:wake:' .. entry, P .. ':hf:woken:' .. entry
               local enqueued, back = 0, {}
               -- A job that had failed may have been run again, and have finished.
@@ -26,7 +26,9 @@ extension JobScripts {
                 local child = call('SPOP', rest)
                 if not child then break end
                 local freed = free(child, job, status)
-                if freed then enqueued = enqueued + 1 elseif freed == false then back[#back + 1] = child end
+                if freed == 'later' then call('SADD', rest, child)
+                elseif freed then enqueued = enqueued + 1
+                elseif freed == false then back[#back + 1] = child end
               end
               if #back > 0 and call('EXISTS', hash) == 1 then
                 call('SADD', hash .. ':dependents', unpack(back))

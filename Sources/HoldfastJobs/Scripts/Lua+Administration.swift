@@ -25,7 +25,9 @@ extension Lua {
           return before - after, after, ''
         end
         local function forsake(job)
-          for _, parent in ipairs(call('SMEMBERS', P .. ':job::' .. job .. ':dependencies') or {}) do
+          -- Python allows more dependencies. Their entries do no harm, because only deferred jobs are woken.
+          local set = P .. ':job::' .. job .. ':dependencies'
+          for _, parent in ipairs(call('SRANDMEMBER', set, \(NewJob.maximumDependencies)) or {}) do
             call('SREM', P .. ':job:' .. parent .. ':dependents', job)
           end
         end

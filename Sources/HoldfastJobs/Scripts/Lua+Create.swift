@@ -96,7 +96,7 @@ extension Lua {
             redis.pcall('ZREM', P .. ':' .. registry .. ':' .. (old[1] or ''), job)
           end
           if old[3] and old[3] ~= '' then redis.pcall('SREM', P .. ':group:' .. old[3], job) end
-          redis.call('DEL', hash, P .. ':results:' .. job, hash .. ':dependents',
+          redis.call('UNLINK', hash, P .. ':results:' .. job, hash .. ':dependents',
             P .. ':job::' .. job .. ':dependencies')
           if old[2] then redis.call('HSET', hash, 'hf_token', old[2]) end
         end

@@ -11,8 +11,8 @@ extension Lua {
     /// - `line(job, known, order, decides)` makes a job wait for a place. Returns false if it cannot. `order` sorts
     ///   jobs of the same moment. With `decides` the job's settings replace those of the limit.
     /// - `fill(key)` moves waiting jobs into their queues while the concurrency and the rate allow it (the generic cell
-    ///   rate algorithm), at most 250 in one script. Returns how many. A job whose queue cannot be used goes behind the
-    ///   others.
+    ///   rate algorithm), and returns how many. One script looks at 250 jobs at most, expired ones included. A job
+    ///   whose queue cannot be used goes behind the others.
     /// - `vacate(job, key)` passes a job's place on to the next job, unless the job waits or runs.
     ///
     /// An error in a limit's keys never ends the script, because its earlier writes would stay. Maintenance tries
@@ -46,7 +46,7 @@ extension Lua {
           local known = lenient('HMGET', base, 'concurrency', 'hf_interval', 'hf_burst') or {}
           local used = lenient('ZCARD', base .. ':allowed')
           if not used then return 0 end
-          local free = math.min((tonumber(known[1] or '') or 0) - used, places)
+          local free = (tonumber(known[1] or '') or 0) - used
           local interval, due = tonumber(known[2] or ''), NOW
           local burst = interval and interval * (tonumber(known[3] or '') or 1) or 0
           local changed = false
@@ -56,13 +56,13 @@ extension Lua {
             changed = stored > NOW + burst
             due = math.min(math.max(stored, NOW), NOW + burst)
           end
-          while admitted < free and (not interval or due + interval - NOW <= burst + 0.000001) do
+          while admitted < free and places > 0 and (not interval or due + interval - NOW <= burst + 0.000001) do
             local next = (lenient('ZRANGE', base .. ':rate_limited', 0, 0) or {})[1]
             if not next then break end
             local hash = P .. ':job:' .. next
             local job = lenient('HMGET', hash, 'origin', 'status', 'enqueue_at_front', 'hf_front') or {}
             if not job[1] or job[2] ~= 'rate_limited' then
-              lenient('ZREM', base .. ':rate_limited', next)
+              if not lenient('ZREM', base .. ':rate_limited', next) then break end
             elseif not lenient('LLEN', P .. ':queue:' .. job[1])
               or not lenient('ZADD', base .. ':allowed', STAMP, next)
             then
@@ -77,8 +77,8 @@ extension Lua {
               admitted = admitted + 1
               if interval then due = due + interval end
             end
+            places = places - 1
           end
-          places = places - admitted
           if interval and (changed or admitted > 0) then
             lenient('SET', bucket, string.format('%.6f', due), 'PX', int(math.ceil((due - NOW) * 1000) + 1))
           end

@@ -15,7 +15,7 @@ extension Lua {
           local keys = { P .. ':job:' .. job, P .. ':job:' .. job .. ':dependents',
             P .. ':job::' .. job .. ':dependencies' }
           for index = 1, alone and 1 or 3 do
-            if seconds == 0 then call('DEL', keys[index])
+            if seconds == 0 then call('UNLINK', keys[index])
             elseif seconds < 0 then call('PERSIST', keys[index])
             else call('EXPIRE', keys[index], int(seconds)) end
           end
@@ -56,7 +56,7 @@ extension Lua {
             local status = field(hash, 'status')
             if status == kind or (kind == 'failed' and status == 'stopped') then
               call('ZREM', P .. ':' .. kind .. ':' .. queue, old[index])
-              call('DEL', hash, hash .. ':dependents', P .. ':job::' .. old[index] .. ':dependencies',
+              call('UNLINK', hash, hash .. ':dependents', P .. ':job::' .. old[index] .. ':dependencies',
                 P .. ':results:' .. old[index])
             end
           end

@@ -11,26 +11,51 @@ extension Lua {
     ///   or has failed and the dependent allows that. If there are many, it puts them all aside for ``JobScripts/wake``
     ///   and returns the name of that entry.
     /// - `free(child, job, status)` does it for one dependent. Returns true if the dependent was enqueued, false if it
-    ///   still waits, nil if it does not wait at all.
+    ///   still waits, nil if it does not wait at all, and 'later' if another script must go on with it.
+    /// - `met(child, job, tolerant)` checks the other dependencies of a dependent, of which Python allows any number.
+    ///   It stops at the first that is not met. A set's order is random, so n jobs cost about n log n looks in all. If
+    ///   the script has done enough, it saves its cursor in the field `hf_scan` and returns 'later'.
     /// - `aside(job, status)` moves the whole set of dependents to a key of its own, `rq:hf:wake:<entry>`, and lists
     ///   the entry in `rq:hf:wakes`, so that any worker continues.
     ///
     /// Needs push.
     static let wake = """
         local looked = 0
+        local function met(child, job, tolerant)
+          local hash, set = P .. ':job:' .. child, P .. ':job::' .. child .. ':dependencies'
+          local function scan(cursor) return call('SSCAN', set, cursor, 'COUNT', 16) or { '0', {} } end
+          local page, order = scan('0'), nil
+          if page[1] ~= '0' then
+            -- After a restart or a failover the set has another order, in which the cursor would skip members.
+            order = redis.sha1hex(table.concat(page[2], ' ') .. call('SCARD', set) .. field(hash, 'created_at'))
+            local before, cursor = string.match(field(hash, 'hf_scan'), '^(%x+) (%d+)$')
+            if before == order then page = scan(cursor) end
+            if before then call('HDEL', hash, 'hf_scan') end
+          end
+          while true do
+            for _, other in ipairs(page[2]) do
+              if other ~= job then
+                looked = looked + 1
+                local state = field(P .. ':job:' .. other, 'status')
+                if state ~= '' and state ~= 'finished' and not (state == 'failed' and tolerant) then return false end
+              end
+            end
+            if page[1] == '0' then return true end
+            if looked > \(maximumWaking) then
+              call('HSET', hash, 'hf_scan', order .. ' ' .. page[1])
+              return 'later'
+            end
+            page = scan(page[1])
+          end
+        end
         local function free(child, job, status)
           local hash = P .. ':job:' .. child
           looked = looked + 10
           if field(hash, 'status') ~= 'deferred' then return nil end
           local tolerant = field(hash, 'allow_dependency_failures') == '1'
           if status ~= 'finished' and not tolerant then return false end
-          for _, other in ipairs(call('SMEMBERS', P .. ':job::' .. child .. ':dependencies') or {}) do
-            if other ~= job then
-              looked = looked + 1
-              local state = field(P .. ':job:' .. other, 'status')
-              if state ~= '' and state ~= 'finished' and not (state == 'failed' and tolerant) then return false end
-            end
-          end
+          local ready = met(child, job, tolerant)
+          if ready ~= true then return ready end
           local queue = field(hash, 'origin')
           call('ZREM', P .. ':deferred:' .. queue, child)
           push(queue, child, field(hash, 'enqueue_at_front') == '1')
@@ -56,7 +81,9 @@ extension Lua {
           for _, child in ipairs(call('SMEMBERS', waiting) or {}) do
             -- Each of them can depend on many others.
             if looked > \(maximumWaking) then return aside(job, status) end
-            if free(child, job, status) then call('SREM', waiting, child) end
+            local freed = free(child, job, status)
+            if freed == 'later' then return aside(job, status) end
+            if freed then call('SREM', waiting, child) end
           end
         end
 

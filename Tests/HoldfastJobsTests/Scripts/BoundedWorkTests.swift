@@ -27,19 +27,9 @@ import Testing
         try await withRedis { redis in
             let (_, queue) = try await family(redis)
             let execution = try await redis.take(from: "q", lease: .seconds(60))[0]
-            var most = try await redis.commands { _ = try await redis.finish(execution, value: "1") }
-            var pieces = 0
-            var more = true
-            while more {
-                most = max(
-                    most,
-                    try await redis.commands {
-                        let reply = try await redis.client.run(JobScripts.wake, keys: [], arguments: ["rq", ""])
-                        more = reply.array?[1].integer == 1
-                    })
-                pieces += 1
-            }
-            #expect(most <= Self.most && pieces > 1)
+            #expect(try await redis.commands { _ = try await redis.finish(execution, value: "1") } <= Self.most)
+            let pieces = try await pieces(of: JobScripts.wake, "", redis)
+            #expect(pieces.count > 1 && pieces.allSatisfy { $0 <= Self.most })
             #expect(try await queue.counts().queued == Self.many)
             #expect(Set(try await queue.waiting(limit: 10_000)).count == Self.many)
             #expect(try await redis.keys(like: "rq:hf:wake*").isEmpty)
@@ -167,6 +157,68 @@ import Testing
         }
         // A worker without blocking takes would only look once a second.
         #expect(JobScripts.take.minimumVersion == "6.2")
+    }
+
+    /// A job that waits for a running one and for 6000 that are gone, which count as finished. Python allows so many.
+    private func collector(_ redis: Fixture) async throws -> (JobID, Execution) {
+        let queue = try redis.queue("q")
+        let child = try await queue.enqueue("child", options: [.after(try await queue.enqueue("parent"))])
+        let others = (0..<6000).map { RedisArgument("other-\($0)") }
+        try await redis.client.send(RedisCommand("SADD", arguments: ["rq:job::\(child):dependencies"] + others))
+        return (child, try await redis.take(from: "q", lease: .seconds(60))[0])
+    }
+
+    /// Repeats a script while it has more to do. Returns the number of commands of each call.
+    private func pieces(of script: RedisScript, _ argument: RedisArgument, _ redis: Fixture) async throws -> [Int] {
+        var (counts, more) = ([Int](), true)
+        while more {
+            counts.append(
+                try await redis.commands {
+                    more =
+                        try await redis.client.run(script, keys: [], arguments: ["rq", argument]).array?[1].integer == 1
+                })
+        }
+        return counts
+    }
+
+    @Test func manyDependenciesAreCheckedInPieces() async throws {
+        try await withRedis { redis in
+            let (child, parent) = try await collector(redis)
+            #expect(try await redis.commands { _ = try await redis.finish(parent, value: "1") } <= Self.most)
+            #expect(try await pieces(of: JobScripts.wake, "", redis).allSatisfy { $0 <= Self.most })
+            #expect(try await redis.queue("q").waiting() == [child])
+            #expect(try await redis.commands { try await JobAdministration(redis.client).delete(child) } <= Self.most)
+        }
+    }
+
+    /// On another server, a dependency that was not checked yet can come before the cursor.
+    @Test func aCursorOfAnotherOrderIsNotTrusted() async throws {
+        try await withRedis { redis in
+            let (child, parent) = try await collector(redis)
+            _ = try await redis.finish(parent, value: "1")
+            let scan = try #require(try await redis.text("HGET", "rq:job:\(child)", "hf_scan"))
+            _ = try await redis.text("HSET", "rq:job:\(child)", "hf_scan", "0\(scan)")
+            let page = try await redis.client.send(RedisCommand("SSCAN", "rq:job::\(child):dependencies", 0))
+            let early = try #require(page.array?[1].array?.compactMap(\.text).first { $0.hasPrefix("other") })
+            try await redis.queue("q").enqueue("f", options: [.id(JobID(early))])
+            _ = try await redis.text("SADD", "rq:job:\(early):dependents", "\(child)")
+            _ = try await pieces(of: JobScripts.wake, "", redis)
+            #expect(try await redis.queue("q").fetch(child)?.status == .deferred)
+        }
+    }
+
+    @Test func expiredJobsLeaveTheLineOfALimitInPieces() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let ids = try await queue.enqueue(
+                (0..<2).map { try NewJob("f", $0, options: [.limit("k", concurrency: 1)]) })
+            let expired = (0..<Self.many).flatMap { [RedisArgument(1), RedisArgument("expired-\($0)")] }
+            try await redis.client.send(RedisCommand("ZADD", arguments: ["rq:rl:k:rate_limited"] + expired))
+            let first = try await redis.take(from: "q", lease: .seconds(60))[0]
+            #expect(try await redis.commands { _ = try await redis.finish(first, value: "1") } <= Self.most)
+            #expect(try await pieces(of: JobScripts.refill, 1, redis).allSatisfy { $0 <= Self.most })
+            #expect(try await queue.waiting() == [ids[1]])
+        }
     }
 }
 
