@@ -37,7 +37,7 @@ struct JobTools: Sendable {
     }
 
     @Sendable private func show(_ arguments: JSONValue, _ context: ToolContext) async throws -> JSONValue {
-        let id = try JobID(try arguments.word("id"))
+        let id = try JobID(existing: try arguments.word("id"))
         guard let first = queues.first, let job = try await first.fetch(id),
             let queue = queues.first(where: { $0.name == job.queue })
         else { throw ToolError.refused("there is no such job in \(queues.map(\.name.text).joined(separator: ", "))") }

@@ -108,7 +108,7 @@ struct FailedRequeue: AsyncParsableCommand {
 
     func run() async throws {
         let name = try QueueName(queue)
-        let ids = try GivenList.words(ids).map { try JobID($0) }
+        let ids = try GivenList.words(ids).map { try JobID(existing: $0) }
         let tally = try await connection.withJobsClient { client in
             let administration = try JobAdministration(client, keys: .configured())
             if all { return try await administration.requeueFailed(name) }

@@ -20,7 +20,7 @@ private struct Targets: ParsableArguments {
     func each(
         _ done: String, _ body: (JobAdministration, JobID) async throws -> JobAdministration.Dependents?
     ) async throws {
-        let ids = try GivenList.words(ids).map { try JobID($0) }
+        let ids = try GivenList.words(ids).map { try JobID(existing: $0) }
         try await connection.withJobsClient { client in
             for id in ids {
                 let dependents = try await body(JobAdministration(client, keys: .configured()), id)

@@ -18,7 +18,7 @@ struct JobShow: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let id = try JobID(id)
+        let id = try JobID(existing: id)
         let details = try await connection.withJobsClient {
             try await JobAdministration($0, keys: .configured()).details(of: id)
         }

@@ -24,7 +24,7 @@ struct JobWait: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let id = try JobID(id)
+        let id = try JobID(existing: id)
         try await connection.withJobsClient { client in
             let queue = try await JobAdministration(client, keys: .configured()).details(of: id).job.queue
             let result = try await Queue(queue, client: client, keys: .configured()).result(

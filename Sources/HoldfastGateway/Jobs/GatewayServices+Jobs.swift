@@ -24,21 +24,21 @@ extension GatewayServices {
                 .post, "/v1/jobs/{job}/cancel", .operate, group: "jobs", "Cancels a job that waits.",
                 answers: [.init(status: .noContent, description: "The job is canceled.")]
             ) { call in
-                try await jobs.cancel(JobID(call["job"]))
+                try await jobs.cancel(JobID(existing: call["job"]))
                 return Response(status: .noContent)
             },
             Endpoint(
                 .post, "/v1/jobs/{job}/stop", .operate, group: "jobs", "Stops a job that runs.",
                 answers: [.init(status: .noContent, description: "The worker has been told to stop it.")]
             ) { call in
-                try await jobs.stop(JobID(call["job"]))
+                try await jobs.stop(JobID(existing: call["job"]))
                 return Response(status: .noContent)
             },
             Endpoint(
                 .post, "/v1/jobs/{job}/requeue", .operate, group: "jobs", "Enqueues a failed job again.",
                 answers: [.init(status: .noContent, description: "The job waits in its queue.")]
             ) { call in
-                try await jobs.requeue(JobID(call["job"]))
+                try await jobs.requeue(JobID(existing: call["job"]))
                 return Response(status: .noContent)
             },
             Endpoint(
@@ -120,7 +120,7 @@ extension GatewayServices {
     }
 
     @Sendable private func showJob(_ call: Call) async throws -> Response {
-        let id = try JobID(call["job"])
+        let id = try JobID(existing: call["job"])
         var details = try await jobs.details(of: id)
         if let wait = call.wait {
             let deadline = runtime.now.advanced(by: min(wait, limits.longestWait))

@@ -98,7 +98,7 @@ public struct JobGroup: Sendable {
                 let parts = reply.array ?? []
                 cursor = parts.first?.text ?? "0"
                 let ids = (parts.last?.array ?? []).compactMap(\.text).filter {
-                    JobID.isValid($0) && seen.insert($0).inserted
+                    JobID.mayExist($0) && seen.insert($0).inserted
                 }
                 members += try await states(ids.map { JobID(unchecked: $0) })
             } while cursor != "0"

@@ -43,6 +43,9 @@ extension NewJob {
             options.timeout ?? .seconds(1) > .zero, "a job's timeout must be longer than zero (nil means any time)")
         try JobsError.require(options.queueTTL ?? .seconds(1) > .zero, "the time in the queue must be longer than zero")
         let dependencies = options.dependencies
+        // Today's RQ cannot read a record with one of the ids that only older producers write.
+        if let id = options.id { _ = try JobID(id.text) }
+        for id in dependencies { _ = try JobID(id.text) }
         try JobsError.require(
             dependencies.count <= Self.maximumDependencies,
             "a job can depend on at most \(Self.maximumDependencies) others, not \(dependencies.count)")

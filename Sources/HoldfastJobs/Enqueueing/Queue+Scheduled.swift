@@ -28,7 +28,7 @@ extension Queue {
             ).idempotent)
         let parts = reply.array ?? []
         return stride(from: 0, to: parts.count - 1, by: 2).compactMap { index in
-            guard let id = parts[index].text, JobID.isValid(id), let due = ScheduledJob.time(score: parts[index + 1])
+            guard let id = parts[index].text, JobID.mayExist(id), let due = ScheduledJob.time(score: parts[index + 1])
             else { return nil }
             return ScheduledJob(id: JobID(unchecked: id), due: due)
         }

@@ -42,7 +42,7 @@ public struct Queue: Sendable {
     public func waiting(limit: Int = 100) async throws(JobsError) -> [JobID] {
         let last = RedisArgument(max(1, limit) - 1)
         let reply = try await send(RedisCommand("LRANGE", RedisArgument(keys.queue(name)), 0, last).idempotent)
-        return (reply.array ?? []).compactMap { $0.text }.filter(JobID.isValid).map { JobID(unchecked: $0) }
+        return (reply.array ?? []).compactMap { $0.text }.filter(JobID.mayExist).map { JobID(unchecked: $0) }
     }
 
     /// Whether a worker is registered for the queue, in any language.

@@ -33,7 +33,7 @@ struct WebhookCall: Decodable, Sendable {
     /// RQ's payload, with the fields `type` and `timestamp` that the Standard Webhooks specification recommends.
     func body(_ context: JobContext) async throws -> [UInt8] {
         var function: String?
-        if let id = try? JobID(jobID) {
+        if let id = try? JobID(existing: jobID) {
             let record = try await Queue(context.queue, client: context.client, keys: context.keys).fetch(id)
             function = try? record?.payload().function()
         }

@@ -53,17 +53,17 @@ extension JobAdministration {
         let (start, end) = (RedisArgument(first), RedisArgument(first + Self.page - 1))
         if state == .queued {
             let reply = try await send(RedisCommand("LRANGE", RedisArgument(keys.queue(queue)), start, end))
-            return (reply.array ?? []).compactMap(\.text).compactMap { try? JobID($0) }.map { ($0, nil) }
+            return (reply.array ?? []).compactMap(\.text).compactMap { try? JobID(existing: $0) }.map { ($0, nil) }
         }
         let registry = RQKeys.Registry(rawValue: state == .started ? "wip" : state.rawValue) ?? .failed
         let reply = try await send(
             RedisCommand("ZRANGE", RedisArgument(keys.registry(registry, of: queue)), start, end, "WITHSCORES"))
         let parts = reply.array ?? []
         return stride(from: 0, to: parts.count - 1, by: 2).compactMap { index in
+            guard let entry = parts[index].text else { return nil }
             // Running jobs are listed as job:execution.
-            guard let name = parts[index].text?.split(separator: ":").first, let id = try? JobID(name) else {
-                return nil
-            }
+            let end = state == .started ? entry.lastIndex(of: ":") : nil
+            guard let id = try? JobID(existing: entry[..<(end ?? entry.endIndex)]) else { return nil }
             return (id, state == .scheduled ? ScheduledJob.time(score: parts[index + 1]) : nil)
         }
     }

@@ -90,7 +90,7 @@ extension JobAdministration {
             RedisCommand(
                 "ZREVRANGE", RedisArgument(keys.registry(.failed, of: queue)), RedisArgument(first),
                 RedisArgument(last)))
-        let ids = (reply.array ?? []).compactMap(\.text).filter(JobID.isValid).map { JobID(unchecked: $0) }
+        let ids = (reply.array ?? []).compactMap(\.text).filter(JobID.mayExist).map { JobID(unchecked: $0) }
         let commands = ids.flatMap { id in
             [
                 RedisCommand("HMGET", RedisArgument(keys.job(id)), "status", "description", "ended_at", "data"),

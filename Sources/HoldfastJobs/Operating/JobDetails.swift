@@ -57,6 +57,6 @@ extension JobAdministration {
 
     private func ids(_ key: String) async throws(JobsError) -> [JobID] {
         let members = try await JobsError.wrapping { () async throws(RedisError) in try await client.members(of: key) }
-        return members.filter(JobID.isValid).sorted().map { JobID(unchecked: $0) }
+        return members.filter(JobID.mayExist).sorted().map { JobID(unchecked: $0) }
     }
 }

@@ -41,8 +41,7 @@ extension JobScripts {
               call('ZADD', P .. ':wip:' .. queue, 'XX', score, member)
               return 1
             end
-            -- A server whose memory is full refuses a script's first write if it needs memory, but not this one, and then
-            -- none of those behind it.
+            -- A full server refuses a script only if its first write needs memory. This one needs none.
             call('EXPIRE', P .. ':claims:' .. worker, live + 60)
             local out = { '' }
             for at = 5, #ARGV, 4 do out[#out + 1] = attempt(renew, unpack(ARGV, at, at + 3)) or -1 end
@@ -81,7 +80,7 @@ extension JobScripts {
                 local left, tolerance, reason, out = tonumber(ARGV[2]), tonumber(ARGV[3]), ARGV[4], { '', 0 }
                 local old = \(maximumExpired)
                 local function repair(queue, member, ended)
-                  local job, execution = string.match(member, '^([%w_-]+):(%w+)$')
+                  local job, execution = string.match(member, '^(.+):(%w+)$')
                   if not job then
                     call('ZREM', P .. ':wip:' .. queue, member)
                     call('ZREM', P .. ':lease:' .. queue, member)

@@ -66,7 +66,7 @@ extension JobScripts {
               return status == 'started' and not runs(job, queue)
             end
             local function look(queue, job)
-              if seen[job] or not string.find(job, '^[%w_-]+$') then return nil end
+              if seen[job] or not string.find(job, '^%C+$') then return nil end
               seen[job] = true
               local known = redis.pcall('HMGET', records .. job, 'data', 'status', 'timeout', 'origin', 'ttl',
                 'result_ttl', 'hf_token', 'hf_crashes', 'success_callback_name', 'webhooks', 'repeats_left',
@@ -202,7 +202,7 @@ extension JobScripts {
             forgive()
             for at = 3, #ARGV do lost[ARGV[at]] = true end
             for _, member in ipairs(call('SMEMBERS', P .. ':claims:' .. worker) or {}) do
-              local job, execution = string.match(member, '^([%w_-]+):(%w+)$')
+              local job, execution = string.match(member, '^(.+):(%w+)$')
               if job and lost[string.sub(execution, 1, 24)] then
                 local queue, newest = string.match(field(P .. ':job:' .. job, 'hf_execution'), '^(.+):(%w+)$')
                 if newest == execution and call('ZSCORE', P .. ':wip:' .. queue, member)

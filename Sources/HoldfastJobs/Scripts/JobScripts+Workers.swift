@@ -45,7 +45,7 @@ extension JobScripts {
         Lua.prelude + """
             local key = P .. ':worker:' .. ARGV[2]
             if field(key, 'hf_instance') ~= ARGV[3] then return 0 end
-            -- First what a server accepts whose memory is full; see renew.
+            -- EXPIRE comes first, because a full server accepts it; see renew.
             call('EXPIRE', key, tonumber(ARGV[4]))
             call('HSET', key, 'last_heartbeat', ISO, 'hf_until', NOW + tonumber(ARGV[5]), 'state', ARGV[6])
             return 1
@@ -104,7 +104,7 @@ extension JobScripts {
             local returned = 0
             for index, member in ipairs(members) do
               if index > tonumber(ARGV[4]) then return { 'more', returned } end
-              local job, execution = string.match(member, '^([%w_-]+):(%w+)$')
+              local job, execution = string.match(member, '^(.+):(%w+)$')
               for _, one in ipairs(job and running(job) or {}) do
                 if one.id == execution then
                   release(one.queue, job, execution, worker)

@@ -1,6 +1,6 @@
 public import HoldfastRuntime
 
-/// A job's id: 1 to 256 characters of `[A-Za-z0-9_-]`, as in RQ. It is part of Redis keys.
+/// A job's id. A new one has 1 to 256 characters of `[A-Za-z0-9_-]`, as in RQ. It is part of Redis keys.
 public struct JobID: Sendable, Hashable, CustomStringConvertible {
     public let text: String
 
@@ -14,6 +14,20 @@ public struct JobID: Sendable, Hashable, CustomStringConvertible {
                 "\"\(text.prefix(80))\" is not a job id: use 1 to \(Self.maximumLength) letters, digits, _ and -")
         }
         self.text = String(text)
+    }
+
+    /// The id of a job that exists already. Any producer may have chosen it: RQ sets no limit to the length, and its
+    /// older versions allow any character, as in `mail.ann@example.com` or `user:42`.
+    /// - Throws: ``JobsError`` with `invalid` if it is empty or has a control character.
+    public init(existing text: some StringProtocol) throws(JobsError) {
+        guard Self.mayExist(text) else {
+            throw JobsError(.invalid, "\"\(text.prefix(80))\" is not a job id: it is empty or has a control character")
+        }
+        self.text = String(text)
+    }
+
+    static func mayExist(_ text: some StringProtocol) -> Bool {
+        !text.isEmpty && text.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F }
     }
 
     /// For ids that were checked before.

@@ -111,7 +111,7 @@ extension JobRecord {
         retriesLeft = text("retries_left").flatMap { Int($0) }
         retryIntervals = JSONList.integers(text("retry_intervals") ?? "")
         repeatsLeft = text("repeats_left").flatMap { Int($0) }
-        dependencies = JSONList.texts(text("dependency_ids") ?? "").compactMap { try? JobID($0) }
+        dependencies = JSONList.texts(text("dependency_ids") ?? "").compactMap { try? JobID(existing: $0) }
         group = text("group_id").flatMap { try? GroupName($0) }
         uniqueKey = text(OwnField.uniqueKey)
         limit = JobLimit(text: text)

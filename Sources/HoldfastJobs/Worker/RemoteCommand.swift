@@ -33,10 +33,10 @@ enum RemoteCommand: Sendable, Hashable {
         case "shutdown": self = .shutdown
         case "kill-horse": self = .killHorse
         case "stop-job":
-            guard let job = wire.jobID.flatMap({ try? JobID($0) }) else { return nil }
+            guard let job = wire.jobID.flatMap({ try? JobID(existing: $0) }) else { return nil }
             self = .stopJob(job)
         case "stop-execution":
-            guard let job = wire.jobID.flatMap({ try? JobID($0) }), let execution = wire.executionID else {
+            guard let job = wire.jobID.flatMap({ try? JobID(existing: $0) }), let execution = wire.executionID else {
                 return nil
             }
             self = .stopExecution(job, execution)

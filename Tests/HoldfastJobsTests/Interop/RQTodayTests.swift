@@ -140,7 +140,10 @@ import Testing
         try await withRedis { redis in
             let lines = [
                 "0 0 */2 * 1", "0 0 1-31 * 1", "0 0 * * */2", "0 0 */2 * *", "0 0 5 * */2", "0 0 *,5 * 1",
-                "0 0 13 * 5", "*/7 3 * 2,11 *", "0 0 5 * 0-6", "30 6 */10 3 sun",
+                "0 0 13 * 5", "*/7 3 * 2,11 *", "0 0 5 * 0-6", "30 6 */10 3 sun", "0 0 L * *", "0 0 1,L * 3",
+                "0 0 28-L * ?", "0 0 1W * *", "0 0 31W * *", "0 0 15W * 1", "0 0 ? * fri#2", "0 0 1-10 * 5#2",
+                "0 0 * * L5", "0 22-2 * * *", "0 0 * * fri-mon", "0 0 1 nov-feb *", "50-10/7 * * * *",
+                "*/60 */24 * * *",
             ]
             let output = try await Python.newest.script(
                 redis,
@@ -160,6 +163,25 @@ import Testing
                 }
                 #expect(found.joined(separator: " ") == expected, "\(line)")
             }
+        }
+    }
+
+    /// Producers with RQ 2.7 or older write such ids.
+    @Test(arguments: ["mail.ann@example.com", "user:42", "Größe / 2", String(repeating: "a", count: 300)])
+    func jobsWithAnyIDRunAndSurviveACrash(_ text: String) async throws {
+        try await withRedis { redis in
+            let (queue, id) = (try redis.queue("q"), try JobID(existing: text))
+            let plain = try await queue.enqueue("mytasks.echo", "a")
+            _ = try await redis.text("RENAME", "rq:job:\(plain)", "rq:job:\(id)")
+            _ = try await redis.text("LSET", "rq:queue:q", 0, RedisArgument(text))
+            #expect(try await queue.waiting() == [id])
+            #expect(try await redis.take(from: "q", lease: .milliseconds(1)).map(\.job) == [id])
+            try await withWorker(Worker(queues: [queue.name], client: redis.client, handlers: echo())) {
+                let result = try await queue.wait(for: id, patience: .seconds(30))
+                #expect(try result.value(as: String.self) == "a")
+            }
+            #expect(try await queue.fetch(id)?.crashes == 1)
+            await #expect(throws: JobsError.self) { try await queue.enqueue("f", options: [.id(id)]) }
         }
     }
 }

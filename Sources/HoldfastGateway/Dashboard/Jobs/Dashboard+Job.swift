@@ -4,7 +4,7 @@ import HoldfastRuntime
 /// Everything about one job.
 extension Dashboard {
     @Sendable func job(_ call: Call) async throws -> Page {
-        let details = try await services.jobs.details(of: JobID(call["job"]))
+        let details = try await services.jobs.details(of: JobID(existing: call["job"]))
         let job = details.job
         let path = "/jobs/\(job.id.text.inPath)"
         let now = services.runtime.wallTime

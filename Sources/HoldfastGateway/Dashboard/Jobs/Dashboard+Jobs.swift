@@ -19,13 +19,13 @@ extension Dashboard {
                 "/jobs/{job}", "A job.", parameters: [.init(name: "whole", schema: .boolean(default: false))], job),
             page("/queues/{queue}", "A queue.", queue),
             form("/jobs/{job}/requeue", .operate, "Enqueues a failed job again.", back: "/jobs") { call, _ in
-                try await services.jobs.requeue(JobID(call["job"]))
+                try await services.jobs.requeue(JobID(existing: call["job"]))
             },
             form("/jobs/{job}/cancel", .operate, "Cancels a job that waits.", back: "/jobs") { call, _ in
-                try await services.jobs.cancel(JobID(call["job"]))
+                try await services.jobs.cancel(JobID(existing: call["job"]))
             },
             form("/jobs/{job}/stop", .operate, "Stops a job that runs.", back: "/jobs") { call, _ in
-                try await services.jobs.stop(JobID(call["job"]))
+                try await services.jobs.stop(JobID(existing: call["job"]))
             },
             form("/queues/{queue}/pause", .operate, "Pauses a queue.", back: "/jobs") { call, _ in
                 try await services.jobs.pause(QueueName(call["queue"]))
