@@ -60,7 +60,7 @@ extension Parser {
         } else {
             var (decoder, assembler) = (ServerSentEventDecoder(), fresh)
             for event in try decoder.feed(bytes) {
-                let isLast = try assembler.feed(event.data)
+                let isLast = try assembler.feed(event)
                 _ = assembler.takeText()
                 if isLast { break }
             }

@@ -222,4 +222,16 @@ import Testing
             OpenAIDialect(baseURL: base).isAzure && OpenAIDialect(baseURL: base).outputLimit == "max_completion_tokens")
         #expect(!OpenAIDialect(baseURL: "https://azure.com.example/v1").isAzure)
     }
+
+    @Test(arguments: ["data:", "data: : keepalive", "event: ping\ndata: 2026-01-01 10:00:00"])
+    func eventsThatKeepTheConnectionOpenAreSkipped(_ event: String) throws {
+        let piece = #"data: {"choices":[{"delta":{"content":"a"}}]}"#
+        var (decoder, assembler) = (ServerSentEventDecoder(), OpenAIStreamAssembler())
+        let events = try decoder.feed("\(piece)\n\n\(event)\n\n\(piece)\n\ndata: [DONE] \n\n".utf8)
+        #expect(try events.map { try assembler.feed($0) } == [false, false, false, true])
+        #expect(try assembler.response().text == "aa")
+    }
+
+    @Test(arguments: [#"[{"error":{"code":429,"message":"no quota"}}]"#, #"{"detail":"no quota"}"#])
+    func errorsHaveManyForms(_ body: String) { #expect(AnswerText.errorMessage(Array(body.utf8)) == "no quota") }
 }

@@ -12,18 +12,14 @@ struct AnthropicAnswer: AnswerAssembler {
     private var fresh = ""
 
     private struct Block {
-        var members: [String: JSONValue]
+        var members: StreamedMembers
         /// The arguments of a call arrive in pieces of JSON.
         var input = ""
 
-        mutating func append(_ piece: JSONValue?, to name: String) {
-            members[name] = .string((members[name]?.string ?? "") + (piece?.string ?? ""))
-        }
-
         var json: JSONValue {
             input.isEmpty
-                ? .object(members)
-                : .object(members).adding(["input": (try? JSONValue(text: input)) ?? .string(input)])
+                ? .object(members.joined)
+                : .object(members.joined).adding(["input": (try? JSONValue(text: input)) ?? .string(input)])
         }
     }
 
@@ -42,7 +38,7 @@ struct AnthropicAnswer: AnswerAssembler {
             guard let index = event["index"]?.integer, let block = event["content_block"]?.object else {
                 throw .malformedAnswer("a block has no index or no content")
             }
-            blocks[index] = Block(members: block)
+            blocks[index] = Block(members: StreamedMembers(block))
         case "content_block_delta": try add(event["delta"], to: event["index"]?.integer)
         case "message_delta":
             stop.merge((event["delta"]?.object ?? [:]).filter { $0.value != .null }) { _, new in new }
@@ -57,13 +53,16 @@ struct AnthropicAnswer: AnswerAssembler {
     }
 
     private mutating func add(_ delta: JSONValue?, to index: Int64?) throws(ModelError) {
-        guard let index, var block = blocks[index] else { throw .malformedAnswer("a piece belongs to no block") }
+        // The block is taken out, so that it grows without being copied.
+        guard let index, var block = blocks.removeValue(forKey: index) else {
+            throw .malformedAnswer("a piece belongs to no block")
+        }
         switch delta?["type"]?.string {
         case "text_delta":
-            block.append(delta?["text"], to: "text")
+            block.members.append(delta?["text"], to: "text")
             fresh += delta?["text"]?.string ?? ""
-        case "thinking_delta": block.append(delta?["thinking"], to: "thinking")
-        case "signature_delta": block.members["signature"] = delta?["signature"]
+        case "thinking_delta": block.members.append(delta?["thinking"], to: "thinking")
+        case "signature_delta": block.members.replace("signature", with: delta?["signature"])
         case "input_json_delta": block.input += delta?["partial_json"]?.string ?? ""
         default: break
         }

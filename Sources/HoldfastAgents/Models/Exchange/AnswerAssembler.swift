@@ -1,3 +1,5 @@
+import Foundation
+import HoldfastHTTP
 /// Reads the answers of one kind of API. A state machine without effects: each try begins with a fresh copy.
 protocol AnswerAssembler: Sendable {
     /// Adds the data of one event of a stream.
@@ -12,4 +14,15 @@ protocol AnswerAssembler: Sendable {
 
     /// An answer that was not streamed.
     func response(_ whole: [UInt8]) throws(ModelError) -> ModelResponse
+}
+
+extension AnswerAssembler {
+    /// Adds an event of a stream. Gateways keep a connection open with events that are empty or named `ping`, and
+    /// Vertex AI with a comment as data.
+    /// - Returns: whether this was the last event.
+    mutating func feed(_ event: ServerSentEvent) throws(ModelError) -> Bool {
+        let data = event.data.trimmingCharacters(in: .whitespacesAndNewlines)
+        if data.isEmpty || data.hasPrefix(":") || event.event == "ping" { return false }
+        return try feed(data)
+    }
 }

@@ -12,9 +12,11 @@ enum AnswerText {
 
     /// The message in an error body, or the beginning of the body.
     static func errorMessage(_ bytes: [UInt8]) -> String {
-        let root = try? JSONValue(bytes: bytes)
-        let error = root?["error"]
-        return error?["message"]?.string ?? error?.string ?? root?["message"]?.string ?? excerpt(bytes)
+        let whole = try? JSONValue(bytes: bytes)
+        // Gemini puts its error into a list. Servers that are built on FastAPI call it `detail`.
+        let root = whole?[0] ?? whole
+        let places = [root?["error"]?["message"], root?["error"], root?["message"], root?["detail"]]
+        return places.compactMap { $0?.string }.first ?? excerpt(bytes)
     }
 
     /// The error for an answer that ends as if it asked for a call, and has neither a call nor a text. Another try may

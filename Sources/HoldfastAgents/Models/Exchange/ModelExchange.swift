@@ -81,7 +81,7 @@ struct ModelExchange: Sendable {
         }
         var (decoder, assembler) = (ServerSentEventDecoder(limit: whole.count), fresh)
         let events = (try? decoder.feed(whole)) ?? []
-        for event in events { if try assembler.feed(event.data) { break } }
+        for event in events { if try assembler.feed(event) { break } }
         return try assembler.response()
     }
 
@@ -93,7 +93,7 @@ struct ModelExchange: Sendable {
         do {
             for try await bytes in body {
                 for event in try decoder.feed(bytes) {
-                    let isLast = try assembler.feed(event.data)
+                    let isLast = try assembler.feed(event)
                     if let piece = assembler.takeText() { onText(piece) }
                     if isLast { return try assembler.response() }
                 }

@@ -3,7 +3,7 @@ struct OpenAIStreamAssembler: AnswerAssembler {
     private var text: String?
     private var refusal = ""
     private var calls = StreamedCalls()
-    private var echo: [String: JSONValue] = [:]
+    private var echo: StreamedMembers = StreamedMembers()
     private var finish: String?
     private var usage = TokenUsage()
     private var isDone = false
@@ -33,22 +33,13 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         if let reason = choice["finish_reason"]?.string, !reason.isEmpty { finish = reason }
         guard let delta = choice["delta"] else { return false }
         if let piece = OpenAIAnswer.text(delta["content"]) {
-            text = (text ?? "") + piece
+            if text == nil { text = piece } else { text?.append(piece) }
             fresh += piece
         }
         refusal += delta["refusal"]?.string ?? ""
-        for (name, value) in OpenAIAnswer.echo(delta) { echo[name] = Self.joined(echo[name], value) }
+        for (name, value) in OpenAIAnswer.echo(delta) { echo.append(value, to: name) }
         for call in delta["tool_calls"]?.array ?? [] { try calls.add(call) }
         return false
-    }
-
-    /// Texts and lists arrive in pieces.
-    private static func joined(_ earlier: JSONValue?, _ piece: JSONValue) -> JSONValue {
-        switch (earlier, piece) {
-        case (.string(let earlier), .string(let piece)): .string(earlier + piece)
-        case (.array(let earlier), .array(let piece)): .array(earlier + piece)
-        default: piece
-        }
     }
 
     /// The whole answer. Call this when the stream has ended.
@@ -56,7 +47,7 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         guard isDone || finish != nil else { throw .endedEarly }
         guard sawChoice else { throw .emptyAnswer }
         return try OpenAIAnswer.response(
-            text: text, refusal: refusal, calls, echo: echo, finish: finish, usage: usage)
+            text: text, refusal: refusal, calls, echo: echo.joined, finish: finish, usage: usage)
     }
     func response(_ whole: [UInt8]) throws(ModelError) -> ModelResponse { try OpenAIAnswer.response(whole) }
 }
