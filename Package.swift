@@ -99,6 +99,7 @@ let package = Package(
         // Each module with what it may import; CONTRIBUTING.md says what it is for.
         module("HoldfastRuntime"),
         module("HoldfastDigest", ["COpenSSL"]),
+        module("HoldfastYAML", [yams]),
         module("HoldfastProcess", ["CProcess", "HoldfastRuntime"]),
         module("HoldfastHTTP", ["CCurl", "HoldfastRuntime", deque]),
         module("HoldfastRedis", ["CHiredis", "HoldfastRuntime", log, nioCore, nioPosix, nioTLS, deque]),
@@ -138,7 +139,7 @@ let package = Package(
             [
                 "HoldfastAgents", "HoldfastCelery", "HoldfastDocuments", "HoldfastHTTP", "HoldfastJobs",
                 "HoldfastLocks", "HoldfastMCP", "HoldfastPrograms", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime", yams,
+                "HoldfastResources", "HoldfastRuntime", "HoldfastYAML",
             ]),
         module(
             "HoldfastDocuments",
@@ -186,7 +187,7 @@ let package = Package(
             [
                 "HoldfastAgents", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastMeasurement", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources",
-                "HoldfastRuntime", log, nioCore, nioPosix, yams,
+                "HoldfastRuntime", "HoldfastYAML", log, nioCore, nioPosix,
             ]),
         module(
             "HoldfastCommands",
@@ -306,6 +307,7 @@ let package = Package(
 
         tests("TidyTests", []),
         tests("HoldfastRuntimeTests", ["HoldfastRuntime"]),
+        tests("HoldfastYAMLTests", ["HoldfastYAML"]),
         tests("HoldfastDigestTests", ["HoldfastDigest"]),
         tests("HoldfastProcessTests", ["HoldfastProcess", "HoldfastRuntime", "holdfast-fixture", "TestWorld"]),
         tests(
@@ -452,6 +454,13 @@ let package = Package(
 if Context.environment["HOLDFAST_FUZZ"] != nil {
     package.targets.append(
         .executableTarget(
-            name: "parser-fuzzer", dependencies: ["HoldfastProcess", "Parsers"], path: "Tests/ParserFuzzer",
-            swiftSettings: strict))
+            name: "parser-fuzzer", dependencies: ["HoldfastProcess", "HoldfastRuntime", "Parsers"],
+            path: "Tests/ParserFuzzer",
+            swiftSettings: strict, linkerSettings: [.unsafeFlags(["-sanitize=fuzzer"])]))
+    // Only our code counts its branches, because libFuzzer reads all counters after each input. The build is optimised,
+    // but keeps assertions and the bounds checks of unsafe buffers.
+    for target in package.targets {
+        target.swiftSettings?.append(.unsafeFlags(["-sanitize=fuzzer", "-enable-testing", "-assert-config", "Debug"]))
+        if target.name == "CHiredis" { target.cSettings = [.unsafeFlags(["-fsanitize=fuzzer-no-link"])] }
+    }
 }

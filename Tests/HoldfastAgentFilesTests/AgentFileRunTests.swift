@@ -155,6 +155,26 @@ import Testing
         }
     }
 
+    @Test(arguments: ["files.delete", "files_delete"])
+    func anMCPToolNeedsPermissionByEitherName(_ name: String) async throws {
+        try await AgentFileWorld.run { world in
+            try world.writeServer(of: "files.delete", answer: #""done""#)
+            let file = try world.agent(
+                "  - {mcp: ./server.py, only: \(name), approve: \(name)}\n", call: "files_delete", [:])
+            #expect(try await world.journal(file).0.status == .waiting)
+        }
+    }
+
+    @Test(arguments: ["approve", "only"]) func aMisspelledMCPToolIsRefused(_ field: String) async throws {
+        try await AgentFileWorld.run { world in
+            try world.writeServer(of: "delete", answer: #""done""#)
+            let file = try world.agent("  - {mcp: ./server.py, \(field): delet}\n", call: "delete", [:])
+            await #expect { try await world.workshop.agent(file.description) } throws: {
+                "\($0)".contains("did you mean 'delete'?")
+            }
+        }
+    }
+
     @Test func anOpenAPIDocument() async throws {
         try await LocalHTTPServer.run { request, responder in
             try await responder.answer(

@@ -170,4 +170,20 @@ import Testing
         // Through the text, as 5.0 is read as 5.
         #expect(try JSONValue(bytes: Array(stored)) == JSONValue(text: AgentFile.schema.text))
     }
+
+    @Test(arguments: [
+        ("{maximum: 5}", "never", "a.maximum: this is for the type integer or number, and the type here is string"),
+        ("{type: integer, enum: [1, 2]}", "never", "a.enum: this is for the type string"),
+        ("{type: array, items: {type: integer, maximun: 5}}", "never", "did you mean 'maximum'?"),
+        ("{properties: {b: {type: integer, maximum: '5 €'}}}", "never", "b.maximum: a number is expected"),
+        ("{enum: []}", "never", "at least one text"), ("integer", "{a: string}", "never of the type string"),
+        ("string", "{a: {minimum: 5}}", "approve.a.minimum: this is for the type integer or number"),
+        ("array", "{a: {items: {enum: [prod]}}}", "cannot look at single elements"),
+        ("{properties: {cents: integer}}", "{a: {properties: {cent: {minimum: 5}}}}", "did you mean 'cents'?"),
+    ])
+    func limitsAndRulesWithoutEffect(_ argument: String, _ rule: String, _ expected: String) throws {
+        let tool = "{name: t, description: T., command: echo, arguments: {a: \(argument)}, approve: \(rule)}"
+        let found = try problems("name: a\nmodel: openai:m\ntools: [\(tool)]")
+        #expect(found.count == 1 && found[0].contains(expected), "\(found)")
+    }
 }

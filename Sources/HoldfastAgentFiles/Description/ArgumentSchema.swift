@@ -33,8 +33,45 @@ enum ArgumentSchema {
         return schema
     }
 
+    static func typeName(_ members: [String: JSONValue]) -> String {
+        members["type"]?.string ?? (members["properties"] == nil ? "string" : "object")
+    }
+
+    /// The words that restrict the values of each type.
+    private static let restrictions: [String: [String]] = [
+        "string": ["enum", "minLength", "maxLength"], "integer": ["minimum", "maximum"],
+        "number": ["minimum", "maximum"], "array": ["items", "minItems", "maxItems"], "object": ["properties"],
+    ]
+
+    /// Refuses words that `read` would ignore, at any depth. Their author relies on a limit that is not there.
+    static func checkWords(_ value: JSONValue, at place: [String] = []) throws(Mistake) {
+        guard let members = value.object, members["schema"] == nil else { return }
+        let type = typeName(members)
+        let known = ["type", "description", "optional", "default"] + (restrictions[type] ?? [])
+        for (word, value) in members.sorted(by: { $0.key < $1.key }) {
+            guard known.contains(word) else {
+                let owners = restrictions.filter { $0.value.contains(word) }.keys.sorted().joined(separator: " or ")
+                throw Mistake(
+                    place: place + [word],
+                    message: owners.isEmpty
+                        ? "there is no such field; \(Spelling.advice(for: word, in: known))"
+                        : "this is for the type \(owners), and the type here is \(type)")
+            }
+            if word.hasPrefix("min") || word.hasPrefix("max"), value.double == nil {
+                throw Mistake(place: place + [word], message: "a number is expected, not \(value.text)")
+            }
+            if word == "enum", value.array?.isEmpty != false {
+                throw Mistake(place: place + [word], message: "a list of at least one text is expected")
+            }
+        }
+        if let items = members["items"] { try checkWords(items, at: place + ["items"]) }
+        for (name, field) in (members["properties"]?.object ?? [:]).sorted(by: { $0.key < $1.key }) {
+            try checkWords(field, at: place + ["properties", name])
+        }
+    }
+
     private static func shape(_ members: [String: JSONValue]) throws(Mistake) -> JSONSchema.Shape {
-        let type = members["type"]?.string ?? (members["properties"] == nil ? "string" : "object")
+        let type = typeName(members)
         switch type {
         case "string":
             if let choices = members["enum"]?.array { return .choice(choices.map { $0.string ?? $0.text }) }

@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastYAML
 
 extension FileReview {
     /// Checks a task of Celery workers, as far as the file says where they are.

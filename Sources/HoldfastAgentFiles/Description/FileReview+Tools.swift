@@ -4,6 +4,7 @@ import HoldfastHTTP
 import HoldfastJobs
 import HoldfastPrograms
 import HoldfastProcess
+import HoldfastYAML
 
 extension FileReview {
     /// The tools that an element of the list stands for.
@@ -128,7 +129,14 @@ extension FileReview {
             for name in arguments.keys.sorted() where !known.contains(name) {
                 note(node, place, ["approve", name], "there is no such argument\(advice(name, known))")
             }
-            checkArguments(arguments, node, place, "approve")
+            for (name, rule) in arguments.sorted(by: { $0.key < $1.key }) where known.contains(name) {
+                do {
+                    let schema = try ApprovalRule.schema(rule, of: tool.arguments?[name])
+                    checkArguments([name: schema], node, place, "approve")
+                } catch {
+                    note(node, place, ["approve", name] + error.place, error.message)
+                }
+            }
         }
         if tool.approveWithin != nil, tool.approve == nil || tool.approve == "never" {
             note(node, place, ["approve_within"], "no call needs permission; add 'approve'")

@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastAgents
+import HoldfastYAML
 
 /// Reads an agent file and checks what a form alone cannot: names that refer to each other, and other files.
 struct FileReview {
@@ -74,6 +75,8 @@ struct FileReview {
         for (name, value) in arguments.sorted(by: { $0.key < $1.key }) {
             do throws(ArgumentSchema.Mistake) {
                 let schema = try ArgumentSchema.read(value)
+                // Users cannot correct the OpenAPI document of a service, and its server checks the arguments.
+                if member != "openapi" { try ArgumentSchema.checkWords(value) }
                 guard let value = schema.defaultValue else { continue }
                 do { _ = try schema.checked(value, path: "the default") } catch {
                     note(node, place, [member, name, "default"], "\(error)")

@@ -1,5 +1,6 @@
 import HoldfastAgents
 import HoldfastHTTP
+import HoldfastYAML
 
 /// The operations of an OpenAPI document (version 3), as tools.
 struct OpenAPIDocument {
@@ -35,15 +36,17 @@ struct OpenAPIDocument {
         guard root["openapi"]?.string?.hasPrefix("3") == true || root["openapi"]?.text.hasPrefix("3") == true else {
             throw Mistake(message: "this is no OpenAPI document of version 3")
         }
-        guard let server = server ?? root["servers"]?[0]?["url"]?.string,
-            server.contains("://") || server.hasPrefix("$")
-        else { throw Mistake(message: "the document names no server; add 'server' with its URL") }
         var operations: [Operation] = []
         for (path, item) in (root["paths"]?.object ?? [:]).sorted(by: { $0.key < $1.key }) {
+            // A path that cannot be read matters only if its operations may be wanted.
+            let item = only == nil ? try schemas.resolved(item) : (try? schemas.resolved(item)) ?? item
             for method in HTTPMethod.allCases.map(\.rawValue) {
                 guard let operation = item[method.lowercased()] else { continue }
                 let id = operation["operationId"]?.string ?? "\(method.lowercased())\(path)"
                 if let only, !only.contains(id) { continue }
+                guard let server = server ?? Self.server(of: [operation, item, root]),
+                    server.contains("://") || server.hasPrefix("$")
+                else { throw Mistake(message: "the document names no server; add 'server' with its URL") }
                 do {
                     let shared = item["parameters"]?.array ?? []
                     let url = (server.hasSuffix("/") ? String(server.dropLast()) : server) + path
@@ -58,6 +61,24 @@ struct OpenAPIDocument {
             throw Mistake(message: "the document has no operation '\(missing)'")
         }
         return operations
+    }
+
+    /// The URL of the first server that one of these parts names, with the defaults of its variables.
+    private static func server(of parts: [JSONValue]) -> String? {
+        guard let server = parts.compactMap({ $0["servers"]?[0] }).first else { return nil }
+        return server["url"]?.string?.replacing(/\{([^{}]+)\}/) { match in
+            let value = server["variables"]?[String(match.output.1)]?["default"]
+            return value?.string ?? value?.text ?? String(match.output.0)
+        }
+    }
+
+    /// The schema of a body that may be sent as `application/json`.
+    private static func jsonSchema(of body: JSONValue) -> JSONValue? {
+        let forms = (body["content"]?.object ?? [:]).sorted { $0.key < $1.key }
+        let fitting = ["application/json", "application/*", "*/*"].flatMap { type in
+            forms.filter { $0.key.lowercased().prefix { $0 != ";" && $0 != " " } == type }
+        }
+        return fitting.first?.value["schema"]
     }
 
     private func tool(
@@ -78,7 +99,7 @@ struct OpenAPIDocument {
         }
         var summary = [operation["summary"]?.string, operation["description"]?.string].compactMap(\.self)
         if let body = operation["requestBody"] {
-            guard let schema = try schemas.resolved(body)["content"]?["application/json"]?["schema"] else {
+            guard let schema = Self.jsonSchema(of: try schemas.resolved(body)) else {
                 throw Mistake(message: "its body is not JSON")
             }
             guard let fields = try schemas.fields(of: schema) else {

@@ -1,3 +1,4 @@
+import Foundation
 import HoldfastAgents
 
 /// The schemas of an OpenAPI document, in the words of agent files. What these words cannot say goes to the model as it
@@ -60,11 +61,16 @@ struct OpenAPISchemas {
     }
 
     /// A schema in the words of agent files.
-    ///
+    func argument(_ schema: JSONValue, isRequired: Bool, description: JSONValue? = nil) throws(Mistake) -> JSONValue {
+        var budget = Self.largest
+        return try argument(schema, isRequired: isRequired, description: description, trail: [], &budget)
+    }
+
     /// - Parameter trail: The schemas around this one, which may hold themselves.
-    func argument(
-        _ schema: JSONValue, isRequired: Bool, description: JSONValue? = nil, trail: [JSONValue] = []
+    private func argument(
+        _ schema: JSONValue, isRequired: Bool, description: JSONValue? = nil, trail: [JSONValue], _ budget: inout Int
     ) throws(Mistake) -> JSONValue {
+        try Self.spend(&budget)
         let schema = try withoutNull(try resolved(schema), isRequired: isRequired)
         var members: [String: JSONValue] = [:]
         if trail.count < Self.deepest, !trail.contains(schema), Self.isPlain(schema) {
@@ -73,24 +79,28 @@ struct OpenAPISchemas {
             members["type"] = schema["type"]?.array?.first { $0 != "null" } ?? schema["type"]
             members["description"] = description ?? schema["description"]
             if let items = schema["items"] {
-                members["items"] = try argument(items, isRequired: true, trail: trail + [schema])
+                members["items"] = try argument(items, isRequired: true, trail: trail + [schema], &budget)
             }
             if schema["properties"] != nil, let fields = try fields(of: schema) {
                 var properties: [String: JSONValue] = [:]
                 for (name, field) in fields.schemas {
                     properties[name] = try argument(
-                        field, isRequired: fields.required.contains(name), trail: trail + [schema])
+                        field, isRequired: fields.required.contains(name), trail: trail + [schema], &budget)
                 }
                 members["properties"] = .object(properties)
             }
         } else {
-            var budget = Self.largest
             var whole = try inlined(schema, [], &budget).object ?? [:]
             whole["description"] = description ?? whole["description"]
             members["schema"] = .object(whole)
         }
         if !isRequired { members["optional"] = true }
         return .object(members)
+    }
+
+    private static func spend(_ budget: inout Int) throws(Mistake) {
+        budget -= 1
+        guard budget > 0 else { throw Mistake(message: "its schema stands for more than \(largest) others") }
     }
 
     /// A field that may be left out may also be null, so only its other form matters.
@@ -114,8 +124,7 @@ struct OpenAPISchemas {
 
     /// A schema with everything that it refers to. Where it holds itself, any value may stand.
     private func inlined(_ schema: JSONValue, _ trail: [String], _ budget: inout Int) throws(Mistake) -> JSONValue {
-        budget -= 1
-        guard budget > 0 else { throw Mistake(message: "its schema stands for more than \(Self.largest) others") }
+        try Self.spend(&budget)
         if let reference = schema["$ref"]?.string {
             if trail.contains(reference) { return [:] }
             return try inlined(try target(reference), trail + [reference], &budget)
@@ -158,8 +167,10 @@ struct OpenAPISchemas {
     private func target(_ reference: String) throws(Mistake) -> JSONValue {
         guard reference.hasPrefix("#/") else { throw Mistake(message: "it refers to another file, \(reference)") }
         var target: JSONValue? = root
-        for step in reference.dropFirst(2).split(separator: "/") {
-            target = target?[String(step).replacing("~1", with: "/").replacing("~0", with: "~")]
+        // Bundlers write references such as `#/paths/~1orders~1%7Bid%7D/get/parameters/0`.
+        for step in (reference.removingPercentEncoding ?? reference).dropFirst(2).split(separator: "/") {
+            let name = String(step).replacing("~1", with: "/").replacing("~0", with: "~")
+            target = target?[name] ?? Int(name).flatMap { target?[$0] }
         }
         guard let target else { throw Mistake(message: "it refers to \(reference), which is not there") }
         return target

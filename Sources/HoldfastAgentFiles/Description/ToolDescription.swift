@@ -90,15 +90,19 @@ struct ToolDescription: Codable, Sendable, Hashable {
     /// - Throws: `ArgumentSchema.Mistake`
     func parameters() throws(ArgumentSchema.Mistake) -> JSONSchema { try ArgumentSchema.object(arguments ?? [:]) }
 
+    /// The tools of a set that need permission.
+    var askedNames: [String] { (approve?.array ?? []).compactMap(\.string) }
+
     /// - Throws: `ArgumentSchema.Mistake`
     func approval() throws(ArgumentSchema.Mistake) -> ToolApproval {
         var approval = ToolApproval.never
         if let members = approve?.object {
-            // `{minimum: 10000}` says nothing about the type, which the argument has.
-            let rules = members.map { name, rule in
-                (name, Self.completed(rule, by: arguments?[name]))
+            var rules: [String: JSONValue] = [:]
+            // A run may carry a rule that files can no longer have. Then every call with that argument needs a person.
+            for (name, rule) in members {
+                rules[name] = (try? ApprovalRule.schema(rule, of: arguments?[name])) ?? ApprovalRule.anything
             }
-            let schema = try ArgumentSchema.object(Dictionary(rules) { first, _ in first })
+            let schema = try ArgumentSchema.object(rules)
             guard case .object(let properties) = schema.shape else { return .always }
             approval = .when(Dictionary(properties.map { ($0.name, $0.schema) }) { first, _ in first })
         } else if approve?.string == "always" {
@@ -106,13 +110,5 @@ struct ToolDescription: Codable, Sendable, Hashable {
         }
         approval.expires = approveWithin?.duration
         return approval
-    }
-
-    /// A rule about an argument, with the type of the argument if the rule names none.
-    private static func completed(_ rule: JSONValue, by argument: JSONValue?) -> JSONValue {
-        guard var members = rule.object, members["type"] == nil, members["properties"] == nil else { return rule }
-        members["type"] = argument?["type"] ?? argument.flatMap { $0.object == nil ? $0 : nil }
-        members["items"] = members["items"] ?? argument?["items"]
-        return .object(members)
     }
 }

@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastYAML
 
 /// Compares a file with its form: collects everything that is wrong, and makes JSON of the rest.
 struct FormCheck {
@@ -104,14 +105,14 @@ struct FormCheck {
         case .scalar(let text, let isPlain):
             guard isPlain else { return .string(text) }
             switch text {
-            case "", "~", "null": return .null
+            case "", "~", "null", "Null", "NULL": return .null
             case "true", "True", "TRUE": return .bool(true)
             case "false", "False", "FALSE": return .bool(false)
             default: break
             }
             if let number = Int64(text) { return .integer(number) }
             let isNumber = text.utf8.allSatisfy { "0123456789+-.eE".utf8.contains($0) }
-            if isNumber, let number = Double(text) { return .number(number) }
+            if isNumber, let number = Double(text), number.isFinite { return .number(number) }
             return .string(text)
         case .sequence(let elements): return .array(elements.map(json))
         case .mapping(let members):

@@ -63,9 +63,7 @@ public struct AgentWorkshop: Sendable {
     }
 
     private func tools(_ tool: ToolDescription, in directory: String) async throws -> [any Tool] {
-        if tool.mcp != nil {
-            return permitted(try await servers.tools(tool, in: directory, runtime, variable), tool)
-        }
+        if tool.mcp != nil { return try await servers.tools(tool, in: directory, runtime, variable) }
         if let ledger = tool.ledger {
             return permitted(LedgerTools(Ledger(ledger, on: store), locks: locks, who: who).all, tool)
         }
@@ -83,12 +81,7 @@ public struct AgentWorkshop: Sendable {
 
     /// The tools of a set, with permission where the file wants it.
     private func permitted(_ tools: [any Tool], _ description: ToolDescription) -> [any Tool] {
-        let asked = Set((description.approve?.array ?? []).compactMap(\.string))
-        return tools.map { tool in
-            var tool = AnyTool(tool)
-            if asked.contains(tool.name) { tool.approval = .always }
-            return tool
-        }
+        tools.map { AnyTool($0).needingApproval(ifIn: description.askedNames) }
     }
 
     private func single(_ tool: ToolDescription, in directory: String) throws -> AnyTool {
@@ -130,6 +123,14 @@ public struct AgentWorkshop: Sendable {
         ) { arguments, context in
             try await scope.run(arguments, context) { lease in try await body(arguments, context, lease) }
         }
+    }
+}
+
+extension AnyTool {
+    func needingApproval(ifIn names: [String]) -> AnyTool {
+        var tool = self
+        if names.contains(name) { tool.approval = .always }
+        return tool
     }
 }
 

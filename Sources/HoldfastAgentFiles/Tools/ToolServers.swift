@@ -15,7 +15,7 @@ final class ToolServers: Sendable {
         var directory: String
     }
 
-    /// The tools of the server that a file names.
+    /// The tools of the server that a file names, with permission where the file wants it.
     func tools(
         _ tool: ToolDescription, in directory: String, _ runtime: any Runtime, _ variable: (String) -> String?
     ) async throws -> [AnyTool] {
@@ -34,11 +34,26 @@ final class ToolServers: Sendable {
         let address = Address(
             words: words, variables: Dictionary(variables) { first, _ in first }, headers: headers,
             directory: directory)
-        let tools = try await client(address, runtime).tools(
+        let tools = try await client(address, runtime).namedTools(
             effects: (tool.effects ?? [:]).mapValues { ToolDescription(effect: $0).toolEffect },
             trustsAnnotations: tool.trustsAnnotations ?? false)
-        guard let only = tool.only else { return tools }
-        return tools.filter { only.contains($0.name) }
+        let asked = try Self.find(tool.askedNames, among: tools, field: "approve")
+        let only = try tool.only.map { try Self.find($0, among: tools, field: "only") }
+        return tools.map(\.tool).filter { only?.contains($0.name) ?? true }.map { $0.needingApproval(ifIn: asked) }
+    }
+
+    /// The names that the model sees. A file may use them or the server's: `files_delete` or `files.delete`.
+    /// - Throws: For an unknown name, because a misspelled one in `approve` would protect nothing.
+    private static func find(
+        _ names: [String], among tools: [(name: String, tool: AnyTool)], field: String
+    ) throws -> [String] {
+        try names.map { name in
+            if let found = tools.first(where: { $0.name == name }) ?? tools.first(where: { $0.tool.name == name }) {
+                return found.tool.name
+            }
+            let advice = Spelling.advice(for: name, in: tools.map(\.name))
+            throw MCPError(.invalid, "\(field): the MCP server has no tool '\(name)'; \(advice)", mayHaveActed: false)
+        }
     }
 
     private func client(_ address: Address, _ runtime: any Runtime) -> MCPClient {

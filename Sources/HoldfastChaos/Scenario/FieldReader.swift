@@ -1,45 +1,47 @@
 import HoldfastRuntime
-import Yams
+import HoldfastYAML
 
 /// Reads the fields of one mapping of a YAML file. Every complaint names line and field; a field that nobody asked for
 /// is a complaint too.
 struct FieldReader {
     private let file: String
     private let path: String
-    private let mapping: Node.Mapping
+    private let mapping: [FileNode.Member]
     private let line: Int
     private var read: Set<String> = []
 
     /// - Parameter path: Where the mapping stands, such as `faults[2]`; empty for the whole file.
-    init(_ node: Node, file: String, path: String) throws(ChaosError) {
-        guard case .mapping(let mapping) = node else {
-            throw Self.complaint(file, node.mark?.line, path, "fields are expected here")
+    init(_ node: FileNode, file: String, path: String) throws(ChaosError) {
+        guard case .mapping(let mapping) = node.content else {
+            throw Self.complaint(file, node.line, path, "fields are expected here")
         }
         self.file = file
         self.path = path
         self.mapping = mapping
-        line = node.mark?.line ?? 1
+        line = node.line
     }
 
-    private static func complaint(_ file: String, _ line: Int?, _ field: String, _ text: String) -> ChaosError {
-        ChaosError("\(file):\(line ?? 1): \(field.isEmpty ? "" : field + ": ")\(text)", isUsage: true)
+    private static func complaint(_ file: String, _ line: Int, _ field: String, _ text: String) -> ChaosError {
+        ChaosError("\(file):\(line): \(field.isEmpty ? "" : field + ": ")\(text)", isUsage: true)
     }
 
     private func name(_ field: String) -> String { path.isEmpty ? field : "\(path).\(field)" }
 
+    private func value(_ field: String) -> FileNode? { mapping.first { $0.name == field }?.value }
+
     /// A complaint about a field.
     func complaint(_ field: String, _ text: String) -> ChaosError {
-        Self.complaint(file, mapping[Node(field)]?.mark?.line ?? line, name(field), text)
+        Self.complaint(file, value(field)?.line ?? line, name(field), text)
     }
 
-    mutating func node(_ field: String) -> Node? {
+    mutating func node(_ field: String) -> FileNode? {
         read.insert(field)
-        return mapping[Node(field)]
+        return value(field)
     }
 
     mutating func text(_ field: String) throws(ChaosError) -> String? {
         guard let node = node(field) else { return nil }
-        guard let text = node.scalar?.string else { throw complaint(field, "a text is expected") }
+        guard let text = node.text else { throw complaint(field, "a text is expected") }
         return text
     }
 
@@ -87,11 +89,11 @@ struct FieldReader {
     /// A list of texts; one alone need not be written as a list.
     mutating func list(_ field: String) throws(ChaosError) -> [String]? {
         guard let node = node(field) else { return nil }
-        if let text = node.scalar?.string { return [text] }
-        guard let sequence = node.sequence else { throw complaint(field, "a list is expected") }
+        if let text = node.text { return [text] }
+        guard case .sequence(let sequence) = node.content else { throw complaint(field, "a list is expected") }
         var texts: [String] = []
         for element in sequence {
-            guard let text = element.scalar?.string else { throw complaint(field, "a list of texts is expected") }
+            guard let text = element.text else { throw complaint(field, "a list of texts is expected") }
             texts.append(text)
         }
         return texts
@@ -115,7 +117,7 @@ struct FieldReader {
     /// The mappings in a list.
     mutating func records(_ field: String) throws(ChaosError) -> [FieldReader] {
         guard let node = node(field) else { return [] }
-        guard let sequence = node.sequence else { throw complaint(field, "a list is expected") }
+        guard case .sequence(let sequence) = node.content else { throw complaint(field, "a list is expected") }
         var readers: [FieldReader] = []
         for (index, element) in sequence.enumerated() {
             readers.append(try FieldReader(element, file: file, path: "\(name(field))[\(index)]"))
@@ -125,12 +127,8 @@ struct FieldReader {
 
     /// - Throws: A complaint about the first field that was not asked for.
     func finish() throws(ChaosError) {
-        for (key, _) in mapping {
-            let field = key.string ?? ""
-            if !read.contains(field) {
-                let known = read.sorted().joined(separator: ", ")
-                throw Self.complaint(file, key.mark?.line, name(field), "there is no such field; known here: \(known)")
-            }
-        }
+        guard let unknown = mapping.first(where: { !read.contains($0.name) }) else { return }
+        let known = read.sorted().joined(separator: ", ")
+        throw Self.complaint(file, unknown.line, name(unknown.name), "there is no such field; known here: \(known)")
     }
 }

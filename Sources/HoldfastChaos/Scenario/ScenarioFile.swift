@@ -1,7 +1,7 @@
 import Foundation
 import HoldfastHistory
 import HoldfastRuntime
-import Yams
+import HoldfastYAML
 
 extension Scenario {
     /// Reads a scenario from a file.
@@ -33,9 +33,9 @@ extension Scenario {
 
     /// - Parameter file: The name of the file in errors.
     public init(yaml: String, name: String, file: String) throws(ChaosError) {
-        let root: Node?
-        do { root = try Yams.compose(yaml: yaml) } catch {
-            throw ChaosError("\(file):\(Self.mistake(error, in: yaml))", isUsage: true)
+        let root: FileNode?
+        do { root = try FileNode.parse(yaml) } catch {
+            throw ChaosError("\(file):\(error.mistakes[0].line): \(error.mistakes[0].message)", isUsage: true)
         }
         guard let root else { throw ChaosError("\(file) is empty", isUsage: true) }
         var fields = try FieldReader(root, file: file, path: "")
@@ -73,19 +73,6 @@ extension Scenario {
             throw fields.complaint("topology", "only the workload jobs can run without lock nodes")
         }
         try fields.finish()
-    }
-}
-
-extension Scenario {
-    /// The line and the sentence of an error of the YAML parser, whose own text is a drawing of several lines.
-    private static func mistake(_ error: any Error, in yaml: String) -> String {
-        if let mistake = yaml.yamlMistakes.first { return "\(mistake.line): \(mistake.message)" }
-        return switch error as? YamlError {
-        case .scanner(_, let problem, let mark, _), .parser(_, let problem, let mark, _),
-            .composer(_, let problem, let mark, _):
-            "\(mark.line): \(problem)"
-        default: " \(error)"
-        }
     }
 }
 

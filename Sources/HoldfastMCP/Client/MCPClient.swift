@@ -80,6 +80,13 @@ public final class MCPClient: Sendable {
     public func tools(
         effects: [String: ToolEffect] = [:], trustsAnnotations: Bool = false
     ) async throws -> [AnyTool] {
+        try await namedTools(effects: effects, trustsAnnotations: trustsAnnotations).map(\.tool)
+    }
+
+    /// The same tools, each with the name that the server has for it.
+    package func namedTools(
+        effects: [String: ToolEffect], trustsAnnotations: Bool
+    ) async throws -> [(name: String, tool: AnyTool)] {
         let rules = EffectRules(effects: effects, trustsAnnotations: trustsAnnotations)
         var definitions = try await session().tools()
         if case .url = address { definitions.removeAll { ParameterHeaders(schema: $0.parameters) == nil } }
@@ -87,12 +94,13 @@ public final class MCPClient: Sendable {
         var names = ModelNames()
         return definitions.map { definition in
             let effect = rules.effect(of: definition)
-            return AnyTool(
+            let tool = AnyTool(
                 name: names.name(for: definition.name), description: definition.description,
                 parameters: .verbatim(definition.modelParameters), effect: effect, timeLimit: limits.call
             ) { arguments, context in
                 try await self.call(definition.name, arguments, context) { rules.effect(of: $0) == effect }
             }
+            return (definition.name, tool)
         }
     }
 

@@ -25,7 +25,7 @@ public struct MCPError: Error, Sendable, Hashable, CustomStringConvertible {
     /// The server's answer, if it was one of JSON-RPC.
     var answer: RPCError?
 
-    init(_ kind: Kind, _ message: String, mayHaveActed: Bool) {
+    package init(_ kind: Kind, _ message: String, mayHaveActed: Bool) {
         self.kind = kind
         self.message = message
         self.mayHaveActed = mayHaveActed

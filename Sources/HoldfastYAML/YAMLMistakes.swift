@@ -1,8 +1,9 @@
 extension StringProtocol {
+    var lines: [SubSequence] { split(omittingEmptySubsequences: false, whereSeparator: \.isNewline) }
+
     /// The lines, from 1, with mistakes that YAML's parsers describe in a way that nobody understands.
-    package var yamlMistakes: [(line: Int, message: String)] {
-        let lines = split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-        return lines.enumerated().compactMap { index, line in
+    var yamlMistakes: [(line: Int, message: String)] {
+        lines.enumerated().compactMap { index, line in
             let margin = line.prefix(while: \.isWhitespace)
             let isBlank = margin.count == line.count
             if !isBlank, margin.contains("\t") {

@@ -1,0 +1,38 @@
+import HoldfastAgents
+
+/// A condition on an argument under which a call needs a person's permission.
+enum ApprovalRule {
+    /// The rule as a schema that exactly these values fit. `{minimum: 10000}` says nothing about the type, and a rule
+    /// about one field nothing about the others: both come from the argument.
+    /// - Throws: For a rule that would let calls pass which it seems to stop.
+    static func schema(_ rule: JSONValue, of argument: JSONValue?) throws(ArgumentSchema.Mistake) -> JSONValue {
+        guard let argument else { return rule }
+        var members = rule.object ?? ["type": rule]
+        let type = argument.string ?? ArgumentSchema.typeName(argument.object ?? [:])
+        if let named = members["type"]?.string, named != type, !Set([named, type]).isSubset(of: ["integer", "number"]) {
+            throw .init(place: [], message: "the argument has the type \(type), so it is never of the type \(named)")
+        }
+        if members["items"] != nil {
+            throw .init(place: ["items"], message: "a rule cannot look at single elements; use minItems, or 'always'")
+        }
+        members["type"] = .string(type)
+        if type == "array" { members["items"] = anything }
+        guard type == "object" else { return .object(members) }
+        let known = argument["properties"]?.object ?? [:]
+        var fields = known.mapValues { _ in anything }
+        for (name, rule) in members["properties"]?.object ?? [:] {
+            guard let field = known[name] else {
+                let advice = Spelling.advice(for: name, in: known.keys.sorted())
+                throw .init(place: ["properties", name], message: "there is no such field; \(advice)")
+            }
+            do { fields[name] = try schema(rule, of: field) } catch {
+                throw .init(place: ["properties", name] + error.place, message: error.message)
+            }
+        }
+        members["properties"] = .object(fields)
+        return .object(members)
+    }
+
+    /// Every value fits.
+    static let anything: JSONValue = ["schema": [:], "optional": true]
+}

@@ -1,0 +1,32 @@
+/// A part of a YAML file, and the line where it begins.
+package struct FileNode: Sendable {
+    package enum Content: Sendable {
+        /// `isPlain`: written without quotes, so that `5` and `true` are not texts.
+        case scalar(String, isPlain: Bool)
+        case sequence([FileNode])
+        case mapping([Member])
+    }
+
+    package struct Member: Sendable {
+        package let name: String
+        package let line: Int
+        package let value: FileNode
+    }
+
+    package let line: Int
+    package let content: Content
+
+    package subscript(name: String) -> FileNode? {
+        guard case .mapping(let members) = content else { return nil }
+        return members.first { $0.name == name }?.value
+    }
+
+    package subscript(index: Int) -> FileNode? {
+        guard case .sequence(let elements) = content, elements.indices.contains(index) else { return nil }
+        return elements[index]
+    }
+
+    package var elements: [FileNode] { if case .sequence(let elements) = content { elements } else { [] } }
+    package var names: [String] { if case .mapping(let members) = content { members.map(\.name) } else { [] } }
+    package var text: String? { if case .scalar(let text, _) = content { text } else { nil } }
+}
