@@ -10,7 +10,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 target="${TARGET:-}" seconds="${SECONDS_EACH:-60}" input="${INPUT:-}"
-swift=("${SWIFT:-swift}" build --sanitize fuzzer --scratch-path .build/fuzz --product parser-fuzzer)
+swift=("${SWIFT:-swift}" build --configuration release -debug-info-format none --scratch-path .build/fuzz
+    --product parser-fuzzer)
 # libFuzzer handles crashes itself.
 export HOLDFAST_FUZZ=1 SWIFT_BACKTRACE=enable=no
 "${swift[@]}"
@@ -22,7 +23,7 @@ for parser in ${target:-$("$fuzzer")}; do
     mkdir -p "$FUZZ_FOLDER/inputs"
     if [[ -n "$input" ]]; then exec "$fuzzer" "$input" </dev/null; fi
     # The inputs that reached new code stay there for the next time.
-    if "$fuzzer" -max_total_time="$seconds" -print_funcs=0 -timeout=10 -rss_limit_mb=2048 -dict="$FUZZ_FOLDER/words" \
+    if "$fuzzer" -max_total_time="$seconds" -print_funcs=0 -timeout=10 -rss_limit_mb=2048 -len_control=100 \
         -artifact_prefix="$FUZZ_FOLDER/" "$FUZZ_FOLDER/inputs" </dev/null >"$FUZZ_FOLDER/log" 2>&1; then
         echo "$parser: $(tail -n 1 "$FUZZ_FOLDER/log")"
     else

@@ -1,8 +1,9 @@
 import Foundation
 import HoldfastProcess
+import HoldfastRuntime
 import Parsers
 
-// The program of scripts/fuzz.sh. Its main function is libFuzzer's, which calls these two functions.
+// The program of scripts/fuzz.sh. Its main function is libFuzzer's, which calls these functions.
 
 /// FUZZ_PARSER names it.
 private let parser: Parser = {
@@ -13,21 +14,16 @@ private let parser: Parser = {
     exit(name.isEmpty ? 0 : 2)
 }()
 
-/// Writes what libFuzzer begins with into the folder FUZZ_FOLDER: the samples as files, and their words, since it would
-/// take long to find `instructions:` by chance.
+private let mutator = WordMutator(samples: parser.samples)
+
+/// Writes the samples as files into the folder FUZZ_FOLDER, where libFuzzer begins with them.
 @_cdecl("LLVMFuzzerInitialize")
 public func prepare(_: UnsafeRawPointer, _: UnsafeRawPointer) -> CInt {
     let folder = URL(filePath: Environment.variable("FUZZ_FOLDER") ?? ".")
-    var words: Set<String> = []
     do {
         for (index, sample) in parser.samples.enumerated() {
             try Data(sample).write(to: folder.appending(path: "inputs/sample-\(index + 1)"))
-            let text = sample.map { $0 < 0x80 ? Character(UnicodeScalar($0)) : " " }
-            words.formUnion(text.split { !$0.isLetter && !$0.isNumber && !"_@-".contains($0) }.map { String($0) })
         }
-        let lines = words.filter { (2...40).contains($0.count) }.sorted().map { "\"\($0)\"\n" }
-        // libFuzzer takes no empty file.
-        try Data("# Words of the samples\n\(lines.joined())".utf8).write(to: folder.appending(path: "words"))
     } catch {
         print("cannot write to \(folder.path): \(error)")
         exit(2)
@@ -40,4 +36,17 @@ public func test(_ bytes: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let input = Array(UnsafeBufferPointer(start: bytes, count: count))
     if let breach = (try? parser.check(input)) ?? nil { fatalError(breach) }
     return 0
+}
+
+@_silgen_name("LLVMFuzzerMutate")
+private func mutateBytes(_ bytes: UnsafeMutablePointer<UInt8>, _ count: Int, _ capacity: Int) -> Int
+
+/// Changes a word in half of the inputs, and lets libFuzzer change bytes in the others.
+@_cdecl("LLVMFuzzerCustomMutator")
+public func mutate(_ bytes: UnsafeMutablePointer<UInt8>, _ count: Int, _ capacity: Int, _ seed: UInt32) -> Int {
+    var random = SeededGenerator(seed: UInt64(seed))
+    if Bool.random(using: &random) { return mutateBytes(bytes, count, capacity) }
+    let changed = mutator.changed(Array(UnsafeBufferPointer(start: bytes, count: count)), &random)
+    bytes.update(from: changed, count: min(changed.count, capacity))
+    return min(changed.count, capacity)
 }

@@ -14,14 +14,21 @@ extension Parser {
             [
                 "about: a test\nworkload:\n  kind: counter\n  keys: 4\n  lock-ttl: 500ms\ntopology:\n  nodes: 5\n"
                     + "  workers: 2\nfaults:\n  - fault: kill\n    on: node\n    every: 2s\n    for: 1s..2s\n"
-                    + "guarantees: [tokens, tenures]\nsometimes: [lease-lost]\nbudget:\n  seconds: 9\n"
+                    + "guarantees: [tokens, tenures]\nsometimes: [lease-lost]\nbudget:\n  seconds: 9\n",
+                scenario,
             ]
         ) { bytes in
-            _ = try Scenario(yaml: try String(given: bytes), name: "a", file: "a.yml")
+            var scenario = try Scenario(yaml: try String(given: bytes), name: "a", file: "a.yml")
+            scenario.budget.seconds = min(scenario.budget.seconds, 20)
+            _ = FaultPlan(scenario, seed: 1)
             return nil
         },
-        Parser("agent-file", [agent]) { bytes in
-            try ScratchFile.with(bytes) { path in _ = try AgentFile(path: path) }
+        Parser("agent-file", [agent, agentWithSets]) { bytes in
+            try ScratchFile.with(bytes) { path in
+                for tool in try AgentFile(path: path).description.tools ?? [] {
+                    _ = (try tool.parameters().json.text, try tool.approval())
+                }
+            }
             return nil
         },
         Parser("openapi", [openAPI]) { bytes in
@@ -69,6 +76,48 @@ extension Parser {
             arguments: {order: string}
         limits: {turns: 9, time: 1h, cost: 0.5}
         answer: {total: number}
+
+        """
+
+    private static let agentWithSets = """
+        name: clerk
+        model: {name: "anthropic:m", stream: false, api_key_env: KEY, options: {top_p: 0.5}}
+        price: {input: 1, output: 2}
+        limits: {tool_calls: 5, parallel_calls: 2, tokens: 900}
+        conversation: {memory_tokens: 4000, summarize: true}
+        tools:
+          - &job {name: a, description: A., job: tasks.a, queue: q, approve: always, approve_within: 1h}
+          - {<<: *job, name: b, arguments: {c: {type: array, items: {enum: [x, y]}, minItems: 1, maxItems: 2}}}
+          - {name: c, description: C., celery: tasks.c, broker: "redis://h/0", results: "redis://h/1", expires: 1m}
+          - name: d
+            description: D.
+            http: POST https://shop.example/{order}
+            headers: {Authorization: "Bearer ${TOKEN}"}
+            arguments: {order: {type: string, minLength: 1, maxLength: 9}, cents: {type: number, optional: true}}
+            effect: fenced
+            lock: order/{order}
+            approve: {cents: {minimum: 10, maximum: 20}}
+          - {name: e, description: E., agent: lawyer, takes_over: true}
+          - {mcp: "https://mcp.example/mcp", only: [f], effects: {f: pure}, trust_annotations: true}
+          - {ledger: bank, approve: [transfer]}
+          - values: notes/
+          - locks: order/
+          - jobs: [q]
+
+        """
+
+    /// Its description lists keywords for the fuzzer.
+    private static let scenario = """
+        about: \(FaultSpec.Kind.allCases.map(\.rawValue).joined(separator: " ")) jobs agents majority ring
+        workload: {kind: readers, concurrency: 2, backlog: 9, job-lease: 1s}
+        topology: {nodes: 3, workers: 1}
+        faults:
+          - &clock {fault: clock-forward, on: node-1, at: [1, 9], for: 1, by: 3}
+          - {<<: *clock, fault: stall, on: minority}
+          - {fault: pause, on: worker, every: 4, points: register.raised, for: 1..2}
+        guarantees: tokens
+        mutants: [fence-off]
+        budget: {drain: 5, recovery: 5}
 
         """
 

@@ -8,7 +8,12 @@ extension Parser {
         Parser("call", [#"["tasks.add", null, [1, "x", [2.5]], {"b": null}]"#, #"["f", null, [], {}]"#], call),
         Parser(
             "job", bytes: [job, compressedJob, result].map { fields in Array(fields.joined(separator: [10])) }, record),
-        Parser("cron", ["*/5 8-17 1,15 * mon-fri", "@every 15m", "0 0 29 feb *", "5/20 * * * sun"], cron),
+        Parser(
+            "cron",
+            [
+                "*/5 8-17 1,15 * mon-fri", "@every 15m", "0 0 29 feb *", "5/20 * * * sun", "59 22-2 L,15W * ?",
+                "0 0 * * fri#2,L1",
+            ], cron),
         Parser(
             "cron-entry",
             [
@@ -18,6 +23,10 @@ extension Parser {
         ) { bytes in
             let json = String(decoding: bytes, as: UTF8.self)
             _ = try StoredCronEntry(name: "a", json: json, due: nil)
+            return nil
+        },
+        Parser("stack-trace", ["  | Traceback (most recent call last):\n  | A: b", "Error: a\n at b\n}\nNode.js v20"]) {
+            _ = StackTrace(String(decoding: $0, as: UTF8.self)).reason
             return nil
         },
         Parser(
@@ -33,6 +42,7 @@ extension Parser {
         "status=finished", "origin=q", #"data=["f", null, [], {}]"#, "created_at=2026-01-01T00:00:00.000000Z",
         "timeout=180", #"meta={"progress": 0.5}"#, "retries_left=3", "retry_intervals=[1, 2]", "hf_token=4",
         #"dependency_ids=["a", "b"]"#, "group_id=g", "hf_rate_interval=0.5", "hf_rate_burst=2",
+        "rate_limit_key=k", "rate_limit_concurrency=2", "result_ttl=500", "failure_ttl=-1", "repeats_left=1",
     ].map { Array($0.utf8) }
     /// As RQ stores longer calls.
     private static let compressedJob = [
@@ -61,7 +71,7 @@ extension Parser {
         }
         if fields["type"] == nil {
             let record = try JobRecord(id: JobID(unchecked: "a"), fields: fields)
-            _ = (record.progress, try record.payload().summary)
+            _ = (record.progress, record.resultTTL?.seconds, try record.payload().summary)
         } else {
             let result = try JobResult(jobID: JobID(unchecked: "a"), entry: "1-1", fields: fields)
             _ = (try result.value(as: JSONValue.self), result.reason)
