@@ -186,6 +186,14 @@ import Testing
         #expect(info?.mode == "cluster")
     }
 
+    @Test(arguments: [("sentinel", "it is a Sentinel"), ("standalone", "needs Lua scripts")])
+    func aServerWithoutScriptsIsExplained(_ mode: String, _ cause: String) throws {
+        var handshake = Handshake(
+            try RedisConfiguration(url: "redis://a"), scripts: [RedisScript(name: "a", "return 1")])
+        _ = handshake.receive(.status("redis_version:7.0.15\r\nrun_id:4f\r\nredis_mode:\(mode)"))
+        #expect("\(handshake.receive(.error("ERR unknown command 'SCRIPT'")))".contains(cause))
+    }
+
     @Test func aServersEchoOfThePasswordIsNotRepeated() {
         let echo = RedisReply.error("ERR unknown command 'AUTH', with args beginning with: 's3cret'")
         let error = verdict([echo], password: "s3cret")

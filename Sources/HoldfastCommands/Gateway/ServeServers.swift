@@ -42,7 +42,7 @@ struct ServeServers {
         let client = RedisClient(store, scripts: JobScripts.all + AgentRuns.scripts, transport: transport)
         let result: Result<Void, any Error>
         do {
-            try await client.ready()
+            try await RQKeys.configured().checkServer(of: client)
             var locks: LockCluster?
             if var nodes {
                 // A renewal over HTTP needs a majority of the nodes that granted the lock.

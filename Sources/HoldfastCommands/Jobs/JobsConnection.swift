@@ -14,7 +14,7 @@ extension ConnectionOptions {
         let store = try storeConfiguration()
         let client = RedisClient(store, scripts: JobScripts.all + scripts, transport: try transport(to: [store]))
         do {
-            try await client.ready()
+            try await RQKeys.configured().checkServer(of: client)
             let value = try await body(client)
             await client.close()
             return value

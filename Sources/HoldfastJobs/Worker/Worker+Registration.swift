@@ -7,7 +7,12 @@ extension Worker {
     /// - Throws: ``JobsError`` with `nameInUse` or `redis`.
     func register() async throws(JobsError) {
         let left: Duration
-        do { left = try await sendRegistration() } catch { throw JobsError(error) }
+        do {
+            try await keys.checkServer(of: client)
+            left = try await sendRegistration()
+        } catch {
+            throw JobsError(error)
+        }
         guard left == .zero else {
             let seconds = (left.milliseconds + 999) / 1000
             throw JobsError(

@@ -85,6 +85,10 @@ struct Handshake {
         case (.script(let script), _) where script.needsRunID && info?.runID.isEmpty == true:
             return refuse(
                 "it does not allow INFO, which shows that a server was restarted: allow it, in an ACL with +info")
+        case (.script, .error) where info?.mode == "sentinel":
+            return refuse("it is a Sentinel, which stores no data: use the address of the primary")
+        case (.script, .error(let text)) where text.hasPrefix("ERR unknown command"):
+            return refuse("it has no command SCRIPT, and Holdfast needs Lua scripts: allow SCRIPT, EVAL and EVALSHA")
         case (.script(let script), .error(let text)): return refuse("the script \(script.name) was refused: \(text)")
         case (.script(let script), _):
             guard let digest = reply.text else { return refuse("SCRIPT LOAD gave no digest") }
