@@ -450,7 +450,7 @@ let package = Package(
     ]
 )
 
-// libFuzzer brings this program's main function, so it is a target only for `make fuzz`.
+// This program needs libFuzzer, so it is a target only for `make fuzz`.
 if Context.environment["HOLDFAST_FUZZ"] != nil {
     package.targets.append(
         .executableTarget(

@@ -3,7 +3,20 @@ import HoldfastProcess
 import HoldfastRuntime
 import Parsers
 
-// The program of scripts/fuzz.sh. Its main function is libFuzzer's, which calls these functions.
+/// The program of scripts/fuzz.sh. It hands over to libFuzzer, which calls the functions below.
+@main enum ParserFuzzer {
+    static func main() {
+        var (count, arguments) = (CommandLine.argc, CommandLine.unsafeArgv)
+        exit(runFuzzer(&count, &arguments) { test($0, $1) })
+    }
+}
+
+@_silgen_name("LLVMFuzzerRunDriver")
+private func runFuzzer(
+    _ count: UnsafeMutablePointer<CInt>,
+    _ arguments: UnsafeMutablePointer<UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>>,
+    _ test: @convention(c) (UnsafePointer<UInt8>?, Int) -> CInt
+) -> CInt
 
 /// FUZZ_PARSER names it.
 private let parser: Parser = {
