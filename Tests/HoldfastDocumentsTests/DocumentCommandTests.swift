@@ -40,6 +40,8 @@ import Testing
             #expect(try await run("search", "manuals", "secret").status == .exited(1))
             let many = try await run("search", "manuals", "-", "--json", input: "rinse\nnothing\n")
             #expect(many.output.split(separator: "\n").count == 2 && many.output.hasSuffix("[]\n"), "\(many)")
+            let wide = try await run("search", "manuals", "-", input: "r\0i\0n\0s\0e\0")
+            #expect(wide.status == .exited(2) && wide.error.contains("line 1 is not UTF-8"), "\(wide)")
 
             let script = directory + "/script.json"
             try #"{"turns": [{"say": "It weighs 12 kg [1]."}]}"#.write(

@@ -56,7 +56,7 @@ struct DocumentsSearch: AsyncParsableCommand {
             if passages.isEmpty { throw CommandFailure("nothing in \(collection.name) fits these words") }
             return
         }
-        while let question = readLine() {
+        try await GivenFile.eachLineOfInput { question in
             let passages = try await collection.search(question, limit: limit)
             if output.json {
                 try Output.standard.jsonLine(passages.map(PassageReport.init))

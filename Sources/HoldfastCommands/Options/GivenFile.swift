@@ -42,6 +42,22 @@ enum GivenFile {
         }
     }
 
+    /// Calls `body` with each line of standard input. Lines from a terminal or a pipe are passed on as they come, so
+    /// they must be UTF-8.
+    static func eachLineOfInput(_ body: (String) async throws -> Void) async throws {
+        if isatty(STDIN_FILENO) == 0, lseek(STDIN_FILENO, 0, SEEK_CUR) >= 0 {
+            let lines = try text("-").split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+            for line in lines.dropLast(lines.last == "" ? 1 : 0) { try await body(String(line)) }
+            return
+        }
+        for (index, line) in AnyIterator({ readLine() }).enumerated() {
+            guard !line.unicodeScalars.contains("\u{FFFD}"), !line.utf8.contains(0) else {
+                throw CommandFailure("standard input: line \(index + 1) is not UTF-8; convert it first", code: .usage)
+            }
+            try await body(line)
+        }
+    }
+
     /// For messages.
     static func name(_ path: String) -> String { path == "-" ? "standard input" : "'\(path)'" }
 }
