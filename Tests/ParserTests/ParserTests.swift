@@ -38,6 +38,7 @@ import Testing
         ),
         ("history", #"{"time":5,"process":1,"type":"invoke","f":"a","until":-9223372036854775808}"#),
         ("time", "11555551790000000.555524"),
+        ("worker-command", #"{"command": "stop-job", "job_id": "a\\"}"#),
         // Was read as UTF-16.
         ("json", "\0\"\u{7}\0\0\""),
         ("json", "[-8741234567890123456.78]"),

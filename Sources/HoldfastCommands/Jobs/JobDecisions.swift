@@ -27,7 +27,7 @@ private struct Targets: ParsableArguments {
                 if output.json {
                     try Output.standard.jsonLine(Report(id: id.text, done: done, dependents: dependents))
                 } else if !output.quiet {
-                    try Output.standard.line("\(id) \(done)\(Self.text(dependents))")
+                    try Output.standard.line("\(id.text.visible) \(done)\(Self.text(dependents))")
                 }
             }
         }

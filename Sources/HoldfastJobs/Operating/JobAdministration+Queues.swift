@@ -84,7 +84,7 @@ extension JobAdministration {
     public func failed(
         _ queue: QueueName, limit: Int = 100, offset: Int = 0
     ) async throws(JobsError) -> [FailedJob] {
-        let first = max(0, offset)
+        let first = min(max(0, offset), Int.max - 10_000)
         let last = first + min(max(1, limit), 10_000) - 1
         let reply = try await send(
             RedisCommand(

@@ -26,8 +26,7 @@ extension JobScripts {
                 if field(hash, 'status') == from then
                   local again = field(hash, 'ended_at') ~= '' and field(hash, 'enqueue_at_front_on_retry') == '1'
                   push(queue, job, again or field(hash, 'enqueue_at_front') == '1')
-                  local ttl = tonumber(field(hash, 'ttl'))
-                  if ttl and ttl > 0 then call('EXPIRE', hash, ttl) end
+                  startTTL(hash)
                   moved = moved + 1
                 end
               end

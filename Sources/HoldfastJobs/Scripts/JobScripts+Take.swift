@@ -104,8 +104,8 @@ extension JobScripts {
               local hash, token, executions = records .. job, 1, 1
               -- After an execution by Holdfast there is a token, even if the job was enqueued again since.
               if known[7] then
-                token = (tonumber(known[7]) or 0) + 1
-                executions = (tonumber(field(hash, 'hf_executions')) or 0) + 1
+                token = span(known[7], 0) + 1
+                executions = span(field(hash, 'hf_executions'), 0) + 1
               end
               call('HSET', hash, 'status', 'started', 'started_at', ISO, 'worker_name', worker,
                 'hf_token', int(token), 'hf_executions', int(executions), 'hf_execution', queue .. ':' .. execution)
@@ -118,7 +118,7 @@ extension JobScripts {
               if follows or counted[queue] then keep = '' end
               local rest = ''
               if known[7] or known[8] or keep ~= usualKeep or known[3] ~= usualTimeout then
-                rest = { known[3] or '', token, executions, tonumber(known[8]) or 0, tostring(keep) }
+                rest = { known[3] or '', token, executions, span(known[8] or '', 0), tostring(keep) }
               end
               out[filled + 1], out[filled + 2], out[filled + 3], out[filled + 4] = job, known[1], known[13] or '', rest
               filled = filled + 4

@@ -67,8 +67,7 @@ extension Lua {
             call('PERSIST', key)
           end
           push(queue, job, front)
-          local ttl = tonumber(field(hash, 'ttl'))
-          if ttl and ttl > 0 then call('EXPIRE', hash, ttl) end
+          startTTL(hash)
           return 'requeued'
         end
 

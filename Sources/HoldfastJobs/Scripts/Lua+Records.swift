@@ -1,5 +1,5 @@
 extension Lua {
-    /// `span(text, otherwise)` reads a TTL: whole seconds of at most ten digits, else `otherwise`. An invalid value in
+    /// `span(text, otherwise)` reads a TTL or a counter of at most ten digits, else `otherwise`. An invalid value in
     /// one record (`nan`, 1e999) must not fail the command for a whole batch.
     static let span = """
         local function span(text, otherwise)

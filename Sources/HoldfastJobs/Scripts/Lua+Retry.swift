@@ -6,7 +6,8 @@ extension Lua {
     /// - `settle.later` follows the ``RetryLater`` that the handler has thrown.
     static let retry = """
         local function later(queue, job, pause, front)
-          if pause <= 0 then
+          -- Python's JSON can hold NaN, which is no score: the job would be in no registry.
+          if pause <= 0 or pause ~= pause then
             push(queue, job, front)
             return 'requeued'
           end

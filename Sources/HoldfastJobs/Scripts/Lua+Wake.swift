@@ -59,8 +59,7 @@ extension Lua {
           local queue = field(hash, 'origin')
           call('ZREM', P .. ':deferred:' .. queue, child)
           push(queue, child, field(hash, 'enqueue_at_front') == '1')
-          local ttl = tonumber(field(hash, 'ttl'))
-          if ttl and ttl > 0 then call('EXPIRE', hash, ttl) end
+          startTTL(hash)
           return true
         end
         local function aside(job, status)

@@ -4,12 +4,9 @@ struct StackTrace {
 
     init(_ text: String) {
         var lines = text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }
-        while let last = lines.last, Self.footers.contains(where: last.hasPrefix) { lines.removeLast() }
+        if lines.last?.hasPrefix("Node.js v") == true { lines.removeLast() }
         self.lines = lines
     }
-
-    /// Node.js and Rust end each failure so.
-    private static let footers: [String] = ["Node.js v", "note: run with `RUST_BACKTRACE"]
 
     /// The line that names the error.
     var reason: String { String(ofPython ?? ofPanic ?? aboveCalls ?? lines.last ?? "") }
@@ -24,8 +21,11 @@ struct StackTrace {
         return lines[(start + 1)...].map { isBoxed ? $0.unboxed : $0 }.first { !$0.isIndented }
     }
 
-    /// Go names the error first.
-    private var ofPanic: Substring? { lines.first { $0.hasPrefix("panic: ") } }
+    /// Go names the error first, and Rust below its place in the source.
+    private var ofPanic: Substring? {
+        lines.first { $0.hasPrefix("panic: ") }
+            ?? lines.drop { !($0.contains(" panicked at ") && $0.hasSuffix(":")) }.dropFirst().first
+    }
 
     /// JavaScript, Java, .NET and Ruby list the calls below the error. Java's last list is that of the root cause.
     private var aboveCalls: Substring? {

@@ -45,12 +45,19 @@ enum RemoteCommand: Sendable, Hashable {
     }
 
     var encoded: [UInt8] {
-        switch self {
-        case .shutdown: Array(#"{"command": "shutdown"}"#.utf8)
-        case .killHorse: Array(#"{"command": "kill-horse"}"#.utf8)
-        case .stopJob(let job): Array(#"{"command": "stop-job", "job_id": "\#(job)"}"#.utf8)
-        case .stopExecution(let job, let execution):
-            Array(#"{"command": "stop-execution", "job_id": "\#(job)", "execution_id": "\#(execution)"}"#.utf8)
+        let members: KeyValuePairs<String, String> =
+            switch self {
+            case .shutdown: ["command": "shutdown"]
+            case .killHorse: ["command": "kill-horse"]
+            case .stopJob(let job): ["command": "stop-job", "job_id": job.text]
+            case .stopExecution(let job, let execution):
+                ["command": "stop-execution", "job_id": job.text, "execution_id": execution]
+            }
+        var json: [UInt8] = []
+        for (name, value) in members {
+            json += "\(json.isEmpty ? "{" : ", ")\"\(name)\": ".utf8
+            _ = JSONScalar.append(value, to: &json)
         }
+        return json + "}".utf8
     }
 }

@@ -206,6 +206,7 @@ import Testing
             let known = try #require(jobs.first { $0.id == first })
             #expect(known.reason == "ValueError: kaputt" && known.description == "f()" && known.endedAt != nil)
             #expect(try await JobAdministration(redis.client).failed(queue.name, limit: 1, offset: 1).count == 1)
+            #expect(try await JobAdministration(redis.client).failed(queue.name, offset: .max).isEmpty)
         }
     }
 

@@ -104,7 +104,7 @@ import Testing
                 + "\tat A.f(A.java:2)\n\t... 1 more\n", "Caused by: a.Inner: full"
         ),
         ("panic: full\n\ngoroutine 1 [running]:\nmain.main()\n\t/a.go:4 +0x25\n", "panic: full"),
-        ("thread 'main' panicked at a.rs:1:1:\nfull\nnote: run with `RUST_BACKTRACE=1` environment variable", "full"),
+        ("thread 'main' panicked at a.rs:1:1:\nfull\nstack backtrace:\n   0: a::main\nnote: details", "full"),
         ("Error: logged\n    at f (a.js:1:1)\ngiving up", "giving up"),
     ])
     func theReasonIsTheLineThatNamesTheError(_ failure: String, _ reason: String) throws {

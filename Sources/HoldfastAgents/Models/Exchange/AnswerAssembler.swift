@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastHTTP
+
 /// Reads the answers of one kind of API. A state machine without effects: each try begins with a fresh copy.
 protocol AnswerAssembler: Sendable {
     /// Adds the data of one event of a stream.

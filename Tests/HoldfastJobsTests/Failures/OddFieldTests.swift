@@ -1,0 +1,32 @@
+import HoldfastRedis
+import Testing
+
+@testable import HoldfastJobs
+
+/// The scripts read records that other producers have written. No value in them may lose a job or hold up others.
+@Suite(.timeLimit(.minutes(1))) struct OddFieldTests {
+    @Test func everyJobIsRetriedFailsAndIsRequeued() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let fields = [
+                "timeout", "ttl", "failure_ttl", "retry_intervals", "webhooks", "hf_token", "hf_executions",
+                "hf_crashes", "hf_retry_jitter",
+            ]
+            let values = ["", "None", "600.5", "nan", "inf", "9223372036854775807", "[NaN]", "[null]"]
+            for field in fields {
+                for value in values {
+                    let id = try await queue.enqueue("f", options: [.retry(RetryPolicy(maximum: 1))])
+                    _ = try await redis.text("HSET", "rq:job:\(id)", "\(field)", "\(value)")
+                }
+            }
+            let count = fields.count * values.count
+            for verdict in ["requeued", "failed"] {
+                let taken = try await redis.take(count, from: "q", lease: .seconds(60))
+                let verdicts = try await redis.complete(taken.map { ($0, .failure(reason: "no", retry: .policy)) })
+                #expect(verdicts == Array(repeating: verdict, count: count))
+            }
+            _ = try await JobAdministration(redis.client).requeueFailed(queue.name)
+            #expect(try await queue.counts().queued == count)
+        }
+    }
+}
