@@ -46,7 +46,7 @@ extension HoldfastCommand {
             if let text = ending.output {
                 do { try Output.standard.line(text) } catch { ending = Ending.of(error) }
             }
-            if let text = ending.complaint { try? Output.error.line(text) }
+            if let text = ending.complaint { try? Output.error.line(text.visible) }
             Foundation.exit(ending.code.rawValue)
         }
     }

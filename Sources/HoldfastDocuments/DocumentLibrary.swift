@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastProcess
 public import HoldfastRuntime
 
 /// A directory with collections of documents.
@@ -60,7 +61,7 @@ public struct DocumentLibrary: Sendable {
             try FileManager.default.createDirectory(
                 atPath: uploads, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         } catch {
-            throw DocumentError(.storage, "cannot make the directory \(uploads): \(error.localizedDescription)")
+            throw DocumentError(.storage, "cannot make the directory \(uploads): \(error.systemReason)")
         }
         let kind = IndexFile.Kind(
             applicationID: CollectionSchema.applicationID, version: CollectionSchema.version,
@@ -85,7 +86,7 @@ public struct DocumentLibrary: Sendable {
                 try FileManager.default.removeItem(atPath: path)
             }
         } catch {
-            throw DocumentError(.storage, "cannot remove the collection \(name): \(error.localizedDescription)")
+            throw DocumentError(.storage, "cannot remove the collection \(name): \(error.systemReason)")
         }
         return isThere
     }

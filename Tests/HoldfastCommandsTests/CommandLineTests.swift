@@ -176,4 +176,10 @@ struct CommandLineTests {
         #expect(try await child.error?.readAll() == [])
         #expect(await child.wait() == .exited(0))
     }
+
+    @Test func errorsHaveNoControlCharactersAndNameTheSystemsReason() async throws {
+        let missing = try await holdfast("cron", "load", "a\u{1B}[2J")
+        #expect(missing.error == "holdfast: cannot read 'a\\u{1b}[2J': No such file or directory\n")
+        #expect(try await holdfast("cron", "load", "/").error == "holdfast: cannot read '/': Is a directory\n")
+    }
 }

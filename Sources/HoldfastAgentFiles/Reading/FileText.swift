@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastProcess
 import HoldfastRuntime
 
 /// The text of a file as people save it: UTF-8 or UTF-16, with or without a byte-order mark, with any line ends.
@@ -21,7 +22,7 @@ enum FileText {
             defer { try? file.close() }
             data = try file.read(upToCount: maximumBytes + 1) ?? Data()
         } catch {
-            throw fail("the file cannot be read: \(error.localizedDescription)")
+            throw fail("the file cannot be read: \(error.systemReason)")
         }
         guard data.count <= maximumBytes else { throw fail("the file is longer than \(maximumBytes) bytes") }
         do {

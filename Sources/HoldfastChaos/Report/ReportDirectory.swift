@@ -1,5 +1,6 @@
 public import HoldfastHistory
 import Foundation
+import HoldfastProcess
 
 /// The files that a run leaves behind: `results.json`, `history.jsonl`, `junit.xml`, `report.html` and the scenario.
 public struct ReportDirectory: Sendable {
@@ -77,7 +78,7 @@ public struct ReportDirectory: Sendable {
     /// Makes the directory. Called before a run, it fails before the work is done.
     public func prepare() throws {
         do { try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true) } catch {
-            throw ChaosError("cannot make the directory \(path): \(error.localizedDescription)")
+            throw ChaosError("cannot make the directory \(path): \(error.systemReason)")
         }
         guard FileManager.default.isWritableFile(atPath: path) else {
             throw ChaosError("cannot write to the directory \(path)")
@@ -86,7 +87,7 @@ public struct ReportDirectory: Sendable {
 
     private func save(_ data: Data, as name: String) throws {
         do { try data.write(to: URL(fileURLWithPath: "\(path)/\(name)")) } catch {
-            throw ChaosError("cannot write \(path)/\(name): \(error.localizedDescription)")
+            throw ChaosError("cannot write \(path)/\(name): \(error.systemReason)")
         }
     }
 

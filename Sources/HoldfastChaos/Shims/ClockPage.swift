@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import HoldfastProcess
 import HoldfastRuntime
 import Synchronization
 
@@ -14,7 +15,7 @@ final class ClockPage: Sendable {
         self.path = path
         self.runtime = runtime
         do { try Data(count: 4096).write(to: URL(fileURLWithPath: path)) } catch {
-            throw ChaosError("cannot write \(path): \(error.localizedDescription)")
+            throw ChaosError("cannot write \(path): \(error.systemReason)")
         }
     }
 

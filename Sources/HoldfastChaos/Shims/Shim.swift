@@ -18,7 +18,7 @@ enum Shim {
         let source = "\(directory)/\(name).c"
         let library = "\(directory)/\(name).so"
         do { try Data(program.utf8).write(to: URL(fileURLWithPath: source)) } catch {
-            throw Failure(description: "\(source) cannot be written: \(error.localizedDescription)")
+            throw Failure(description: "\(source) cannot be written: \(error.systemReason)")
         }
         var command = Command(compiler, ["-shared", "-fPIC", "-O2", "-o", library, source])
         command.output = .null

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import HoldfastProcess
 
 /// `holdfast agent new`
 struct AgentNew: AsyncParsableCommand {
@@ -29,7 +30,7 @@ struct AgentNew: AsyncParsableCommand {
             throw CommandFailure(
                 exists
                     ? "\(path) exists already; give another name"
-                    : "\(path) cannot be written: \(error.localizedDescription)",
+                    : "\(path) cannot be written: \(error.systemReason)",
                 code: .usage)
         }
         try output.remark("Wrote \(path). Try: holdfast agent run \(path) \"What day is it?\"")

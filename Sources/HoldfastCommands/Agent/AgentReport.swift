@@ -23,7 +23,7 @@ struct AgentReport: Sendable {
         if case .finished(let end) = entry.event { self.end = end }
         switch form {
         case .answer:
-            if case .finished(let end) = entry.event { return end.text.map { [$0] } ?? [] }
+            if case .finished(let end) = entry.event { return end.text.map { [Output.standard.shown($0)] } ?? [] }
             return []
         case .steps: return (events.compactMap(text) + (own(entry.event).map { [$0] } ?? [])).map(\.visible)
         case .json:

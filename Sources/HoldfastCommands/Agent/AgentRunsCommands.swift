@@ -77,7 +77,7 @@ struct AgentShow: AsyncParsableCommand {
             }
         }
         let state = info.status.style.map { $0(info.status.rawValue, palette) } ?? info.status.rawValue
-        let reason = report.end?.explanation.map { ": \($0)" } ?? ""
+        let reason = report.end?.explanation.map { ": \($0.visible)" } ?? ""
         try Output.standard.line(
             "\(state)\(reason); the model read \(info.usage.input) tokens and wrote \(info.usage.output)")
     }

@@ -36,13 +36,17 @@ enum ChaosTable {
     }
 
     private static func write(_ judgement: Judgement, _ palette: Palette) throws {
-        if let doubt = judgement.doubt { try Output.standard.line("\n\(judgement.guarantee): unknown, \(doubt)") }
+        if let doubt = judgement.doubt {
+            try Output.standard.line("\n\(judgement.guarantee): unknown, \(doubt)".visible)
+        }
         for violation in judgement.violations.prefix(3) {
             try Output.standard.line()
-            try Output.standard.line(Style.red(violation.sentence, palette))
+            try Output.standard.line(Style.red(violation.sentence.visible, palette))
             try Output.standard.line("  from \(seconds(violation.from)) to \(seconds(violation.to))")
-            for operation in violation.operations { try Output.standard.line("    \(operation)") }
-            for fault in violation.faults { try Output.standard.line(Style.yellow("    fault: \(fault)", palette)) }
+            for operation in violation.operations { try Output.standard.line("    \(operation)".visible) }
+            for fault in violation.faults {
+                try Output.standard.line(Style.yellow("    fault: \(fault)".visible, palette))
+            }
         }
         let untold = judgement.violationCount - min(3, judgement.violations.count)
         if untold > 0, judgement.violationCount > 3 { try Output.standard.line("  and \(untold) more") }

@@ -70,6 +70,6 @@ struct CronRun: AsyncParsableCommand {
             (report, line) = (Report(event: "waiting", reason: reason), "waiting: \(reason)")
         }
         if json { return try Output.standard.jsonLine(report) }
-        if !quiet { try Output.error.line(line) }
+        if !quiet { try Output.error.line(line.visible) }
     }
 }

@@ -31,7 +31,7 @@ struct OutcomeReport: Encodable {
         if output.json {
             try Output.standard.json(self)
         } else if let result {
-            try Output.standard.line(result)
+            try Output.standard.line(Output.standard.shown(result))
         }
         if outcome != "finished" {
             throw CommandFailure("the job \(id) failed: \(failure ?? "no reason was recorded")")

@@ -68,7 +68,7 @@ struct WorkerReport: Sendable {
         let subject = line.job.map { " \($0)" } ?? line.worker.map { " \($0)" } ?? ""
         let attempt = line.attempt.map { $0 > 1 ? " (attempt \($0))" : "" } ?? ""
         let event = line.event == "trouble" ? "trouble, trying again" : line.event
-        return "\(event)\(subject)\(attempt)\(line.reason.map { ": \($0.visible)" } ?? "")"
+        return "\(event)\(subject)\(attempt)\(line.reason.map { ": \($0)" } ?? "")".visible
     }
 
     private static func line(_ event: WorkerEvent) -> Line? {

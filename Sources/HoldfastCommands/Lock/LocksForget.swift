@@ -60,7 +60,7 @@ struct LocksForget: AsyncParsableCommand {
         } else {
             if !output.quiet { for line in lines(sweep) { try Output.standard.line(line) } }
             for node in sweep.nodes {
-                if let failure = node.failure { try Output.error.line("\(node.server): \(failure.message)") }
+                if let failure = node.failure { try Output.error.line("\(node.server): \(failure.message.visible)") }
             }
             if sweep.nodes.contains(where: { $0.unwatched > 0 }) {
                 try output.remark(

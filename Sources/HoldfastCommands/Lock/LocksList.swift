@@ -60,7 +60,7 @@ struct LocksList: AsyncParsableCommand {
             for line in Self.lines(held, Palette(for: .standard)) { try Output.standard.line(line) }
             if !held.isComplete { try output.remark("There are more locks; list them with a larger --limit.") }
             for node in held.nodes {
-                if let failure = node.failure { try Output.error.line("\(node.server): \(failure.message)") }
+                if let failure = node.failure { try Output.error.line("\(node.server): \(failure.message.visible)") }
             }
         }
         if !held.sawMajority {

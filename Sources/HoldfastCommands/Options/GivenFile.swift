@@ -32,7 +32,7 @@ enum GivenFile {
                 bytes = try file.read(upToCount: maximumBytes + 1) ?? Data()
             }
         } catch {
-            throw CommandFailure("cannot read \(source): \(error.localizedDescription)", code: .usage)
+            throw CommandFailure("cannot read \(source): \(error.systemReason)", code: .usage)
         }
         guard bytes.count <= maximumBytes else {
             throw CommandFailure("\(source) is longer than the limit of \(maximumBytes >> 20) MiB", code: .usage)

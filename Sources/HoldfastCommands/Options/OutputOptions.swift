@@ -18,6 +18,6 @@ struct OutputOptions: ParsableArguments {
 
     /// Prints a remark for people, not a result. With --json and --quiet it prints nothing.
     func remark(_ text: String) throws {
-        if !json, !quiet { try Output.standard.line(text) }
+        if !json, !quiet { try Output.standard.line(text.visible) }
     }
 }

@@ -18,6 +18,9 @@ struct Output: Sendable {
     /// Whether a person reads it.
     var isTerminal: Bool { isatty(descriptor) == 1 }
 
+    /// A result as it is for programs, and without control characters for a person.
+    func shown(_ result: String) -> String { isTerminal ? result.visible : result }
+
     /// The size of the terminal; nil if that is unknown.
     var size: TerminalSize? {
         var size = winsize()

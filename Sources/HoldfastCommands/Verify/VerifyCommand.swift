@@ -170,7 +170,7 @@ struct VerifyCommand: AsyncParsableCommand {
     private func save(_ text: String, to path: String?) throws {
         guard let path else { return }
         do { try Data(text.utf8).write(to: URL(fileURLWithPath: path)) } catch {
-            throw CommandFailure("cannot write \(path): \(error.localizedDescription)")
+            throw CommandFailure("cannot write \(path): \(error.systemReason)")
         }
     }
 }

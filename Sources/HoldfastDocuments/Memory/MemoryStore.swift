@@ -1,5 +1,6 @@
 import Foundation
 import GRDB
+import HoldfastProcess
 public import HoldfastRuntime
 
 /// A file with facts that agents remember. Any number of processes on this machine can use it at the same time.
@@ -57,7 +58,7 @@ public final class MemoryStore: Sendable {
         in directory: String, embeddings: (any EmbeddingModel)? = nil, runtime: any Runtime = LiveRuntime()
     ) async throws(DocumentError) -> MemoryStore {
         do { try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true) } catch {
-            throw DocumentError(.storage, "cannot make the directory \(directory): \(error.localizedDescription)")
+            throw DocumentError(.storage, "cannot make the directory \(directory): \(error.systemReason)")
         }
         return MemoryStore(try await IndexFile("\(directory)/memory", kind, runtime: runtime), embeddings, runtime)
     }

@@ -18,7 +18,7 @@ struct ReadingPrograms: Sendable {
         let folder = FileManager.default.temporaryDirectory.appending(path: "holdfast-\(runtime.randomHex(bytes: 8))")
         defer { try? FileManager.default.removeItem(at: folder) }
         do { try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false) } catch {
-            throw DocumentError(.storage, "no temporary directory: \(error.localizedDescription)")
+            throw DocumentError(.storage, "no temporary directory: \(error.systemReason)")
         }
         // A profile of its own: two processes cannot share one.
         let arguments = [

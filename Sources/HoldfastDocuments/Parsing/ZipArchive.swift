@@ -1,5 +1,6 @@
 import CZlib
 import Foundation
+import HoldfastProcess
 
 /// The files in a ZIP archive: what Word, LibreOffice and makers of e-books save is one.
 struct ZipArchive {
@@ -19,7 +20,7 @@ struct ZipArchive {
     /// - Throws: ``DocumentError`` with `storage`, or with `unreadable` if it is no archive or cut off.
     init(_ path: String) throws {
         do { file = try FileHandle(forReadingFrom: URL(filePath: path)) } catch {
-            throw DocumentError(.storage, "cannot open \(path): \(error.localizedDescription)")
+            throw DocumentError(.storage, "cannot open \(path): \(error.systemReason)")
         }
         // The list of the files is at the end, before a comment of up to 64 KiB.
         let length = Int(try file.seekToEnd())
