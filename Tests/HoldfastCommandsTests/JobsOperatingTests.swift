@@ -303,7 +303,7 @@ struct JobsOperatingTests {
         ["worker", "q", "--handler", "f=no-such-program"], ["worker", "q", "--handler", "f='cat"],
         ["worker", "q", "--handler", "f=cat", "--handler", "f=cat"], ["worker", "q", "--handler", "holdfast.echo=cat"],
         ["pool", "q", "--workers", "0"], ["pool", "q", "--workers", "300"], ["pool", "q", "--lease", "1ms"],
-        ["pool", "q", "--name", "a b"], ["job"], ["job", "show"], ["job", "show", "a:b"], ["job", "cancel"],
+        ["pool", "q", "--name", "a b"], ["job"], ["job", "show"], ["job", "show", "a\tb"], ["job", "cancel"],
         ["queue", "pause"], ["queue", "pause", "q", "--all"], ["queue", "resume"],
         ["queue", "pause", "q", "--for", "0"],
         ["queue", "empty", "a,b"], ["job", "list", "--state", "gone"], ["failed", "requeue", "q"],
