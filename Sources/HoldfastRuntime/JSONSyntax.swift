@@ -79,7 +79,7 @@ package struct JSONSyntax {
         let rest = digits[whole.endIndex...]
         let isWhole = whole == "0" || !whole.isEmpty && whole.first != "0"
         let hasFraction = rest.first != "." || rest.dropFirst().first.map { "0123456789".contains($0) } == true
-        return isWhole && hasFraction && rest.first != "x" && Double(word) != nil
+        return isWhole && hasFraction && rest.first?.lowercased() != "x" && Double(word) != nil
     }
 
     private var before: Substring { text[..<rest.startIndex] }
