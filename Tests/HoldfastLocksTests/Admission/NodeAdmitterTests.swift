@@ -115,7 +115,7 @@ import Testing
                 let locks = try await LockCluster.connect(asGuest(configuration), patience: .milliseconds(500))
                 await locks.close()
             }
-            #expect("\(String(describing: refused))".contains("allow it with +info"))
+            #expect("\(String(describing: refused))".contains("in an ACL with +info"))
         }
     }
 
