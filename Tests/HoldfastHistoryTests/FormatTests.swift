@@ -179,6 +179,17 @@ import Testing
     @Test func aFileThatCannotBeOpenedIsAnError() {
         #expect(throws: HistoryError.self) { try HistoryWriter(path: "/proc/none/a.jsonl", client: "a", number: 0) }
     }
+
+    @Test func aHistoryThatLostEventsIsNotJudged() throws {
+        try withDirectory { directory in
+            let path = "\(directory)/a.jsonl"
+            try FileManager.default.createSymbolicLink(atPath: path, withDestinationPath: "/dev/full")
+            _ = try HistoryWriter(path: path, client: "a", number: 1).begin("read")
+            try FileManager.default.removeItem(atPath: path)
+            var reader = HistoryReader(directory: directory)
+            #expect { try reader.next() } throws: { "\($0)".contains("make room") }
+        }
+    }
 }
 
 extension Optional {

@@ -9,6 +9,10 @@ public struct LedgerCheck {
     /// - Parameter isDrained: Whether all requested transfers had enough time. A missing transfer then counts as lost.
     public static func judge(_ history: History, isDrained: Bool = true) -> Judgement {
         var check = LedgerCheck(history)
+        if check.initial.isEmpty || check.balances.isEmpty {
+            check.judgement.doubt("the ledger was not read before and after the run")
+            return check.judgement
+        }
         for event in history.witnessed(HistoryFunction.journal) { check.replay(event) }
         return check.finish(isDrained: isDrained)
     }
@@ -104,7 +108,6 @@ public struct LedgerCheck {
         judgement.count("money after", Int(after))
         judgement.count("accounts with a wrong balance", wrong.count)
         judgement.count("written from an outdated read", broken)
-        if initial.isEmpty || balances.isEmpty { judgement.doubt("the ledger was not read before and after the run") }
         return judgement
     }
 }

@@ -53,8 +53,8 @@ public enum LivenessCheck {
     private static func checkAnswers(_ history: History, _ limit: Duration, _ judgement: inout Judgement) {
         var late = 0
         for request in history.operations(HistoryFunction.seek) where !isDead(request, in: history) {
-            let deadline = request.invoked + (request.asked[1].number ?? 0) * 1_000_000 + limit.nanoseconds
-            if (request.completed ?? history.end) >= deadline {
+            let excess = (request.completed ?? history.end) - request.invoked - limit.nanoseconds
+            if excess >= 0, excess / 1_000_000 >= request.asked[1].number ?? 0 {
                 late += 1
                 judgement.accuse(
                     Violation(

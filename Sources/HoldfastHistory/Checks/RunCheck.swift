@@ -49,6 +49,7 @@ public enum RunCheck {
                 guard places.count < Int(run.asked[1].number ?? 0) else { continue }
                 incomplete += 1
                 accuse("completed with only \(places.count) of its effects", journal)
+            case nil where statuses.isEmpty && !isDrained: judgement.doubt("the runs were not read at the end")
             case nil:
                 lost += 1
                 judgement.accuse(Violation("the run \(run.key) is lost", [run], in: history))

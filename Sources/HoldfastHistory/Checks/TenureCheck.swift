@@ -24,7 +24,8 @@ public enum TenureCheck {
             // The one that ends last, of all and of the writers.
             var latest: Tenure?
             var latestWriter: Tenure?
-            for tenure in tenures.sorted(by: { $0.from < $1.from }) {
+            // A grant that arrives after the end of its lease, as after a pause, gives its client nothing to rely on.
+            for tenure in tenures.sorted(by: { $0.from < $1.from }) where tenure.from <= tenure.to {
                 let isReaders = tenure.acquisition.isReaders
                 if let earlier = isReaders ? latestWriter : latest, tenure.from < earlier.to {
                     overlaps += 1
@@ -54,6 +55,17 @@ public enum TenureCheck {
         var from: Int64
         var to: Int64
         var hasSeenEnd = false
+
+        mutating func record(_ operation: HistoryOperation) {
+            switch operation.f {
+            // A renewal in the background may be recorded after the release has begun.
+            case HistoryFunction.renew where !hasSeenEnd: to = max(to, operation.until ?? to)
+            case HistoryFunction.release:
+                to = min(to, operation.invoked)
+                hasSeenEnd = true
+            default: break
+            }
+        }
     }
 
     /// When clients were killed, by name: each is killed once.
@@ -88,17 +100,10 @@ public enum TenureCheck {
                 guard let from = operation.completed, let until = operation.until else { continue }
                 let tenure = Tenure(acquisition: operation, token: token, from: from, to: until)
                 tenures[name, default: []].append(tenure)
-            } else if var known = tenures[name] {
+            } else if let last = tenures[name]?.indices.last {
                 // One holder may have got the same token twice, too: then it is the one that had begun.
-                let place = known.lastIndex { $0.from <= operation.invoked } ?? known.count - 1
-                switch operation.f {
-                case HistoryFunction.renew: known[place].to = max(known[place].to, operation.until ?? known[place].to)
-                case HistoryFunction.release:
-                    known[place].to = min(known[place].to, operation.invoked)
-                    known[place].hasSeenEnd = true
-                default: break
-                }
-                tenures[name] = known
+                let place = tenures[name]?.lastIndex { $0.from <= operation.invoked } ?? last
+                tenures[name]?[place].record(operation)
             }
         }
         return Dictionary(grouping: tenures.values.joined(), by: \.acquisition.key)

@@ -31,7 +31,7 @@ public enum UpdateCheck {
                 continue
             }
             // What two increments reached, the final value lacks: the same loss, seen twice.
-            lost += max(doubled, done.count - Int(value))
+            lost += max(doubled, done.count - Int(max(0, value)))
             if value < done.count {
                 judgement.accuse(
                     Violation(

@@ -23,8 +23,7 @@ public struct History: Sendable, Hashable {
         }
         let start = events.map(\.time).min() ?? 0
         // Stable: what one writer wrote at the same nanosecond stays in its order.
-        var sorted = events.enumerated().sorted { ($0.element.time, $0.offset) < ($1.element.time, $1.offset) }
-            .map(\.element)
+        var sorted = events.sorted { $0.time < $1.time }
         for index in sorted.indices {
             sorted[index].index = index
             sorted[index].time -= start

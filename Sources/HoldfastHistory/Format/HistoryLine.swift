@@ -17,7 +17,7 @@ public enum HistoryLine {
     /// The events of a file that any tool has written.
     static func decode(text: String, of file: String) throws(HistoryError) -> [HistoryEvent] {
         let start = text.prefix(1000).filter { !$0.isWhitespace }
-        if start.hasPrefix("{:") || start.hasPrefix("[{:") {
+        if ["{:", "[{:", "#jepsen", "[#jepsen"].contains(where: start.hasPrefix) {
             throw HistoryError("\(file) is in EDN, as Jepsen writes it: convert it to JSON, for example with jet")
         }
         guard start.first == "[" else { return try decode(text.utf8, of: file) }

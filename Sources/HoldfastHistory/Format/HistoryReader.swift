@@ -10,9 +10,12 @@ public struct HistoryReader: Sendable {
     public init(directory: String) { self.directory = directory }
 
     /// The events written completely since the last call, in order of time.
-    /// - Throws: ``HistoryError`` for a line that is not an event.
+    /// - Throws: ``HistoryError`` for a line that is not an event, and if a writer has lost events.
     public mutating func next() throws(HistoryError) -> [HistoryEvent] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
+        if names.contains(where: { $0.hasSuffix(HistoryWriter.gapSuffix) }) {
+            throw HistoryError("events could not be written to \(directory): make room on its disk, and run again")
+        }
         var events: [HistoryEvent] = []
         for name in names.sorted() where name.hasSuffix(".jsonl") { events += try read(name) }
         return events.sorted { $0.time < $1.time }

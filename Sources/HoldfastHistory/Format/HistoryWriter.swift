@@ -24,6 +24,10 @@ public final class HistoryWriter: Sendable {
         var free: [(process: Int, since: Instant)] = []
     }
 
+    /// The ending of an empty file beside a history that lacks events.
+    static let gapSuffix: String = ".incomplete"
+
+    private let path: String
     private let descriptor: Int32
     private let client: String
     private let runtime: any Runtime
@@ -39,6 +43,7 @@ public final class HistoryWriter: Sendable {
     ) throws(HistoryError) {
         descriptor = Glibc.open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw HistoryError("cannot write \(path): \(String(cString: strerror(errno)))") }
+        self.path = path
         self.client = client
         self.runtime = runtime
         state = Mutex(State(next: number * 1_000_000))
@@ -111,14 +116,15 @@ public final class HistoryWriter: Sendable {
                 error: error, token: token, until: until?.nanoseconds, rounds: rounds, client: client))
     }
 
-    /// A full disk loses the event, not the program: the checkers find the gap.
+    /// A lost event could look like a violation, so the history is marked. An empty file still fits on a full disk.
     private func append(_ event: HistoryEvent) {
         state.withLock { state in
             var event = event
             event.index = state.index
             state.index += 1
             guard let line = try? HistoryLine.encode(event) else { return }
-            line.withUnsafeBytes { bytes in _ = Glibc.write(descriptor, bytes.baseAddress, bytes.count) }
+            let written = line.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
+            if written != line.count { mknod(path + Self.gapSuffix, S_IFREG | 0o600, 0) }
         }
     }
 }

@@ -79,6 +79,15 @@ public struct FencedRegister: SequentialModel {
         }
     }
 
+    /// A fence never falls.
+    public func isObsolete(_ step: Step, in state: State) -> Bool {
+        switch step {
+        case .read(_, let token), .write(_, let token): state.passing(token) == nil
+        case .raise(_, let token): state.passing(token) == nil
+        case .refused: false
+        }
+    }
+
     /// The step of an operation of a history; nil when it had no effect and tells nothing.
     static func step(_ operation: HistoryOperation) -> Step? {
         let hasKey = operation.asked.list != nil

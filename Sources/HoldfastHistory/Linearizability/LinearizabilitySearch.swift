@@ -13,9 +13,21 @@ public struct LinearizabilitySearch<Model: SequentialModel> {
         case undecided
     }
 
+    /// The steps that were taken, and their result. Its size depends on how many steps overlap, not on their number.
     private struct Configuration: Hashable {
-        var taken: Bits
+        /// The place of the latest call that was taken.
+        var furthest: Int
+        /// The places of earlier calls that were not taken.
+        var skipped: [Int]
         var state: Model.State
+    }
+
+    /// A step that was taken, with what is needed to take it back.
+    private struct Move {
+        var place: Int
+        var before: Configuration
+        /// An unanswered step that can no longer happen was dropped. Dropping it later would give the same result.
+        var isDrop: Bool
     }
 
     /// The calls and returns that are still to be passed, as a list from which a pair can be taken and put back.
@@ -43,6 +55,16 @@ public struct LinearizabilitySearch<Model: SequentialModel> {
             for (offset, moment) in moments.enumerated() where moment.isReturn { returns[moment.step] = offset + 1 }
             previous = self.steps.indices.map { $0 - 1 }
             next = self.steps.indices.map { $0 + 1 < self.steps.count ? $0 + 1 : Self.end }
+        }
+
+        func places(before limit: Int) -> [Int] {
+            var places: [Int] = []
+            var place = next[Self.head]
+            while place != Self.end, place < limit {
+                places.append(place)
+                place = next[place]
+            }
+            return places
         }
 
         mutating func lift(_ place: Int) {
@@ -78,52 +100,40 @@ public struct LinearizabilitySearch<Model: SequentialModel> {
         var required = steps.count { $0.ended != nil }
         if required == 0 { return .linearizable }
         var entries = Entries(steps)
-        var state = initial
-        var taken = Bits(count: steps.count)
+        var current = Configuration(furthest: Entries.head, skipped: [], state: initial)
         var tried: Set<Configuration> = []
-        var path: [(place: Int, before: Model.State)] = []
-        var place = entries.next[Entries.head]
+        var path: [Move] = []
+        // Nil if nothing is left to try in the current configuration.
+        var candidate: Int? = entries.next[Entries.head]
         while true {
-            precondition(place != Entries.end, "a step that has to be taken has a return in the list")
-            let step = entries.steps[place]
-            if step >= 0 {
-                guard budget > 0 else { return .undecided }
-                budget -= 1
-                if let after = model.apply(steps[step].step, to: state) {
-                    taken.insert(step)
-                    if tried.insert(Configuration(taken: taken, state: after)).inserted {
-                        path.append((place, state))
-                        state = after
-                        entries.lift(place)
-                        if steps[step].ended != nil { required -= 1 }
-                        if required == 0 { return .linearizable }
-                        place = entries.next[Entries.head]
-                        continue
-                    }
-                    taken.remove(step)
-                }
-                place = entries.next[place]
-            } else {
-                // This step has returned, and could not be placed anywhere before.
-                guard let (last, before) = path.popLast() else { return .impossible }
-                state = before
-                let step = entries.steps[last]
-                taken.remove(step)
-                if steps[step].ended != nil { required += 1 }
-                entries.unlift(last)
-                place = entries.next[last]
+            guard let place = candidate, entries.steps[place] >= 0 else {
+                // A step has returned, and could not be placed anywhere before.
+                guard let move = path.popLast() else { return .impossible }
+                current = move.before
+                if steps[entries.steps[move.place]].ended != nil { required += 1 }
+                entries.unlift(move.place)
+                candidate = move.isDrop ? nil : entries.next[move.place]
+                continue
             }
+            guard budget > 0 else { return .undecided }
+            budget -= 1
+            let step = steps[entries.steps[place]]
+            let isDrop = step.ended == nil && model.isObsolete(step.step, in: current.state)
+            // There is a next entry: a step that has to be taken has its return in the list.
+            candidate = isDrop ? nil : entries.next[place]
+            guard let state = isDrop ? current.state : model.apply(step.step, to: current.state) else { continue }
+            entries.lift(place)
+            let furthest = max(current.furthest, place)
+            let reached = Configuration(furthest: furthest, skipped: entries.places(before: furthest), state: state)
+            guard tried.insert(reached).inserted else {
+                entries.unlift(place)
+                continue
+            }
+            if step.ended != nil { required -= 1 }
+            if required == 0 { return .linearizable }
+            path.append(Move(place: place, before: current, isDrop: isDrop))
+            current = reached
+            candidate = entries.next[Entries.head]
         }
     }
-}
-
-/// A set of small numbers.
-private struct Bits: Hashable {
-    private var words: [UInt64]
-
-    init(count: Int) { words = Array(repeating: 0, count: (count + 63) / 64) }
-
-    mutating func insert(_ number: Int) { words[number / 64] |= 1 << UInt64(number % 64) }
-
-    mutating func remove(_ number: Int) { words[number / 64] &= ~(1 << UInt64(number % 64)) }
 }

@@ -5,6 +5,13 @@ public protocol SequentialModel: Sendable {
 
     /// The state after `step`. Nil if the step, with the answer that was recorded, cannot happen in `state`.
     func apply(_ step: Step, to state: State) -> State?
+
+    /// Whether `step` can happen neither in `state` nor in any later state. The search then stops trying it.
+    func isObsolete(_ step: Step, in state: State) -> Bool
+}
+
+extension SequentialModel {
+    public func isObsolete(_ step: Step, in state: State) -> Bool { false }
 }
 
 /// A step with the time of its beginning and end.
