@@ -79,6 +79,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.0"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
+        .package(url: "https://github.com/apple/swift-algorithms", from: "1.2.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.0"),
         .package(url: "https://github.com/groue/GRDB.swift", from: "7.10.0"),
@@ -188,6 +189,7 @@ let package = Package(
                 "HoldfastAgents", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastMeasurement", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources",
                 "HoldfastRuntime", "HoldfastYAML", log, nioCore, nioPosix,
+                .product(name: "Algorithms", package: "swift-algorithms"),
             ]),
         module(
             "HoldfastCommands",

@@ -134,4 +134,31 @@ import Testing
         #expect(page.utf8.count < 300_000, "\(page.utf8.count) bytes")
         #expect(page.contains("Locks, 12 of 30") && page.contains("Clients, 40 of 50"))
     }
+
+    @Test func theEndOfALongRunIsDrawnWithItsIncidents() throws {
+        var script = Script()
+        for index in Int64(1)...4500 { script.hold("a", "w1.1", token: index, from: index * 10, to: index * 10 + 3) }
+        script.hold("🔒", "w2.1", token: 1, from: 44_005, to: 46_000)
+        #expect(try outcome(script.events).page(command: "").contains("w2.1 believed to hold 🔒"))
+    }
+
+    @Test func aGuaranteeThatIsNoLongerNamedLosesItsVerdict() throws {
+        var script = Script()
+        for client in ["a", "b"] { script.hold("a", client, token: client == "a" ? 1 : 2, from: 10, to: 20) }
+        let first = try outcome(script.events)
+        var scenario = Scenario(name: "a", about: "b", workload: Workload(.counter))
+        scenario.guarantees = [.tokens]
+        #expect(first.result.verdict == .invalid)
+        #expect(first.result.judgedAgain(first.history, scenario).verdict == .valid)
+    }
+
+    @Test func anEventThatNeverHappenedIsAnErrorInJUnit() async throws {
+        var result = try outcome([]).result
+        (result.judgements, result.expected) = ([], [.leaseLost])
+        try await ChaosProgram.withDirectory { directory in
+            try ReportDirectory(directory).write(BatterySummary([result], []))
+            let text = try String(contentsOfFile: directory + "/junit.xml", encoding: .utf8)
+            #expect(text.contains("lease-lost\">\n      <error"), "\(text)")
+        }
+    }
 }

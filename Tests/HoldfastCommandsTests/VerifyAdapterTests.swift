@@ -95,10 +95,22 @@ struct VerifyAdapterTests {
             #expect(dead.error.contains("no such library"), "\(dead.error)")
             let chatty = try await verify("echo welcome; cat", nodes)
             #expect(chatty.error.contains("the adapter answered open with 'welcome'"), "\(chatty.error)")
+            let opening = #"read line; echo '{"id":1,"ok":{"protocol":1,"library":"odd"}}'; read line; "#
+            for (answer, cause) in [
+                (
+                    #"{"id":2,"error":{"kind":"failed","message":"NameError"}}"#,
+                    "even without faults (failed: NameError)"
+                ),
+                (#"{"id":2,"ok":{"lease":7}}"#, "\"lease\" is missing or wrong"),
+            ] {
+                let odd = try await verify(opening + "echo '\(answer)'", nodes)
+                #expect(odd.status == .exited(2) && odd.error.contains(cause), "\(odd)")
+            }
             // One that dies again and again in the run.
             let brief = try await verify(
                 #"read line; echo '{"id":1,"ok":{"protocol":1,"library":"brief","tokens":false}}'; "#
-                    + #"read line && echo '{"id":2,"ok":{"value":null}}'; read line && exit 4; cat"#, nodes)
+                    + #"read line && echo '{"id":2,"ok":{"value":null}}'; "#
+                    + #"read line && echo '{"id":3,"ok":{}}'; read line && exit 4; cat"#, nodes)
             #expect(brief.status == .exited(2), "\(brief)")
         }
     }

@@ -30,15 +30,15 @@ struct VerifyConnectionTests {
         try await withTemporaryDirectory { directory in
             try await certificate(in: directory)
             let ca = directory + "/cert.pem"
-            let secret = Self.durable + ["--requirepass", "open sesame"]
+            let secret = Self.durable + ["--requirepass", "open, sesame"]
             let tls = ["--tls-cert-file", ca, "--tls-key-file", directory + "/key.pem", "--tls-auth-clients", "no"]
             try await RedisServer.with(tls: true, tls + secret) { first in
                 try await RedisServer.with(secret) { second in
                     try await RedisServer.with(secret) { third in
                         let urls = [
-                            "rediss://:open%20sesame@localhost:\(first.port)",
-                            "unix://:open%20sesame@\(second.socketPath)",
-                            "redis://:open%20sesame@127.0.0.1:\(third.port)",
+                            "rediss://:open,%20sesame@localhost:\(first.port)",
+                            "unix://:open,%20sesame@\(second.socketPath)",
+                            "redis://:open,%20sesame@127.0.0.1:\(third.port)",
                         ]
                         _ = try await LockCluster.initialize(
                             try LockClusterConfiguration(urls: urls), maximumTTL: .seconds(20),

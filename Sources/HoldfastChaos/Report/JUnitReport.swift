@@ -2,10 +2,12 @@ import HoldfastHistory
 
 /// Verdicts in the XML that CI servers read: a suite for each run, a case for each guarantee.
 enum JUnitReport {
-    static func text(_ results: [ChaosResult], _ hunts: [MutantHunt]) -> String {
+    /// - Parameter gaps: What had to happen in one of the runs, but did not.
+    static func text(_ results: [ChaosResult], _ hunts: [MutantHunt], gaps: [String] = []) -> String {
         var lines = [#"<?xml version="1.0" encoding="UTF-8"?>"#, "<testsuites>"]
         for result in results { lines += suite(result) }
         if !hunts.isEmpty { lines += suite(hunts) }
+        if !gaps.isEmpty { lines += suite(gaps) }
         return (lines + ["</testsuites>", ""]).joined(separator: "\n")
     }
 
@@ -51,6 +53,17 @@ enum JUnitReport {
         return [head] + cases + ["  </testsuite>"]
     }
 
+    private static func suite(_ gaps: [String]) -> [String] {
+        let head = "  <testsuite name=\"all runs\" tests=\"\(gaps.count)\" failures=\"0\" errors=\"\(gaps.count)\">"
+        let cases = gaps.flatMap { gap in
+            [
+                "    <testcase classname=\"all runs\" name=\"\(escape(gap))\">",
+                "      <error message=\"it did not happen in any run\"/>", "    </testcase>",
+            ]
+        }
+        return [head] + cases + ["  </testsuite>"]
+    }
+
     /// For text and attributes; what XML cannot hold is left out.
     static func escape(_ text: String) -> String {
         text.unicodeScalars.reduce(into: "") { escaped, scalar in
@@ -60,7 +73,7 @@ enum JUnitReport {
             case ">": escaped += "&gt;"
             case "\"": escaped += "&quot;"
             case "\n", "\t": escaped.unicodeScalars.append(scalar)
-            case _ where scalar.value >= 0x20 && scalar.value != 0x7F && scalar.value < 0xFFFE:
+            case _ where scalar.value >= 0x20 && scalar.value != 0x7F && !(0xFFFE...0xFFFF).contains(scalar.value):
                 escaped.unicodeScalars.append(scalar)
             default: break
             }

@@ -1,3 +1,4 @@
+import Algorithms
 import Foundation
 import HoldfastHistory
 import HoldfastMeasurement
@@ -7,7 +8,6 @@ import HoldfastRuntime
 /// done to anybody and while something was.
 struct LatencyChart {
     private static let height = 200.0
-    private static let maximumDots = 4000
     /// Of a percentile something can be said when this many grants are above it.
     private static let evidence = 1.0
 
@@ -29,14 +29,14 @@ struct LatencyChart {
     init(_ history: History) {
         self.history = history
         plot = Plot(history)
+        // For each number of faults that have begun, the time until which one of them lasts.
+        let ends: [Int64] = history.faults.reductions(.min) { max($0, $1.ended ?? $1.began) }
         for acquisition in history.operations(HistoryFunction.acquire) where acquisition.outcome == .ok {
             guard let completed = acquisition.completed else { continue }
             let wait = Duration.nanoseconds(completed - acquisition.invoked)
             grants.append((completed, Double(wait.nanoseconds) / 1e6))
             all.waits.record(wait)
-            let isStruck = history.faults.contains {
-                $0.began <= completed && ($0.ended ?? $0.began) >= acquisition.invoked
-            }
+            let isStruck = ends[history.faults.partitioningIndex { $0.began > completed }] >= acquisition.invoked
             if isStruck { struck.waits.record(wait) } else { quiet.waits.record(wait) }
         }
         // Decades from a tenth of a millisecond up.
@@ -64,9 +64,8 @@ struct LatencyChart {
     private var grid: [String] { scale.map { Plot.rule(y: y($0)) } }
 
     private func overTime() -> String {
-        let step = max(1, grants.count / Self.maximumDots)
-        let dots = stride(from: 0, to: grants.count, by: step).map { index in
-            "M\(Plot.number(plot.x(grants[index].at))) \(Plot.number(y(grants[index].wait)))h0"
+        let dots = Plot.thinned(grants, weight: \.wait).map {
+            "M\(Plot.number(plot.x($0.at))) \(Plot.number(y($0.wait)))h0"
         }
         let marks =
             plot.bands(history, height: Self.height) + grid + ["<path class=\"dots\" d=\"\(dots.joined())\"/>"]
@@ -110,7 +109,7 @@ struct LatencyChart {
         }
         return Plot.chart(
             height: Self.height, label: "Waiting times by percentile", names: names, marks: marks,
-            axis: shown.map { (x($0) / Plot.width, "p\(Plot.number($0))") })
+            axis: shown.map { (x($0) / Plot.width, "p\(Plot.hundredths($0))") })
     }
 
     private func table() -> String {

@@ -1,3 +1,4 @@
+import Algorithms
 import Foundation
 import HoldfastHistory
 
@@ -29,9 +30,14 @@ struct Plot {
         }
     }
 
-    private static func hundredths(_ value: Double) -> String {
+    static func hundredths(_ value: Double) -> String {
         let rounded = (value * 100).rounded() / 100
         return rounded == rounded.rounded() ? String(Int(rounded)) : String(rounded)
+    }
+
+    /// At most 4000 marks, from the whole run, so that the page stays small. Among neighbours the heaviest stays.
+    static func thinned<Mark>(_ marks: [Mark], weight: (Mark) -> Double = { _ in 0 }) -> [Mark] {
+        marks.chunks(ofCount: (marks.count - 1) / 4000 + 1).compactMap { $0.max { weight($0) < weight($1) } }
     }
 
     /// A filled rectangle over a span of time, at least a pixel wide.
@@ -44,7 +50,7 @@ struct Plot {
 
     /// All faults, over the whole height.
     func bands(_ history: History, height: Double) -> [String] {
-        history.faults.prefix(Timeline.maximumMarks).map { fault in
+        Self.thinned(history.faults).map { fault in
             bar(
                 from: fault.began, to: fault.ended ?? fault.began, y: 0, height: height, style: "band",
                 title: "\(fault)")

@@ -1,3 +1,4 @@
+import Algorithms
 import HoldfastHistory
 import HoldfastRuntime
 
@@ -27,7 +28,7 @@ struct Recovery {
         func settled(after moment: Int64) -> Double? {
             var latest = moment
             for times in times.values where (times.first ?? .max) <= moment {
-                guard let next = times.first(where: { $0 > moment }) else { return nil }
+                guard let next = times[times.partitioningIndex { $0 > moment }...].first else { return nil }
                 latest = max(latest, next)
             }
             return Double(latest - moment) / 1e6

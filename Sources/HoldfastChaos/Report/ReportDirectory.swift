@@ -1,6 +1,7 @@
 public import HoldfastHistory
 import Foundation
 import HoldfastProcess
+import HoldfastRuntime
 
 /// The files that a run leaves behind: `results.json`, `history.jsonl`, `junit.xml`, `report.html` and the scenario.
 public struct ReportDirectory: Sendable {
@@ -25,14 +26,15 @@ public struct ReportDirectory: Sendable {
         try save(try Self.json(result), as: "results.json")
         try save(Data(JUnitReport.text([result], []).utf8), as: "junit.xml")
         try save(
-            Data(HTMLReport.text(result, history, command: "holdfast chaos replay \(path)").utf8), as: "report.html")
+            Data(HTMLReport.text(result, history, command: "holdfast chaos replay \(path.shellWord)").utf8),
+            as: "report.html")
     }
 
     /// Writes the summary of several runs.
     public func write(_ summary: BatterySummary) throws {
         try prepare()
         try save(try Self.json(summary), as: "battery.json")
-        try save(Data(JUnitReport.text(summary.results, summary.hunts).utf8), as: "junit.xml")
+        try save(Data(JUnitReport.text(summary.results, summary.hunts, gaps: summary.gaps).utf8), as: "junit.xml")
     }
 
     // MARK: - Reading
@@ -62,12 +64,13 @@ public struct ReportDirectory: Sendable {
     /// Judges the run again from its history. Without `results.json`, only the scenario's guarantees are judged.
     public func judgeAgain() throws -> (result: ChaosResult, history: History) {
         // A history can be long: what is missing beside it is told first.
-        guard FileManager.default.fileExists(atPath: "\(path)/results.json") else {
+        let earlier = FileManager.default.fileExists(atPath: "\(path)/results.json") ? try result() : nil
+        // A result that came from a history alone knows nothing of the history that is here now.
+        guard let earlier, earlier.judgement(ChaosResult.faultsHappened) != nil else {
             let scenario = try Scenario(file: "\(path)/scenario.yml")
             let history = try history()
             return (ChaosResult(scenario, judging: history), history)
         }
-        let earlier = try result()
         let scenario = try scenario()
         let history = try history()
         return (earlier.judgedAgain(history, scenario), history)

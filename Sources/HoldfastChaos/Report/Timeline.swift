@@ -9,7 +9,6 @@ struct Timeline {
     private static let maximumNodes = 9
     private static let maximumLocks = 12
     private static let maximumClients = 40
-    static let maximumMarks = 4000
     /// Colours of clients; then they come again.
     private static let colours = 8
     /// What is narrower than that is drawn as a stroke, many in one path, without words of its own.
@@ -101,7 +100,7 @@ struct Timeline {
     }
 
     private func faults() -> [String] {
-        history.faults.prefix(Self.maximumMarks).flatMap { fault in
+        Plot.thinned(history.faults).flatMap { fault in
             fault.target.split(separator: " ").compactMap { target in
                 (nodes[String(target)] ?? clients[String(target)]).map { row in
                     let seen = fault.confirmation.map { ": \($0)" } ?? ""
@@ -116,7 +115,7 @@ struct Timeline {
     private func tenures() -> [String] {
         var strokes: [String: [String]] = [:]
         var bars: [String] = []
-        for span in HeldSpan.all(in: history).prefix(Self.maximumMarks) {
+        for span in Plot.thinned(HeldSpan.all(in: history), weight: { Double($0.believed - $0.from) }) {
             let colour = clients[span.client]?.colour.map { "c\($0)" } ?? "c0"
             let style = span.ending == .unseen ? "bad" : colour
             for row in [locks[span.lock], clients[span.client]].compactMap({ $0 }) {
@@ -147,7 +146,7 @@ struct Timeline {
     }
 
     private func executions() -> [String] {
-        history.operations(HistoryFunction.run).prefix(Self.maximumMarks).compactMap { run in
+        Plot.thinned(history.operations(HistoryFunction.run)) { $0.completed == nil ? 1 : 0 }.compactMap { run in
             run.client.flatMap { clients[$0] }.map { row in
                 plot.bar(
                     from: run.invoked, to: run.completed ?? run.invoked, y: row.y + 6.5,

@@ -26,6 +26,12 @@ public struct BatterySummary: Sendable, Codable {
     /// The faults of all runs together, one entry for each form of each kind of fault.
     public var faults: [FaultTotal]
 
+    /// The events and faults that had to happen in one of the runs, but did not.
+    var gaps: [String] {
+        missing.flatMap { scenario, events in events.map { "\(scenario): \($0.rawValue)" } }.sorted()
+            + faults.filter(\.isMissing).map { $0.form.isEmpty ? $0.title : "\($0.title): \($0.form)" }
+    }
+
     public init(_ results: [ChaosResult], _ hunts: [MutantHunt]) {
         self.results = results
         self.hunts = hunts

@@ -72,8 +72,7 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     public func judgedAgain(_ history: History, _ scenario: Scenario) -> ChaosResult {
         var result = self
         let judged = Self.judge(history, scenario, isDrained: isDrained, faults)
-        let seen = Set(judged.map(\.guarantee))
-        result.judgements = judged + judgements.filter { !seen.contains($0.guarantee) }
+        result.judgements = judged + [Self.workIsDone, Self.faultsHappened].compactMap(judgement)
         let counts = Occurrence.allCases.map { ($0.rawValue, $0.count(in: history)) }
         result.occurrences = Dictionary(uniqueKeysWithValues: counts)
         result.verdict = result.judgements.map(\.verdict).combined
@@ -96,9 +95,11 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     /// The judgement of a guarantee; nil if it was not judged.
     public func judgement(_ guarantee: String) -> Judgement? { judgements.first { $0.guarantee == guarantee } }
 
+    private static let workIsDone: String = "all work is done in time"
+
     /// All work that was asked for must end, also after faults, and so must who does it.
     private static func judgeWork(isDrained: Bool, _ progress: WorkloadProgress, stuck: [String]) -> Judgement {
-        var judgement = Judgement("all work is done in time")
+        var judgement = Judgement(workIsDone)
         // A queue that is empty because it lost jobs is not done.
         let missing = max(0, progress.asked - progress.applied - progress.waiting - progress.failed)
         judgement.figures = [
@@ -146,7 +147,10 @@ extension Guarantee {
         case .acceptance: AcceptanceCheck.judge(history)
         case .updates: UpdateCheck.judge(history)
         case .ledger: LedgerCheck.judge(history, isDrained: isDrained)
-        case .linearizability: LinearizabilityCheck.judge(history)
+        case .linearizability:
+            // A long run needs more steps even if nothing overlaps.
+            LinearizabilityCheck.judge(
+                history, budget: LinearizabilityCheck.standardBudget + 4 * history.operations.count)
         // Scenarios that were written before agents had durable runs name their guarantee so.
         case .jobs where !history.operations(HistoryFunction.start).isEmpty:
             RunCheck.judge(history, isDrained: isDrained)

@@ -66,7 +66,7 @@ public struct ChaosRun: Sendable {
             return outcome
         } catch {
             try? await tools.kernel?.close()
-            throw error
+            throw (error as? ChaosError)?.quoting(logs: "\(directory)/logs") ?? error
         }
     }
 

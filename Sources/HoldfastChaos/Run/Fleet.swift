@@ -65,7 +65,7 @@ final class Fleet: Sendable {
             if done { return }
             // A worker that ends by itself, or crashes, again and again, would only be hidden by replacing it.
             if status != .signalled(Signal.kill.rawValue) {
-                throw ChaosError("the worker \(name) ended by itself (\(status)): see its log")
+                throw ChaosError("the worker \(name) ended by itself (\(status))")
             }
         }
     }

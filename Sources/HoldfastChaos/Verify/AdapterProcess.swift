@@ -60,14 +60,29 @@ struct AdapterProcess {
         let limit = limit ?? .milliseconds(request.deadline)
         request.deadline = limit.milliseconds
         let line = try await exchange(request, within: limit)
-        guard let reply = try? JSONDecoder().decode(AdapterReply.self, from: Data(line.utf8)) else {
-            throw Broken(description: "the adapter answered \(request.op.rawValue) with '\(line.prefix(200))'")
+        let reply: AdapterReply
+        do { reply = try JSONDecoder().decode(AdapterReply.self, from: Data(line.utf8)) } catch {
+            throw Broken(
+                description: "the adapter answered \(request.op.rawValue) with '\(line.prefix(200))': "
+                    + Self.mistake(error))
         }
         if let failure = reply.error, reply.id == asked { throw failure }
         guard let answer = reply.ok, reply.id == asked else {
             throw Broken(description: "the adapter answered question \(asked) with '\(line.prefix(200))'")
         }
         return answer
+    }
+
+    private static func mistake(_ error: any Error) -> String {
+        let field: (any CodingKey)? =
+            switch error as? DecodingError {
+            case .keyNotFound(let key, _): key
+            case .dataCorrupted(let context), .typeMismatch(_, let context), .valueNotFound(_, let context):
+                context.codingPath.last
+            default: nil
+            }
+        return field.map { "\"\($0.stringValue)\" is missing or wrong; see docs/other-locks.md" }
+            ?? "an answer is one line of JSON with whole numbers; write anything else to standard error"
     }
 
     private mutating func exchange(_ request: AdapterRequest, within limit: Duration) async throws -> String {

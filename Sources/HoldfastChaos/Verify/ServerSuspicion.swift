@@ -45,11 +45,13 @@ public struct ServerSuspicion: Sendable, Hashable, CustomStringConvertible {
                 for (kind, sentence) in try await doubts(client, info) {
                     report.suspicions.append(ServerSuspicion(kind: kind, node: node, sentence: sentence))
                 }
-                if let earlier = seen[info.runID] {
+                // Other libraries may work for a user who must not call INFO.
+                let identity = info.runID.isEmpty ? server.address.description : info.runID
+                if let earlier = seen[identity] {
                     let sentence = "it is the same server as node-\(earlier)"
                     report.suspicions.append(ServerSuspicion(kind: .repeated, node: node, sentence: sentence))
                 }
-                seen[info.runID] = node
+                seen[identity] = node
             } catch {
                 let sentence = "it does not answer (\(error.message))"
                 report.suspicions.append(ServerSuspicion(kind: .silent, node: node, sentence: sentence))
@@ -64,8 +66,8 @@ public struct ServerSuspicion: Sendable, Hashable, CustomStringConvertible {
     ) async throws(RedisError) -> [(Kind, String)] {
         var doubts: [(Kind, String)] = []
         if info.mode != "standalone" { doubts.append((.mode, "it runs as \(info.mode), not as a server of its own")) }
-        let replication = try await client.send(RedisCommand("INFO", "replication").idempotent).text ?? ""
-        if replication.contains("role:slave") {
+        let replication = RedisCommand("INFO", "replication").idempotent
+        if !info.runID.isEmpty, try await client.send(replication).text?.contains("role:slave") == true {
             doubts.append((.replica, "it is a replica, which forgets locks at a failover"))
         }
         let size = try await client.send(RedisCommand("DBSIZE").idempotent).integer ?? 0

@@ -17,7 +17,8 @@ public struct StoreExamination: Sendable, Hashable {
         do throws(RedisError) {
             let info = try await client.ready(within: .seconds(5))
             examination.version = info.version
-            for section: RedisArgument in ["replication", "memory"] {
+            // A server without a version has refused INFO.
+            for section: RedisArgument in ["replication", "memory"] where !info.version.isEmpty {
                 let text = try await client.send(RedisCommand("INFO", section).idempotent).text ?? ""
                 examination.doubts += doubts(ServerInfo.fields(of: text))
             }

@@ -36,6 +36,9 @@ final class Tunnels: Sendable {
         parts.host = "127.0.0.1"
         parts.port = port
         parts.path = "/\(configuration.database)"
+        let promises = [("eviction", configuration.neverEvicts), ("failover", configuration.neverFailsOver)]
+            .filter(\.1).map { URLQueryItem(name: $0.0, value: "never") }
+        parts.queryItems = promises.isEmpty ? nil : promises
         guard let plain = parts.string else { throw ChaosError("the URL of \(configuration) cannot be written") }
         return plain
     }

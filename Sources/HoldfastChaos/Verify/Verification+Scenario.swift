@@ -9,7 +9,7 @@ extension Verification {
         scenario.topology.nodes = options.nodes.count
         scenario.topology.workers = options.clients
         scenario.budget.seconds = options.seconds
-        scenario.workload.lockTTL = .milliseconds(800)
+        scenario.workload.lockTTL = Self.lockTTL
         scenario.workload.keys = 2
         // An adapter does one thing at a time.
         if library != nil { scenario.workload.concurrency = 1 }

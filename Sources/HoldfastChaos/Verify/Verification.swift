@@ -45,6 +45,7 @@ public struct Verification: Sendable {
     }
 
     static let lockPrefix = "holdfast-verify/"
+    static let lockTTL: Duration = .milliseconds(800)
 
     let options: Options
     let runtime: any Runtime
@@ -72,7 +73,7 @@ public struct Verification: Sendable {
             return outcome
         } catch {
             await tunnels.close()
-            throw Self.explain(error, logs: "\(directory)/run/logs")
+            throw error
         }
     }
 
@@ -117,29 +118,26 @@ public struct Verification: Sendable {
         var process = try await AdapterProcess.start(adapter, log: log, runtime: runtime)
         do {
             let answer = try await process.open(nodes: chaos.nodes ?? [], store: chaos.store ?? "")
+            try await Self.tryLock(with: &process)
             await process.stop()
             return Library(name: answer.library ?? "", issuesTokens: answer.tokens ?? false)
         } catch {
             await process.stop()
-            throw ChaosError("\(error)\(Self.tail(of: log))")
+            throw ChaosError("\(error)").quoting(log: log)
         }
     }
 
-    // MARK: - Explaining
-
-    /// What processes of the run wrote last is gone with its directory, and is what explains why they ended.
-    private static func explain(_ error: any Error, logs: String) -> any Error {
-        guard var error = error as? ChaosError else { return error }
-        let names = ((try? FileManager.default.contentsOfDirectory(atPath: logs)) ?? []).sorted()
-        for name in names where error.description.contains("worker \(name.dropLast(4)) ") {
-            error.description += tail(of: "\(logs)/\(name)")
+    /// Takes and releases a lock once. An adapter that cannot do this would otherwise look like a lock that hangs.
+    private static func tryLock(with process: inout AdapterProcess) async throws {
+        var request = AdapterRequest(.acquire)
+        (request.lock, request.ttl) = (lockPrefix + RegisterWork.counter(1), lockTTL.milliseconds)
+        do {
+            request.lease = try await process.ask(request).lease
+            (request.op, request.ttl) = (.release, nil)
+            _ = try await process.ask(request)
+        } catch let failure as AdapterReply.Failure {
+            guard failure.kind == .invalid || failure.kind == .failed else { return }
+            throw ChaosError("the adapter cannot \(request.op.rawValue) a lock even without faults (\(failure))")
         }
-        return error
-    }
-
-    private static func tail(of log: String) -> String {
-        let text = FileManager.default.contents(atPath: log).map { String(decoding: $0, as: UTF8.self) } ?? ""
-        let lines = text.split(separator: "\n").suffix(5).map { "\n    \($0)" }
-        return lines.isEmpty ? "" : ". It wrote last:\(lines.joined())"
     }
 }

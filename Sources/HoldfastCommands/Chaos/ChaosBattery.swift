@@ -30,8 +30,8 @@ struct ChaosBattery {
     /// Runs a mutant until it is found, which it must be.
     mutating func hunt(_ mutant: Mutant, in scenario: Scenario, file: String, from seed: UInt64) async throws {
         var hunt = MutantHunt(mutant: mutant, scenario: scenario.name)
-        for seed in seed..<seed + Self.attempts where !hunt.isFound {
-            let result = try await suffer(scenario, file: file, seed: seed, mutant: mutant)
+        for attempt in 0..<Self.attempts where !hunt.isFound {
+            let result = try await suffer(scenario, file: file, seed: seed &+ attempt, mutant: mutant)
             hunt.runs += 1
             // Work that was not done in time shows no harm: a checker that is blind to it must not pass.
             let harm = result.judgements.first {

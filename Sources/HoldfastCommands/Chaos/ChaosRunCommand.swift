@@ -68,6 +68,10 @@ struct ChaosRunCommand: AsyncParsableCommand {
         for file in files {
             var scenario = try Scenario(file: file)
             if let seconds { scenario.budget.seconds = seconds.count }
+            // Files of two folders may have one name. Their reports must not replace each other.
+            if scenarios.contains(where: { $0.scenario.name == scenario.name }) {
+                scenario.name += ".\(scenarios.count + 1)"
+            }
             scenarios.append((file, scenario))
         }
         for mutant in hunted where !scenarios.contains(where: { $0.scenario.mutants.map(\.rawValue).contains(mutant) })
@@ -77,8 +81,8 @@ struct ChaosRunCommand: AsyncParsableCommand {
         }
         var battery = try ChaosBattery(output: output, report: report, program: try OwnProgram.path())
         for (file, scenario) in scenarios {
-            for seed in seed..<seed + UInt64(seeds) {
-                try await battery.run(scenario, file: file, seed: seed, mutant: mutant.flatMap(Mutant.init))
+            for run in 0..<UInt64(seeds) {
+                try await battery.run(scenario, file: file, seed: seed &+ run, mutant: mutant.flatMap(Mutant.init))
             }
             for mutant in scenario.mutants where mutants || hunted.contains(mutant.rawValue) {
                 try await battery.hunt(mutant, in: scenario, file: file, from: seed)

@@ -16,7 +16,7 @@ final class ChaosView: Sendable {
         self.seconds = seconds
     }
 
-    /// A watcher cannot throw; a closed pipe shows when the verdict is written.
+    /// A watcher cannot throw; a full disk shows when the verdict is written.
     func show(_ snapshot: ChaosSnapshot) {
         let second = snapshot.elapsed.components.seconds
         let isNewSecond = lastSecond.withLock { last in

@@ -15,7 +15,7 @@ struct ChaosWorkerCommand: AsyncParsableCommand {
 
     /// As the run tells its processes.
     static var nodes: [String] {
-        (Environment.variable(ChaosWorker.nodesVariable) ?? "").split(separator: ",").map(String.init)
+        NodeList(Environment.variable(ChaosWorker.nodesVariable) ?? "").urls.filter { !$0.isEmpty }
     }
 
     func run() async throws {

@@ -53,6 +53,7 @@ struct NodeExamination {
         if let first = examination.doubts.first, !force {
             throw CommandFailure("the store \(store): \(first). Nothing was written; --force continues anyway")
         }
+        if examination.version.isEmpty { return "; values on a store that forbids INFO, so it was not checked" }
         return "; values on a store of version \(examination.version)"
     }
 

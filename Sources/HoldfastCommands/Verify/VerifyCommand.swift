@@ -84,7 +84,7 @@ struct VerifyCommand: AsyncParsableCommand {
     func run() async throws { try await judging(verify) }
 
     private func verify() async throws {
-        for path in [junit, html, history].compactMap(\.self) { try Self.checkWritable(path) }
+        try OutputFile.check([junit, html, history].compactMap(\.self))
         let nodes = try connection.nodeConfigurations()
         let urls = try connection.nodeURLs()
         let store = try connection.storeURL().map { try RedisConfiguration(url: $0) }
@@ -122,14 +122,15 @@ struct VerifyCommand: AsyncParsableCommand {
     }
 
     private func finish(_ outcome: ChaosRun.Outcome) throws {
-        try save(outcome.junit, to: junit)
-        try save(outcome.page(command: repetition), to: html)
-        if let history { try outcome.history.write(to: history) }
         if output.json {
             try Output.standard.json(outcome.result)
         } else {
             try ChaosTable.write(outcome.result, quiet: output.quiet)
         }
+        // After the verdict, so that a full disk does not hide it.
+        if let junit { try OutputFile.write(outcome.junit, to: junit) }
+        if let html { try OutputFile.write(outcome.page(command: repetition), to: html) }
+        if let history { try outcome.history.write(to: history) }
         if outcome.result.verdict != .valid { throw ArgumentParser.ExitCode(outcome.result.verdict.exitStatus) }
     }
 
@@ -150,27 +151,4 @@ struct VerifyCommand: AsyncParsableCommand {
         return words.joined(separator: " ")
     }
 
-    /// A run takes a while: that its result cannot be kept must show before it.
-    private static func checkWritable(_ path: String) throws(CommandFailure) {
-        let files = FileManager.default
-        var isDirectory: ObjCBool = false
-        let exists = files.fileExists(atPath: path, isDirectory: &isDirectory)
-        let folder = URL(fileURLWithPath: path).deletingLastPathComponent().path
-        let reason: String? =
-            if exists {
-                isDirectory.boolValue ? "it is a directory" : files.isWritableFile(atPath: path) ? nil : "no permission"
-            } else if !files.fileExists(atPath: folder) {
-                "there is no directory \(folder)"
-            } else {
-                files.isWritableFile(atPath: folder) ? nil : "no permission to write to \(folder)"
-            }
-        if let reason { throw CommandFailure("cannot write \(path): \(reason)", code: .usage) }
-    }
-
-    private func save(_ text: String, to path: String?) throws {
-        guard let path else { return }
-        do { try Data(text.utf8).write(to: URL(fileURLWithPath: path)) } catch {
-            throw CommandFailure("cannot write \(path): \(error.systemReason)")
-        }
-    }
 }

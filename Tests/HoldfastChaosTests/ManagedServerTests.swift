@@ -1,0 +1,28 @@
+import HoldfastCluster
+import HoldfastRedis
+import Testing
+
+@testable import HoldfastChaos
+
+/// Verifying on servers that tell little about themselves.
+@Suite(.timeLimit(.minutes(1))) struct ManagedServerTests {
+    @Test func aTunnelKeepsThePromisesOfItsURL() async throws {
+        let tunnels = Tunnels(tls: nil)
+        let plain = try RedisConfiguration(url: try await tunnels.url(for: "unix:///a?eviction=never&failover=never"))
+        await tunnels.close()
+        #expect(plain.neverEvicts && plain.neverFailsOver)
+    }
+
+    @Test func serversWithoutINFOAreAccepted() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 2) { cluster in
+            let servers = try cluster.storeURLs.map { try RedisConfiguration(url: $0) }
+            for server in servers {
+                let client = RedisClient(server)
+                try await client.send(RedisCommand("ACL", "SETUSER", "default", "-info"))
+                await client.close()
+            }
+            #expect(await StoreExamination.of(servers[0], transport: NIOTransport()).silence == nil)
+            #expect(await ServerSuspicion.examine(servers, transport: NIOTransport()).suspicions.isEmpty)
+        }
+    }
+}
