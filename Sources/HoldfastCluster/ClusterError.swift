@@ -1,4 +1,5 @@
 import Glibc
+import HoldfastRuntime
 
 /// The error of a local cluster. Each description says in one sentence what happened and what to do.
 public enum ClusterError: Error, Sendable, Hashable, CustomStringConvertible {
@@ -37,11 +38,12 @@ public enum ClusterError: Error, Sendable, Hashable, CustomStringConvertible {
         case .inUse(let path, let holder):
             "the cluster directory '\(path)' is in use by \(holder); stop it first or choose another with --dir"
         case .running(let path):
-            "a cluster runs in '\(path)'; stop it with 'holdfast cluster down --dir \(path)' or choose another --dir"
+            "a cluster runs in '\(path)'; stop it with 'holdfast cluster down --dir \(path.shellWord)' "
+                + "or choose another --dir"
         case .differs(let path, let what):
             "the cluster in '\(path)' has \(what); give the same numbers, or choose another --dir"
         case .noCluster(let path):
-            "there is no cluster in '\(path)'; start one with 'holdfast cluster up --dir \(path)'"
+            "there is no cluster in '\(path)'; start one with 'holdfast cluster up --dir \(path.shellWord)'"
         case .unreadableState(let path, let reason):
             "the cluster's state file '\(path)' cannot be read (\(reason)); stop its servers and remove the file"
         case .didNotStart(let member, let reason, let log):

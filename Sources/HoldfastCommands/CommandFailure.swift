@@ -17,6 +17,11 @@ struct CommandFailure: Error, Hashable {
 /// An error of another room whose description is such a sentence already.
 protocol ExplainedFailure: Error, CustomStringConvertible {
     var exitCode: ExitCode { get }
+    var sentence: String { get }
+}
+
+extension ExplainedFailure {
+    var sentence: String { description }
 }
 
 extension ClusterError: ExplainedFailure {
@@ -31,6 +36,18 @@ extension ClusterError: ExplainedFailure {
 }
 
 extension RedisError: ExplainedFailure {
+    var sentence: String { description + advice }
+
+    /// The next step for a server that refuses writes, as a line of its own.
+    var advice: String {
+        switch serverPrefix {
+        case "READONLY": "\nThe server is a replica: give the URL of its primary."
+        case "OOM": "\nThe server's memory is full: delete data, or raise its maxmemory."
+        case "NOREPLICAS": "\nThe server has fewer replicas than its min-replicas-to-write: check its replicas."
+        default: ""
+        }
+    }
+
     var exitCode: ExitCode {
         switch code {
         case .invalidConfiguration: .usage
@@ -42,6 +59,19 @@ extension RedisError: ExplainedFailure {
 }
 
 extension LockError: ExplainedFailure {
+    /// Nodes get their names, but a lock such as `drain node 2` keeps its own.
+    var sentence: String {
+        switch self {
+        case .invalid(let sentence): return NodeName.told(sentence)
+        case .unavailable(let name, _):
+            let end = description.firstRange(of: "\(name): ")?.upperBound ?? description.startIndex
+            return description[..<end] + NodeName.told(String(description[end...]))
+        case .lost(let name, let token, let reason):
+            return LockError.lost(name: name, token: token, reason: NodeName.told(reason)).description
+        case .held, .cancelled: return description
+        }
+    }
+
     var exitCode: ExitCode {
         switch self {
         case .invalid: .usage
@@ -54,6 +84,8 @@ extension LockError: ExplainedFailure {
 }
 
 extension AdmissionError: ExplainedFailure {
+    var sentence: String { NodeName.told(description) }
+
     var exitCode: ExitCode {
         switch self {
         case .invalid: .usage

@@ -18,7 +18,9 @@ package enum CommandWords {
                     throw JobsError(.invalid, "the command line ends with a backslash: \(line.prefix(80))")
                 }
                 // Within double quotes a shell keeps the backslash before ordinary characters.
-                let isPlain = quote != nil && next != "\"" && next != "\\"
+                let isPlain = quote != nil && !"\"\\$`".contains(next)
+                // Before a line end, a backslash continues the line.
+                if next.isNewline { continue }
                 append((isPlain ? "\\" : "") + String(next))
             case ("'", nil), ("\"", nil):
                 quote = character

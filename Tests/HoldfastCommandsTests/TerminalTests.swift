@@ -85,14 +85,15 @@ struct TerminalTests {
         #expect(try file.text() == "at 1 s\nstays\n")
     }
 
-    @Test func aClosedReaderIsAnError() {
+    @Test func aClosedReaderEndsOnlyEndlessOutput() {
         var ends: [Int32] = [0, 0]
         #expect(pipe(&ends) == 0)
         defer { close(ends[1]) }
         close(ends[0])
         // Ignored as in the command line itself; the write then fails.
         signal(SIGPIPE, SIG_IGN)
-        #expect(throws: ClosedOutput.self) { try Output(descriptor: ends[1]).line("nobody hears this") }
+        #expect(throws: ClosedOutput.self) { try Output(descriptor: ends[1], endsWithReader: true).line("unheard") }
+        #expect(throws: Never.self) { try Output(descriptor: ends[1]).line("unheard") }
     }
 
     /// A script must not take a part of the output for all of it.

@@ -8,7 +8,7 @@ import Testing
         ("./add.py", ["./add.py"]), ("  a  b\tc ", ["a", "b", "c"]), (#"a 'b c' "d e""#, ["a", "b c", "d e"]),
         (#"a\ b c\\d"#, ["a b", #"c\d"#]), (#""a \" \n" '\n'"#, [#"a " \n"#, #"\n"#]),
         (#"a''b '' """#, ["ab", "", ""]),
-        ("$HOME|*", ["$HOME|*"]), ("", []),
+        ("$HOME|*", ["$HOME|*"]), ("", []), (#""\$1""#, ["$1"]), ("a \\\n b", ["a", "b"]),
     ])
     func wordsAreSplitAsAShellDoes(_ line: String, _ words: [String]) throws {
         #expect(try CommandWords.split(line) == words)

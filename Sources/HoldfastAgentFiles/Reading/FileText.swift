@@ -13,7 +13,7 @@ enum FileText {
         }
         var isDirectory: ObjCBool = false
         guard FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory) else {
-            throw fail("there is no such file; 'holdfast agent new \(path)' writes one")
+            throw fail("there is no such file; 'holdfast agent new \(path.shellWord)' writes one")
         }
         guard !isDirectory.boolValue else { throw fail("this is a folder, not a file") }
         let data: Data

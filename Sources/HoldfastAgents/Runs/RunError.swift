@@ -1,4 +1,5 @@
 public import HoldfastRedis
+import HoldfastRuntime
 
 /// The errors of durable runs. New cases may be added; switch with a default.
 public enum RunError: Error, Sendable, Hashable {
@@ -36,7 +37,7 @@ extension RunError: CustomStringConvertible {
             "the workflow has changed since the run \(run) began: its step \(step) was \(recorded), and "
                 + (wanted.map { "is \($0) now" } ?? "no longer exists")
                 + ". Give the step its old name, or serve the new workflow under another name. Then continue the run "
-                + "with 'holdfast agent resume --detach \(run)'"
+                + "with 'holdfast agent resume --detach \(run.shellWord)'"
         case .lostOwnership(let run): "another worker has the run \(run) now"
         case .forgotten(let run): "the store has lost the last entries of the run \(run)"
         case .damaged(let reason): "the run's data cannot be read: \(reason)"

@@ -40,7 +40,7 @@ struct AgentApprovals: AsyncParsableCommand {
                         expires: one.question.expires?.text)
                 })
         }
-        if output.quiet { return try approvals.forEach { try Output.standard.line($0.id) } }
+        if output.quiet { return try approvals.forEach { try Output.standard.line(Output.standard.shown($0.id)) } }
         if approvals.isEmpty { return try output.remark("No tool call waits for a decision.") }
         var table = Table(["id", "asked", "call", "why"])
         let now = LiveRuntime().wallTime
@@ -65,6 +65,8 @@ struct AgentApprove: AsyncParsableCommand {
             decision is harmless, unless the run has asked again. Programs give --asked, so that their decision never \
             counts for a later question about the call.
 
+            Give --arguments and --result \(GivenJSON.help).
+
             Examples:
               holdfast agent approve pay-7:2:0
               holdfast agent approve pay-7:2:0 --asked 2026-01-31T09:30:00.123456Z
@@ -88,22 +90,21 @@ struct AgentApprove: AsyncParsableCommand {
 
     func validate() throws {
         if arguments != nil, result != nil { throw ValidationError("Give --arguments or --result, not both.") }
-        for (option, text) in [("--arguments", arguments), ("--result", result)] {
-            guard let text else { continue }
-            let value: JSONValue
-            do { value = try JSONValue(exactly: text) } catch { throw ValidationError("\(option) is \(error)") }
-            if option == "--arguments", value.object == nil {
-                throw ValidationError("--arguments must be a JSON object.")
-            }
-        }
+    }
+
+    private static func value(_ argument: String, of option: String) throws -> JSONValue {
+        let text = try GivenJSON.text(argument)
+        do { return try JSONValue(exactly: text) } catch { throw ValidationError("\(option) is \(error)") }
     }
 
     func run() async throws {
         let verdict: RunDecision.Verdict
         if let result {
-            verdict = .settle(result: try JSONValue(exactly: result))
+            verdict = .settle(result: try Self.value(result, of: "--result"))
         } else {
-            verdict = .approve(arguments: try arguments.map { try JSONValue(exactly: $0) })
+            let changed = try arguments.map { try Self.value($0, of: "--arguments") }
+            if let changed, changed.object == nil { throw ValidationError("--arguments must be a JSON object.") }
+            verdict = .approve(arguments: changed)
         }
         try await question.decide(id, verdict, connection)
         try output.remark(result == nil ? "approved: \(id)" : "settled: \(id)")

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import HoldfastProcess
+import HoldfastRuntime
 
 /// `holdfast agent new`
 struct AgentNew: AsyncParsableCommand {
@@ -33,7 +34,7 @@ struct AgentNew: AsyncParsableCommand {
                     : "\(path) cannot be written: \(error.systemReason)",
                 code: .usage)
         }
-        try output.remark("Wrote \(path). Try: holdfast agent run \(path) \"What day is it?\"")
+        try output.remark("Wrote \(path). Try: holdfast agent run \(path.shellWord) \"What day is it?\"")
     }
 
     static func text(name: String) -> String {

@@ -18,7 +18,9 @@ extension AgentRun {
             throw ValidationError("Give an agent file and one task; put the task in quotes.")
         }
         guard file != nil else {
-            if model.choice != nil { return }
+            // A task may have a slash, too.
+            let isFile = prompt.wholeMatch(of: /\S+\.ya?ml/) != nil
+            if model.choice != nil, !isFile { return }
             if AgentFile.isPath(prompt) { throw ValidationError("The task for \(prompt) is missing.") }
             throw ValidationError("Give an agent file before the task, or --model.")
         }
@@ -33,6 +35,7 @@ extension AgentRun {
     /// - Throws: Everything that can be found wrong before servers are needed.
     func order() throws -> AgentOrder {
         let source = try model.source()
+        let prompt = self.prompt == "-" ? try GivenFile.text("-") : self.prompt
         guard let file else {
             guard let source else { throw ValidationError("Give an agent file before the task, or --model.") }
             let agent = CommandAgent(

@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastRuntime
 
 /// What commands print of a run, entry by entry of its journal.
 struct AgentReport: Sendable {
@@ -58,7 +59,7 @@ struct AgentReport: Sendable {
         switch event {
         case .asked(let place, let question):
             "\(place.step).\(place.index) asks     \(question.tool) \(question.arguments.text): "
-                + "approve with 'holdfast agent approve \(replay.run):\(place)', or deny"
+                + "approve with 'holdfast agent approve \(replay.run.shellWord):\(place)', or deny"
         case .decided(let place, let decision): "\(place.step).\(place.index) \(Self.text(decision))"
         case .deferred(let place, .until(_, let reason?), _): "\(place.step).\(place.index) deferred \(reason)"
         case .deferred(let place, _, _): "\(place.step).\(place.index) deferred the result arrives later"

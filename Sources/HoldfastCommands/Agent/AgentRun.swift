@@ -71,7 +71,9 @@ struct AgentRun: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     @Argument(
-        help: ArgumentHelp("An agent file and the task, or with --model the task alone.", valueName: "task"),
+        help: ArgumentHelp(
+            "An agent file and the task, or with --model the task alone. The task - is read from standard input.",
+            valueName: "task"),
         completion: .file())
     var words: [String]
 

@@ -30,7 +30,7 @@ struct AgentList: AsyncParsableCommand {
     func run() async throws {
         let runs = try await connection.withAgentRuns { try await $0.list(Set(state.map(\.status)), limit: limit) }
         if output.json { return try Output.standard.json(runs.map(RunRow.init)) }
-        if output.quiet { return try runs.forEach { try Output.standard.line($0.id) } }
+        if output.quiet { return try runs.forEach { try Output.standard.line(Output.standard.shown($0.id)) } }
         if runs.isEmpty { return try output.remark("No runs found.") }
         var table = Table(["run", "state", "turns", "tokens", "since", "thread"], right: [2, 3])
         let now = LiveRuntime().wallTime

@@ -82,7 +82,7 @@ struct AgentSession: Sendable {
     }
 
     private func tell(_ entry: RunEntry) {
-        // A reader that goes away does not end a run in the middle of its work.
+        // A full disk does not end a run in the middle of its work.
         for line in report.change({ $0.lines(entry) }) { try? print(line) }
     }
 }
@@ -126,11 +126,12 @@ struct AgentOutcome: Sendable {
         }
         guard let first = approvals.first else {
             throw CommandFailure(
-                "the run \(info.id) is waiting; see 'holdfast agent show \(info.id)'", code: .waitsForPerson)
+                "the run \(info.id) is waiting; see 'holdfast agent show \(info.id.shellWord)'", code: .waitsForPerson)
         }
         throw CommandFailure(
-            "the run \(info.id) waits for a decision: use 'holdfast agent approve \(first.id)' or "
-                + "'holdfast agent deny \(first.id) --reason …', then 'holdfast agent resume \(info.id)'",
+            "the run \(info.id) waits for a decision: use 'holdfast agent approve \(first.id.shellWord)' or "
+                + "'holdfast agent deny \(first.id.shellWord) --reason …', "
+                + "then 'holdfast agent resume \(info.id.shellWord)'",
             code: .waitsForPerson)
     }
 }

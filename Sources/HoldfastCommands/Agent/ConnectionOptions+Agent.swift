@@ -4,6 +4,7 @@ import HoldfastCluster
 import HoldfastJobs
 import HoldfastProcess
 import HoldfastRedis
+import HoldfastRuntime
 
 extension ConnectionOptions {
     /// Runs `body` with the runs of the store.
@@ -22,13 +23,8 @@ extension ConnectionOptions {
     /// The command that continues a run on the same servers.
     func resumption(of run: String) -> String {
         let given = nodes == nil && store == nil ? "" : " --nodes … --store …"
-        let servers = dir.map { " --dir \(Self.quoted($0))" } ?? given
-        return "holdfast agent resume \(Self.quoted(run))\(servers)"
-    }
-
-    /// A word for a shell.
-    private static func quoted(_ word: String) -> String {
-        word.wholeMatch(of: /[A-Za-z0-9_.\/:@%+=,-]+/) != nil ? word : "'\(word.replacing("'", with: #"'\''"#))'"
+        let servers = dir.map { " --dir \($0.shellWord)" } ?? given
+        return "holdfast agent resume \(run.shellWord)\(servers)"
     }
 
     /// - Throws: `CommandFailure` when the servers of the run are not given.

@@ -115,7 +115,7 @@ struct ClusterAdmit: AsyncParsableCommand {
         if let index = NodeName.index(of: node) ?? Int(node) {
             guard nodes.indices.contains(index) else {
                 throw CommandFailure(
-                    "there is no \(NodeName.of(index)): the last of the list is \(NodeName.of(nodes.count - 1))",
+                    "there is no node '\(node)': the last of the list is \(NodeName.of(nodes.count - 1))",
                     code: .usage)
             }
             return index

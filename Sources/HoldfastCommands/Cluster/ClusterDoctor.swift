@@ -64,12 +64,8 @@ extension Diagnosis {
 extension ConnectionOptions {
     /// The options that name the same servers again, to stand behind a command; without what must stay secret.
     fileprivate func repeated(hasSecrets: Bool) -> String {
-        if let nodes { return hasSecrets ? " --nodes …" : " --nodes \(Self.quoted(nodes))" }
-        return dir.map { " --dir \(Self.quoted($0))" } ?? ""
+        if let nodes { return hasSecrets ? " --nodes …" : " --nodes \(nodes.shellWord)" }
+        return dir.map { " --dir \($0.shellWord)" } ?? ""
     }
 
-    private static func quoted(_ text: String) -> String {
-        let isPlain = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/:.,_-@[]".contains($0)) }
-        return isPlain ? text : "'\(text.replacing("'", with: "'\\''"))'"
-    }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import HoldfastCluster
+import HoldfastRuntime
 
 struct ClusterStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -25,6 +26,7 @@ struct ClusterStatusCommand: AsyncParsableCommand {
         let others = status.members.filter { $0.state != .running }
         if others.isEmpty { return }
         let names = others.map { "\($0.name) is \($0.state.rawValue)" }.joined(separator: ", ")
-        throw CommandFailure("\(names); start servers that are down with 'holdfast cluster up --dir \(directory.path)'")
+        throw CommandFailure(
+            "\(names); start servers that are down with 'holdfast cluster up --dir \(directory.path.shellWord)'")
     }
 }

@@ -1,6 +1,7 @@
 public import ArgumentParser
 public import HoldfastCluster
 import HoldfastLocks
+import HoldfastRuntime
 
 struct ClusterUp: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -52,8 +53,8 @@ struct ClusterUp: AsyncParsableCommand {
         try Output.standard.line(
             """
 
-            \(status.members.count.counted("server"))\(running). Use them with --dir \(directory.path) or \
-            HOLDFAST_DIR. Stop them with 'holdfast cluster down --dir \(directory.path)'.
+            \(status.members.count.counted("server"))\(running). Use them with --dir \(directory.path.shellWord) or \
+            HOLDFAST_DIR. Stop them with 'holdfast cluster down --dir \(directory.path.shellWord)'.
             """)
         let count = cluster.nodes.count
         if count > 0, count.isMultiple(of: 2) {

@@ -45,7 +45,7 @@ struct CronRun: AsyncParsableCommand {
         let news = NewsFilter(client.runtime)
         var scheduler = try CronScheduler(client: client, keys: .configured(), locks: locks) { event in
             if case .troubled(let reason) = event, !news.isNews(reason) { return }
-            // A reader that has gone is no reason to stop enqueueing.
+            // A full disk is no reason to stop enqueueing.
             try? Self.tell(event, json: json, quiet: quiet)
         }
         scheduler.logsEvents = output.logsEvents

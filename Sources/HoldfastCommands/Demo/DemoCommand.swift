@@ -110,7 +110,6 @@ struct DemoCommand: AsyncParsableCommand {
             if let place = snapshot.servers { servers.yield(place) }
         }
         demo.beforeEnd = { verdict in
-            // A closed output shows when the command ends.
             try? tell(verdict, view)
             let stop = WakeUp()
             Interruption.current?.handle { _ in stop.signal() }

@@ -69,10 +69,15 @@ struct DocumentsAdd: AsyncParsableCommand {
 
     func run() async throws {
         let library = library.open()
-        let files = try paths.flatMap { try Self.files($0, besides: library.directory) }
+        let found = try FoundFiles(paths, besides: library.directory)
+        for link in found.foreignLinks {
+            try Output.error.line("skipped \(link), a link out of its folder: name it to add it".visible)
+        }
+        let files = found.files
         if files.isEmpty { throw CommandFailure("there is no file in \(paths.joined(separator: ", "))", code: .usage) }
         let collection = try await library.collection(collection, embeddings: settings)
         let report = DocumentsReport(output)
+        for (folder, reason) in found.unreadable { report.fail(folder, reason) }
         if detach {
             try await connection.withJobsClient { client in
                 let queue = try Queue(Self.queue, client: client, keys: .configured())
@@ -132,27 +137,4 @@ struct DocumentsAdd: AsyncParsableCommand {
         }
     }
 
-    /// The files that a path stands for, sorted.
-    static func files(_ path: String, besides library: String) throws(CommandFailure) -> [String] {
-        let name = LibraryOptions.name(of: path)
-        var isFolder: ObjCBool = false
-        guard FileManager.default.fileExists(atPath: name, isDirectory: &isFolder) else {
-            throw CommandFailure("there is no file \(path)", code: .usage)
-        }
-        if !isFolder.boolValue { return [name] }
-        let found = FileManager.default.enumerator(
-            at: URL(filePath: name), includingPropertiesForKeys: [.isRegularFileKey], options: .skipsHiddenFiles)
-        var files: [String] = []
-        while let file = found?.nextObject() as? URL {
-            let path = file.standardizedFileURL.path
-            let isFile = (try? file.resourceValues(forKeys: [.isRegularFileKey]))?.isRegularFile ?? false
-            if isFile, !isLeftBehind(file.lastPathComponent), !path.hasPrefix(library + "/") { files.append(path) }
-        }
-        return files.sorted()
-    }
-
-    /// Backups of editors, what Office keeps beside an open document, and what Windows keeps in folders.
-    private static func isLeftBehind(_ name: String) -> Bool {
-        name.hasSuffix("~") || name.hasPrefix("~$") || ["thumbs.db", "desktop.ini"].contains(name.lowercased())
-    }
 }

@@ -28,9 +28,13 @@ final class DocumentsReport: Sendable {
             guard [.unreadable, .missingProgram, .notFound, .superseded, .invalid].contains(error.code) else {
                 throw error
             }
-            failures.withLock { $0 += 1 }
-            try? show(Line(document: file, outcome: .failed, remark: error.message))
+            fail(file, error.message)
         }
+    }
+
+    func fail(_ file: String, _ reason: String) {
+        failures.withLock { $0 += 1 }
+        try? show(Line(document: file, outcome: .failed, remark: reason))
     }
 
     private func show(_ line: Line) throws(DocumentError) {
@@ -45,7 +49,7 @@ final class DocumentsReport: Sendable {
             let remark = line.remark.map { ": \($0.visible)" } ?? ""
             try Output.standard.line("\(line.outcome.rawValue)  \(name)\(parts)\(remark)")
         } catch {
-            throw DocumentError(.cancelled, "nobody reads the output any more")
+            throw DocumentError(.storage, (error as? CommandFailure)?.sentence ?? "\(error)")
         }
     }
 

@@ -59,9 +59,9 @@ struct DocumentsSearch: AsyncParsableCommand {
         try await GivenFile.eachLineOfInput { question in
             let passages = try await collection.search(question, limit: limit)
             if output.json {
-                try Output.standard.jsonLine(passages.map(PassageReport.init))
+                try Output.endless.jsonLine(passages.map(PassageReport.init))
             } else {
-                try Output.standard.line("> \(question.visible)")
+                try Output.endless.line("> \(question.visible)")
                 try show(passages)
                 try Output.standard.line()
             }

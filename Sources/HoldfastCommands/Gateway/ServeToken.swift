@@ -40,6 +40,11 @@ struct ServeToken: AsyncParsableCommand {
             throw CommandFailure("the token file \(file) cannot be written: \(String(cString: strerror(errno)))")
         }
         defer { close(descriptor) }
+        var start: [UInt8] = [1, 1]
+        _ = pread(descriptor, &start, start.count, 0)
+        if start.contains(0) || start.contains(0xFF) {
+            throw CommandFailure("the token file \(file) is in UTF-16: save it as UTF-8 first", code: .usage)
+        }
         // An editor may have left the last line without its end.
         var last: UInt8 = 0x0A
         let length = lseek(descriptor, 0, SEEK_END)

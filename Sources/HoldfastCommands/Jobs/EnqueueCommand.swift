@@ -70,9 +70,14 @@ struct EnqueueCommand: AsyncParsableCommand {
         // and schedule.
         let head = arguments.first == configuration.commandName ? 3 : arguments.starts(with: ["cron", "set"]) ? 6 : nil
         guard let head else { return arguments }
+        // The words of a command, such as `gzip -9`, stay as they are.
+        let end = arguments.firstIndex(of: "--") ?? arguments.count
+        func isNegative(_ word: String) -> Bool { word.first == "-" && word.dropFirst().first?.isNumber == true }
         return arguments.enumerated().map { place, argument in
-            let isNegative = argument.first == "-" && argument.dropFirst().first?.isNumber == true
-            return isNegative && place >= head && arguments[place - 1].first != "-" ? " " + argument : argument
+            guard place >= head, place < end, isNegative(argument) else { return argument }
+            let before = arguments[place - 1]
+            let mayBeValue = before.hasPrefix("--") && !before.contains("=")
+            return mayBeValue ? argument : " " + argument
         }
     }
 

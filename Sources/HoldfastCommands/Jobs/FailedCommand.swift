@@ -1,5 +1,6 @@
 import ArgumentParser
 import HoldfastJobs
+import HoldfastRuntime
 
 struct FailedCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -113,10 +114,14 @@ struct FailedRequeue: AsyncParsableCommand {
             let administration = try JobAdministration(client, keys: .configured())
             if all { return try await administration.requeueFailed(name) }
             var tally = JobAdministration.RequeueTally()
+            // All are checked first, so that the corrected command can be repeated.
             for id in ids {
                 guard try await administration.details(of: id).job.queue == name else {
-                    throw CommandFailure("the job \(id) is not in the queue \(name); see 'holdfast job show \(id)'")
+                    throw CommandFailure(
+                        "the job \(id) is not in the queue \(name); see 'holdfast job show \(id.text.shellWord)'")
                 }
+            }
+            for id in ids {
                 try await administration.requeue(id)
                 tally.requeued += 1
             }

@@ -57,12 +57,12 @@ struct InfoCommand: AsyncParsableCommand {
     func run() async throws {
         try await connection.withJobsClient { client in
             guard watch else { return try show(try await JobsOverview.read(client, keys: .configured())) }
-            let view = LiveView()
+            let view = LiveView(.endless)
             while true {
                 do {
                     let overview = try await JobsOverview.read(client, keys: .configured())
                     if output.json {
-                        try Output.standard.jsonLine(Self.report(overview))
+                        try Output.endless.jsonLine(Self.report(overview))
                     } else {
                         let lines = Self.text(overview, Palette(for: .standard))
                         try view.show(lines, plain: lines.joined(separator: "\n"))

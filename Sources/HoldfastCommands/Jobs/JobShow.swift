@@ -113,7 +113,10 @@ struct JobReport: Encodable {
         ]
         return all.compactMap { name, value in
             guard let value, !value.isEmpty else { return nil }
-            return (name, (value.count > Self.glimpse ? value.prefix(Self.glimpse) + "…" : value).visible)
+            if value.count <= Self.glimpse { return (name, value.visible) }
+            // Python names the error at the end of a stack trace, most other languages at its beginning.
+            let (head, tail) = (value.prefix(Self.glimpse / 2), value.suffix(Self.glimpse / 2))
+            return (name, "\(head)\n… --json shows all of it …\n\(tail)".visible)
         }
     }
 }

@@ -40,6 +40,8 @@ extension RQKeys {
 }
 
 extension JobsError: ExplainedFailure {
+    var sentence: String { description + (redis?.advice ?? "") }
+
     var exitCode: ExitCode {
         switch code {
         case .invalid, .unreadable, .tooLarge: .usage

@@ -104,7 +104,7 @@ struct PoolReport: Sendable {
         var counters: WorkerCounters
     }
 
-    /// A reader that has gone away must not stop the workers: its lines are dropped.
+    /// A full disk must not stop the workers: their lines are dropped.
     func tell(_ worker: String, _ line: WorkerReport.Line) {
         if output.quiet { return }
         var line = line

@@ -26,7 +26,7 @@ struct WorkerReport: Sendable {
         var url: String?
     }
 
-    /// A reader that has gone away must not stop the worker's jobs: their lines are dropped.
+    /// A full disk must not stop the worker's jobs: their lines are dropped.
     @Sendable func observe(_ event: WorkerEvent) {
         guard let line = Self.line(event) else { return }
         if summaryOnly, line.worker == nil { return }

@@ -114,7 +114,7 @@ private final class SweepView: Sendable {
     @Sendable func show(_ index: Int, _ node: CounterSweep.Node) {
         lines.withLock { lines in
             lines[index] = "\(servers[index]): \(node.seen) counters, \(node.idle) idle, \(node.forgotten) forgotten"
-            // A reader that went away is met again when the result is written.
+            // An error shows when the result is written.
             try? view?.show(lines)
         }
     }

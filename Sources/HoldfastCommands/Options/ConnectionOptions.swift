@@ -4,6 +4,7 @@ import HoldfastCluster
 import HoldfastProcess
 import HoldfastRedis
 import HoldfastRedisTLS
+import HoldfastRuntime
 
 /// Where the servers are: their URLs, or the directory of a cluster that `holdfast cluster up` started.
 struct ConnectionOptions: ParsableArguments {
@@ -77,7 +78,7 @@ struct ConnectionOptions: ParsableArguments {
     }
 
     var variables: [String: String] {
-        let all = [("HOLDFAST_NODES", nodes), ("HOLDFAST_STORE", store), ("HOLDFAST_DIR", dir)]
+        let all = [("HOLDFAST_NODES", nodes), ("HOLDFAST_STORE", storeURL()), ("HOLDFAST_DIR", dir)]
         return Dictionary(uniqueKeysWithValues: all.compactMap { name, value in value.map { (name, $0) } })
     }
 
@@ -101,7 +102,7 @@ struct ConnectionOptions: ParsableArguments {
         if let list = given(nodes, "HOLDFAST_NODES", variable) {
             let urls = NodeList(list).urls
             guard !urls.isEmpty, !urls.contains("") else {
-                throw CommandFailure("the list of nodes '\(list)' has an empty entry; give url,url,…", code: .usage)
+                throw CommandFailure("the list of nodes has an empty entry; give url,url,…", code: .usage)
             }
             return urls
         }
@@ -144,14 +145,15 @@ struct ConnectionOptions: ParsableArguments {
             if case .noCluster(let path) = error {
                 throw CommandFailure(
                     "no \(wanted) given and no cluster in '\(path)'; "
-                        + "give \(option), or start a cluster with 'holdfast cluster up --dir \(directory)'",
+                        + "give \(option), or start a cluster with 'holdfast cluster up --dir \(directory.shellWord)'",
                     code: .unavailable)
             }
             throw error
         }
         guard status.members.contains(where: { $0.state != .down }) else {
             throw CommandFailure(
-                "the cluster in '\(directory)' is down; start it with 'holdfast cluster up --dir \(directory)'",
+                "the cluster in '\(directory)' is down; "
+                    + "start it with 'holdfast cluster up --dir \(directory.shellWord)'",
                 code: .unavailable)
         }
         return status

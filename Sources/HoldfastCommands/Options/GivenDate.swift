@@ -8,7 +8,7 @@ struct GivenDate {
 
     init?(_ text: String) {
         let form =
-            /(\d{4})-(\d\d)-(\d\d)[Tt ](\d\d):(\d\d)(?::(\d\d)(?:[.,]\d+)?)? ?(?:[Zz]|UTC|([+-])(\d\d)(?::?(\d\d))?)/
+            /(\d{4})-(\d\d)-(\d\d)[Tt ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d+))?)? ?(?:[Zz]|UTC|([+-])(\d\d)(?::?(\d\d))?)/
         guard let match = text.wholeMatch(of: form.asciiOnlyDigits())?.output else { return nil }
         func number(_ digits: Substring?) -> Int { digits.flatMap { Int($0) } ?? 0 }
         var calendar = Calendar(identifier: .gregorian)
@@ -16,10 +16,11 @@ struct GivenDate {
         let components = DateComponents(
             calendar: calendar, year: number(match.1), month: number(match.2), day: number(match.3),
             hour: number(match.4), minute: number(match.5), second: number(match.6))
-        let offset = number(match.8) * 60 + number(match.9)
-        guard components.isValidDate, number(match.8) < 24, number(match.9) < 60, let date = components.date else {
+        let offset = number(match.9) * 60 + number(match.10)
+        guard components.isValidDate, number(match.9) < 24, number(match.10) < 60, let date = components.date else {
             return nil
         }
-        self.date = date.addingTimeInterval(Double(match.7 == "-" ? offset : -offset) * 60)
+        let fraction = Double("0.\(match.7 ?? "0")") ?? 0
+        self.date = date.addingTimeInterval(Double(match.8 == "-" ? offset : -offset) * 60 + fraction)
     }
 }

@@ -13,7 +13,13 @@ struct Output: Sendable {
     static let standard = Output(descriptor: STDOUT_FILENO)
     static let error = Output(descriptor: STDERR_FILENO)
 
+    /// Standard output of a command that only prints, and would never end by itself.
+    static let endless = Output(descriptor: STDOUT_FILENO, endsWithReader: true)
+
     let descriptor: Int32
+    /// Otherwise the text is dropped once the reader has gone, as after `| head`: the command finishes its work, and
+    /// its exit status stays true.
+    var endsWithReader: Bool = false
 
     /// Whether a person reads it.
     var isTerminal: Bool { isatty(descriptor) == 1 }
@@ -36,7 +42,7 @@ struct Output: Sendable {
 
     /// Writes text and a line feed, at once and as one write where it fits.
     ///
-    /// - Throws: `ClosedOutput`; let it pass, it ends the command quietly. `CommandFailure` if the disk is full.
+    /// - Throws: `CommandFailure` if the disk is full. With ``endsWithReader``, `ClosedOutput`; let it pass.
     func line(_ text: String = "") throws { try write(text + "\n") }
 
     func write(_ text: String) throws {
@@ -49,7 +55,8 @@ struct Output: Sendable {
                 var ready = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
                 _ = poll(&ready, 1, -1)
             } else if errno == EPIPE || errno == EBADF || (errno == EIO && isDevice) {
-                throw ClosedOutput()
+                if endsWithReader { throw ClosedOutput() }
+                return
             } else if errno != EINTR {
                 throw CommandFailure("the output cannot be written: \(String(cString: strerror(errno)))")
             }

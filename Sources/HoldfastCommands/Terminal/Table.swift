@@ -5,7 +5,8 @@ struct Table: Sendable {
         var style: Style?
 
         init(_ text: String, _ style: Style? = nil) {
-            self.text = text.visible
+            // A line end in a name must not look like another row.
+            self.text = String(text.visible.map { $0.isNewline || $0 == "\t" ? " " : $0 })
             self.style = style
         }
 

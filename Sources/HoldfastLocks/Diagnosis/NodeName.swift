@@ -1,14 +1,14 @@
 /// The names of lock nodes for people, as 'holdfast cluster status' shows them: `node-1` is the first of the list.
-enum NodeName {
-    static func of(_ index: Int) -> String { "node-\(index + 1)" }
+package enum NodeName {
+    package static func of(_ index: Int) -> String { "node-\(index + 1)" }
 
-    static func index(of name: String) -> Int? {
+    package static func index(of name: String) -> Int? {
         guard name.hasPrefix("node-"), let number = Int(name.dropFirst(5)), number > 0 else { return nil }
         return number - 1
     }
 
     /// A sentence or a command of the lock library, which counts the nodes from 0: `node 2`, `--node 2`.
-    static func told(_ text: String) -> String {
+    package static func told(_ text: String) -> String {
         var words = text.split(separator: " ", omittingEmptySubsequences: false).map(String.init)
         for place in words.indices.dropLast().reversed() where words[place].hasSuffix("node") {
             let digits = words[place + 1].prefix { $0.isASCII && $0.isNumber }

@@ -1,0 +1,103 @@
+import ArgumentParser
+import Foundation
+import HoldfastCluster
+import HoldfastJobs
+import HoldfastLocks
+import HoldfastProcess
+import TestWorld
+import Testing
+
+@testable import HoldfastCommands
+
+/// The commands in pipes and scripts, with the names that people choose.
+@Suite(.timeLimit(.minutes(2))) struct ShellUseTests {
+    private func shell(_ script: String, _ cluster: LocalCluster) async throws -> Invocation {
+        try await Invocation.run(
+            ["-c", script], variables: ["HF": CommandLineTests.path, "HOLDFAST_DIR": cluster.directory],
+            in: cluster.directory, program: "bash")
+    }
+
+    @Test func aReaderThatLeavesChangesNeitherTheWorkNorTheStatus() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let outcome = try await shell(
+                """
+                exec 3> >(true); wait $!
+                "$HF" enqueue q f --id a >&3; "$HF" enqueue q f --id b >&3
+                "$HF" job cancel a b missing >&3; echo $?
+                "$HF" job list --state queued
+                "$HF" info --watch >&3; echo $?
+                """, cluster)
+            #expect(outcome.output == "1\nno such jobs\n0\n", "\(outcome)")
+        }
+    }
+
+    @Test func negativeNumbersArriveAsTheyWereTyped() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let outcome = try await shell(
+                """
+                "$HF" enqueue q --id a -- printf '<%s>' -9; "$HF" enqueue other f -33.9 -70.6 --id b
+                "$HF" worker q --burst --allow-commands --quiet; "$HF" job wait a; "$HF" job show b
+                """, cluster)
+            #expect(outcome.output.contains("<-9>") && outcome.output.contains("-70.6"), "\(outcome)")
+        }
+    }
+
+    @Test func aLongFailureShowsItsEndAndIsRequeuedOnlyWithGoodIDs() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let outcome = try await shell(
+                """
+                "$HF" enqueue q --id a -- sh -c 'seq 1000 >&2; echo Key""Error >&2; exit 1'
+                "$HF" worker q --burst --allow-commands --quiet; "$HF" failed requeue q a missing; "$HF" job show a
+                """, cluster)
+            #expect(outcome.output.contains("KeyError") && outcome.output.contains(/status +failed/), "\(outcome)")
+        }
+    }
+
+    @Test func aResultCannotSteerATerminal() async throws {
+        try await withTemporaryCluster(nodes: 1, stores: 1) { cluster in
+            let outcome = try await shell(
+                #"""
+                "$HF" cluster init --quiet; echo '{"turns": [{"say": "a\u001b[2J"}]}' > model
+                script -qec 'echo Hello. | "$HF" agent run --model scripted:model --run-id r --quiet -' /dev/null
+                "$HF" agent show r
+                """#, cluster)
+            #expect(outcome.output.hasPrefix("a\\u{1b}[2J\r\nHello.\n"), "\(outcome)")
+        }
+    }
+
+    @Test func messagesKeepNamesAndHidePasswords() throws {
+        let errors: [any Error] = [
+            LockError.held(name: "drain node 2", retryAfter: nil, nodes: []),
+            LockError.unavailable(name: "drain node 2", nodes: []), JobsError(.noSuchJob, "no job drain node 2"),
+        ]
+        for error in errors { #expect(Ending.of(error).complaint?.contains("drain node 2") == true) }
+        #expect("\(ClusterError.noCluster(path: "/a b"))".contains("--dir '/a b'"))
+        #expect(Table.Cell("a\nb\tc").text == "a b c")
+        let options = try ConnectionOptions.parse(["--nodes", "redis://:secret@a,"])
+        #expect { try options.nodeURLs() } throws: { !"\($0)".contains("secret") }
+    }
+
+    @Test func anAgentFileIsNotTakenForTheTask() {
+        #expect(throws: (any Error).self) { try AgentRun.parse(["clerk.yml", "--model", "openai:m"]) }
+        #expect(throws: Never.self) { try AgentRun.parse(["Pay 1/2.", "--model", "openai:m"]) }
+    }
+
+    @Test(arguments: [[""], ["new/"], ["/dev/null/a"], ["a.xml", "./a.xml"], [String(repeating: "a", count: 300)]])
+    func outputsThatCannotBeKeptAreRefusedFirst(_ paths: [String]) {
+        #expect(throws: CommandFailure.self) { try OutputFile.check(paths) }
+    }
+
+    @Test func linksAreFollowedWithinTheirFolder() async throws {
+        try await withTemporaryDirectory { directory in
+            // As Kubernetes mounts files, with a cycle and a way out.
+            let script = """
+                mkdir -p real/..data; touch real/..data/a real/b secret; ln -s real docs; cd real
+                ln -s ..data/a a; ln -s b again; ln -s . cycle; ln -s ../secret out
+                """
+            _ = try await Invocation.run(["-c", script], in: directory, program: "sh")
+            let found = try FoundFiles([directory + "/docs"], besides: directory + "/library")
+            #expect(found.files.sorted() == ["a", "b"].map { "\(directory)/docs/\($0)" })
+            #expect(found.foreignLinks == [directory + "/docs/out"])
+        }
+    }
+}
