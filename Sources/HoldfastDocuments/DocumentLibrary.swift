@@ -65,7 +65,7 @@ public struct DocumentLibrary: Sendable {
         }
         let kind = IndexFile.Kind(
             applicationID: CollectionSchema.applicationID, version: CollectionSchema.version,
-            tables: CollectionSchema.tables, addWords: DocumentCollection.addWords)
+            tables: CollectionSchema.tables, additions: CollectionSchema.indexes, addWords: DocumentCollection.addWords)
         let file = try await IndexFile(path, kind, runtime: runtime)
         if let embeddings { try await embeddings.save(in: file) }
         let settings = try await EmbeddingSettings(in: file)

@@ -249,4 +249,13 @@ import Testing
             await #expect(throws: DocumentError.self) { try await library(directory).collection("text") }
         }
     }
+
+    @Test(arguments: ["name = 'a'", "is_waste"]) func editionsAreFoundByAnIndex(_ condition: String) async throws {
+        try await withTemporaryDirectory { directory in
+            let plan: String? = try await DocumentLibrary(directory).collection("c").file.read { db in
+                try Row.fetchOne(db, sql: "EXPLAIN QUERY PLAN SELECT id FROM edition WHERE \(condition)")?["detail"]
+            }
+            #expect(plan?.contains("INDEX") == true)
+        }
+    }
 }

@@ -49,13 +49,14 @@ import Testing
                 // Neither a redirect, nor dots, nor a link leads out of what is allowed.
                 for source in [
                     server.url + "/guide/away", server.url + "/private", server.url + "/guide/../private",
-                    server.url + "/guidebook", "http://localhost:\(server.port)/guide/pump", "file:///etc/hostname",
+                    server.url + "/guide/%2E%2e%2Fprivate", server.url + "/guidebook",
+                    "http://localhost:\(server.port)/guide/pump", "file:///etc/hostname",
                     papers + "/../secret.txt", papers + "/link.txt", directory + "/secret.txt",
                 ] {
                     let error = await #expect(throws: ToolError.self, "\(source)") { try await load(source, "secret") }
                     #expect(error?.outcome == .notApplied)
                 }
-                #expect(!requests.withLock { $0 }.contains("/private"))
+                #expect(!requests.withLock { $0 }.contains { $0.hasSuffix("private") })
                 let search = try #require(tools["search_guide_v2"])
                 let found = try await search.call(["question": "blue valves"], context: Self.context)
                 #expect(found.array?.count == 1)

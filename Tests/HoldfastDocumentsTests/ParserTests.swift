@@ -256,4 +256,14 @@ import Testing
         #expect(try blocks(HTMLReader(), longest: 9) == blocks(HTMLReader(), longest: nil))
         #expect(try blocks(TextReader(.markdown), longest: 9) == blocks(TextReader(.markdown), longest: nil))
     }
+
+    @Test(
+        arguments: [
+            ("a.html", Array("<meta charset=iso-8859-15>5 ".utf8) + [0xA4], "5 €"),
+            ("a.html", Array("<style-guide>Be brief.</style-guide>".utf8), "Be brief."),
+            ("a.md", Array("It begins with %PDF-1.7".utf8), "It begins with %PDF-1.7"),
+        ] as [(String, [UInt8], String)])
+    func lookalikesAreReadAsWhatTheyAre(_ name: String, _ bytes: [UInt8], _ text: String) async throws {
+        #expect(try await parse(bytes, name).0.map(\.text) == [text])
+    }
 }

@@ -9,6 +9,12 @@ enum CollectionSchema {
     static let applicationID: Int64 = 0x4846_444F
     static let version: Int64 = 2
 
+    /// Without these, each new document would read the editions of all others.
+    static let indexes: String = """
+        CREATE INDEX IF NOT EXISTS edition_name ON edition (name);
+        CREATE INDEX IF NOT EXISTS edition_waste ON edition (id) WHERE is_waste;
+        """
+
     static let tables = """
         CREATE TABLE counter (value INTEGER NOT NULL) STRICT;
         INSERT INTO counter VALUES (0);

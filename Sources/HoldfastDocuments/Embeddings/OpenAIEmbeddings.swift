@@ -6,9 +6,9 @@ public import HoldfastRuntime
 /// An embedding model behind the API that OpenAI, Ollama, vLLM, llama.cpp and others share (`POST /embeddings`).
 public struct OpenAIEmbeddings: EmbeddingModel {
     public let name: String
-    /// The URL before `/embeddings`.
+    /// The URL before `/embeddings`. A query, such as Azure's `?api-version=…`, is kept.
     public let baseURL: String
-    private let key: String?
+    private let key: APIKey?
     private let client: HTTPClient
     private let runtime: any Runtime
 
@@ -22,19 +22,15 @@ public struct OpenAIEmbeddings: EmbeddingModel {
     ) {
         self.name = name
         self.baseURL = baseURL
-        self.key = key
+        self.key = key.map(APIKey.init)
         self.client = client
         self.runtime = runtime
     }
 
-    private struct Question: Encodable {
-        var model: String
-        var input: [String]
-    }
-
     private struct Answer: Decodable {
         struct Item: Decodable {
-            var index: Int
+            /// Gemini leaves out 0, and some servers all of them.
+            var index: Int?
             var embedding: [Float]
         }
         var data: [Item]
@@ -59,16 +55,11 @@ public struct OpenAIEmbeddings: EmbeddingModel {
 
     /// - Returns: nil if one of the texts is too long for the model.
     private func answer(for texts: [String]) async throws(DocumentError) -> [[Float]]? {
-        var headers: HTTPHeaders = ["Content-Type": "application/json"]
-        if let key { headers["Authorization"] = "Bearer \(key)" }
-        let body: Data
-        do { body = try JSONEncoder().encode(Question(model: name, input: texts)) } catch {
-            throw DocumentError(.invalid, "the texts cannot be written as JSON: \(error)")
-        }
-        var url = baseURL
-        while url.last == "/" { url.removeLast() }
-        let request = HTTPRequest(
-            .post, url + "/embeddings", headers: headers, body: Array(body), isRepeatable: true, bodyLimit: 256 << 20)
+        var request = HTTPRequest.toModel(
+            baseURL, "/embeddings", OpenAIDialect(baseURL: baseURL).authorize([:], key),
+            ["model": .string(name), "input": .array(texts.map(JSONValue.string))], streams: false,
+            silence: .seconds(600))
+        request.bodyLimit = 256 << 20
         var pause = Duration.milliseconds(250)
         for attempt in 1... {
             var trouble = ""
@@ -81,7 +72,7 @@ public struct OpenAIEmbeddings: EmbeddingModel {
             }
             if let answer {
                 if answer.status == 200 { return try read(answer.body, count: texts.count) }
-                trouble = "status \(answer.status): \(answer.text.prefix(300))"
+                trouble = "status \(answer.status): \((key?.redacted(answer.text) ?? answer.text).prefix(300))"
                 if TokenLimit.isReached(trouble) { return nil }
                 let passes = [408, 409, 429].contains(answer.status) || answer.status >= 500
                 if !passes { throw DocumentError(.service, "the embedding model \(name) answered \(trouble)") }
@@ -89,7 +80,8 @@ public struct OpenAIEmbeddings: EmbeddingModel {
             if attempt == Self.attempts {
                 throw DocumentError(.service, "the embedding model \(name) gives no answer: \(trouble)")
             }
-            do { try await runtime.sleep(for: pause + runtime.jitter(upTo: pause)) } catch {
+            let asked = answer?.headers.retryPause(now: runtime.wallTime).map { min($0, .seconds(60)) }
+            do { try await runtime.sleep(for: (asked ?? pause) + runtime.jitter(upTo: pause)) } catch {
                 throw DocumentError(.cancelled, "cancelled while \(name) was asked")
             }
             pause *= 2
@@ -100,9 +92,12 @@ public struct OpenAIEmbeddings: EmbeddingModel {
     private func read(_ body: [UInt8], count: Int) throws(DocumentError) -> [[Float]] {
         let answer: Answer
         do { answer = try JSONDecoder().decode(Answer.self, from: Data(body)) } catch {
-            throw DocumentError(.service, "the answer of the embedding model \(name) cannot be read: \(error)")
+            // Some gateways send their errors with status 200.
+            let text = String(decoding: body.prefix(300), as: UTF8.self)
+            throw DocumentError(
+                .service, "the answer of the embedding model \(name) cannot be read: \(key?.redacted(text) ?? text)")
         }
-        let vectors = answer.data.sorted { $0.index < $1.index }.map(\.embedding)
+        let vectors = answer.data.sorted { $0.index ?? 0 < $1.index ?? 0 }.map(\.embedding)
         guard vectors.count == count, let length = vectors.first?.count, length > 0,
             vectors.allSatisfy({ $0.count == length })
         else {

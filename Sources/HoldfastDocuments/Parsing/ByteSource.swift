@@ -13,7 +13,7 @@ struct ByteSource: Sendable {
         return ByteSource { rest.withLock { $0.take() } }
     }
 
-    /// - Throws: ``DocumentError`` with `notFound` or `storage`.
+    /// - Throws: ``DocumentError`` with `notFound`, `invalid` or `storage`.
     static func file(_ path: String) throws(DocumentError) -> ByteSource {
         let file = try OpenFile(path)
         return ByteSource { try file.read() }
@@ -39,7 +39,10 @@ private final class OpenFile: Sendable {
         descriptor = open(path, O_RDONLY | O_CLOEXEC)
         if descriptor < 0 {
             let code = errno
-            throw DocumentError(code == ENOENT ? .notFound : .storage, "cannot open \(path): \(Self.text(code))")
+            // One file of another user must not end the work on a whole folder.
+            throw DocumentError(
+                code == ENOENT ? .notFound : code == EACCES ? .invalid : .storage,
+                "cannot open \(path): \(Self.text(code))")
         }
     }
 

@@ -26,7 +26,7 @@ enum DocumentFormat: Sendable, Hashable {
         func begins(_ bytes: UInt8...) -> Bool { head.starts(with: bytes) }
         if head.isEmpty {
             self = .empty
-        } else if head.prefix(1024).contains(Array("%PDF-".utf8)) {
+        } else if Self.isPDF(head, suffix) {
             self = .pdf
         } else if head.starts(with: Array("{\\rtf".utf8)) {
             self = .richText
@@ -50,6 +50,12 @@ enum DocumentFormat: Sendable, Hashable {
         } else {
             self = .refused("it is neither text nor in a format that is known here")
         }
+    }
+
+    /// Some PDF files have other bytes before their mark, and some texts mention the mark.
+    private static func isPDF(_ head: [UInt8], _ suffix: String) -> Bool {
+        guard let mark = head.prefix(1024).firstRange(of: Array("%PDF-".utf8)) else { return false }
+        return mark.lowerBound == 0 || suffix == "pdf" || head.contains(Array("endobj".utf8))
     }
 
     private static func archive(_ head: [UInt8], _ suffix: String) -> DocumentFormat {

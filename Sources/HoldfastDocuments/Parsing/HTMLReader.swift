@@ -142,8 +142,9 @@ struct HTMLReader: BlockReader {
     private mutating func endTag(into blocks: inout [Block]) {
         let isEnd = buffer.first == UInt8(ascii: "/")
         let isWhole = !isEnd && buffer.last == UInt8(ascii: "/")
-        let name = String(decoding: buffer.dropFirst(isEnd ? 1 : 0).prefix(while: \.isASCIIWord), as: UTF8.self)
-            .lowercased()
+        // With hyphens: <style-guide> is no <style>.
+        let letters = buffer.dropFirst(isEnd ? 1 : 0).prefix { $0.isASCIIWord || $0 == UInt8(ascii: "-") }
+        let name = String(decoding: letters, as: UTF8.self).lowercased()
         if let hidden = hiddenBy {
             if name == hidden.name {
                 let depth = hidden.depth + (isEnd ? -1 : isWhole ? 0 : 1)

@@ -9,7 +9,7 @@ enum TextEncoding: Sendable, Hashable {
     /// What a declaration such as `charset=iso-8859-1` means. Programs say so where they mean Windows-1252.
     init(declared name: String) {
         switch name.lowercased() {
-        case "utf-8", "utf8", "us-ascii", "ascii", "iso-8859-1", "latin1", "windows-1252", "cp1252", "iso-8859-15":
+        case "utf-8", "utf8", "us-ascii", "ascii", "iso-8859-1", "latin1", "windows-1252", "cp1252":
             self = .utf8
         case "gb2312", "gbk", "x-gbk": self = .named("GB18030")
         case "shift_jis", "x-sjis", "sjis": self = .named("CP932")

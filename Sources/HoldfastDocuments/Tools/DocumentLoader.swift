@@ -77,7 +77,8 @@ public struct DocumentLoader: Sendable {
             return url.scheme == origin.scheme && host.lowercased() == origin.host()?.lowercased()
                 && url.port == origin.port && isBelow
         }
-        guard isAllowed, !url.path().contains("..") else {
+        // Servers decode %2e%2e.
+        guard isAllowed, !url.path().lowercased().replacing("%2e", with: ".").contains("..") else {
             throw DocumentError(.invalid, "'\(text)' cannot be loaded, only documents from \(places)")
         }
         return url

@@ -15,7 +15,7 @@ public struct APIKey: Sendable, CustomStringConvertible, CustomDebugStringConver
     public var customMirror: Mirror { Mirror(self, children: []) }
 
     /// The text without the key. Some servers repeat the key in their error messages.
-    func redacted(_ text: String) -> String {
+    package func redacted(_ text: String) -> String {
         secret.isEmpty ? text : text.replacing(secret, with: description)
     }
 }

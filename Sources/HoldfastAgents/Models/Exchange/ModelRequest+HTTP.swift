@@ -1,4 +1,4 @@
-import HoldfastHTTP
+package import HoldfastHTTP
 
 extension HTTPRequest {
     /// A request to a model's server.
@@ -7,7 +7,7 @@ extension HTTPRequest {
     ///   - base: The address that the user gave. A query, such as Azure's `api-version`, stays behind the path.
     ///   - operation: Follows the path of `base`.
     ///   - silence: The longest time without a byte. The whole answer may take six times as long.
-    static func toModel(
+    package static func toModel(
         _ base: String, _ operation: String, _ headers: HTTPHeaders, _ body: JSONValue, streams: Bool,
         silence: Duration
     ) -> HTTPRequest {

@@ -1,8 +1,8 @@
 import Foundation
-import HoldfastHTTP
+package import HoldfastHTTP
 
 /// How the server at an address differs from OpenAI's own. Learned from the address, and from refusals.
-struct OpenAIDialect: Sendable {
+package struct OpenAIDialect: Sendable {
     /// Azure takes the key in a header of its own.
     let isAzure: Bool
     /// Whether models can call tools although the form of their last answer is given. Ollama, vLLM and llama-server let
@@ -14,7 +14,7 @@ struct OpenAIDialect: Sendable {
     /// Parameters that the server has refused. An answer can do without them.
     private(set) var unknown: Set<String> = []
 
-    init(baseURL: String) {
+    package init(baseURL: String) {
         let host = URLComponents(string: baseURL)?.host?.lowercased() ?? ""
         isAzure = host.hasSuffix(".azure.com")
         formatsLastAnswerOnly = isAzure || host.hasSuffix(".openai.com")
@@ -39,7 +39,7 @@ struct OpenAIDialect: Sendable {
     private static let optional = ["stream_options", "parallel_tool_calls", "temperature", "response_format"]
 
     /// The header with the key.
-    func authorize(_ headers: HTTPHeaders, _ key: APIKey?) -> HTTPHeaders {
+    package func authorize(_ headers: HTTPHeaders, _ key: APIKey?) -> HTTPHeaders {
         var headers = headers
         if let key { headers[isAzure ? "api-key" : "Authorization"] = isAzure ? key.secret : "Bearer \(key.secret)" }
         return headers
