@@ -9,7 +9,6 @@ public import Tracing
 ///     // … and as long as the program runs:
 ///     await exporter.run()
 /// Set it up before you create clusters, workers and clients: they read the process's tracer only once.
-/// Set it up before clusters, workers and clients are made: these ask for the process' tracer once.
 public struct OTLPTracer: Tracer {
     private let exporter: OTLPExporter
     private let runtime: any Runtime

@@ -67,8 +67,11 @@ enum Stored {
     }
 
     static func input<Value: Decodable>(_ text: String, as type: Value.Type) throws -> Value {
-        if let text = text as? Value { return text }
+        let isNil = text == "null" && type != String.self
+        if !isNil, let text = text as? Value { return text }
         do { return try JSONValue(text: text).decoded(as: type) } catch {
+            // A UUID, a URL or a case of an enum is a text too, and was stored without quotes.
+            if let value = try? JSONValue.string(text).decoded(as: type) { return value }
             throw Mistake(description: "the input does not fit the workflow, which takes \(type) as JSON: \(error)")
         }
     }
