@@ -83,4 +83,13 @@ import Testing
         #expect(Credentials.secret(in: [.authorization: "Bearer t", .cookie: "holdfast=s"]) == "t")
         #expect(Credentials.secret(in: [.authorization: "Basic t", .cookie: "holdfast=s"]) == nil)
     }
+
+    @Test func tokensFromAPipeStayValid() throws {
+        let pipe = Foundation.Pipe()
+        try pipe.fileHandleForWriting.write(contentsOf: Data(try AccessToken.create("a", [.read]).token.line.utf8))
+        try pipe.fileHandleForWriting.close()
+        let tokens = try AccessTokens(file: "/dev/fd/\(pipe.fileHandleForReading.fileDescriptor)")
+        try withExtendedLifetime(pipe) { try tokens.reload() }
+        #expect(!tokens.isEmpty)
+    }
 }

@@ -34,7 +34,11 @@ public final class AccessTokens: Sendable {
     /// Reads the file again. If it cannot be read, the tokens stay as they are.
     /// - Throws: ``GatewayError/badToken(_:)``.
     public func reload() throws(GatewayError) {
-        if let path { replace(with: try Self.read(path)) }
+        guard let path else { return }
+        // A pipe, as from `<(…)`, can be read only once.
+        var status = stat()
+        if stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFIFO { return }
+        replace(with: try Self.read(path))
     }
 
     /// The token with this secret. The search compares digests, so its duration tells nothing about a secret.

@@ -30,6 +30,15 @@ struct Markup: Sendable, ExpressibleByStringInterpolation {
         }
     }
 
+    /// JSON that a form sends back. Invisible characters are written as JSON's escapes, so that they return unchanged.
+    static func editable(json: String) -> Markup {
+        let parts = json.unicodeScalars.map { scalar in
+            guard scalar != "\n", isInvisible(scalar) else { return String(scalar) }
+            return scalar.utf16.map { "\\u" + String(0x10000 + Int($0), radix: 16).dropFirst() }.joined()
+        }
+        return "\(parts.joined())"
+    }
+
     /// Characters that would end the text or an attribute are escaped. Characters that would hide text or change its
     /// order are shown by their numbers, so that a person sees what a program gets.
     private static func escape(_ text: String) -> String {

@@ -23,7 +23,8 @@ extension Response {
         let tag = "\"\(SHA256.hex(of: text).prefix(32))\""
         var headers: HTTPFields = [.eTag: tag]
         if !isFinal { headers[.retryAfter] = "1" }
-        if request.headers[values: .ifNoneMatch].contains(tag) {
+        // A field may list several tags, and proxies that compress put W/ in front.
+        if request.headers[values: .ifNoneMatch].contains(where: { $0.contains(tag) }) {
             self.init(status: .notModified, headers: headers)
         } else {
             self.init(json: text, headers: headers)

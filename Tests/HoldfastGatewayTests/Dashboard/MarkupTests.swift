@@ -36,4 +36,10 @@ import Testing
         ]
         #expect(spans.map(\.short) == ["340 ms", "2.5 s", "90 s", "10 min", "25 h"])
     }
+
+    @Test func editedArgumentsKeepTheirInvisibleCharacters() throws {
+        let arguments: JSONValue = ["to": "a\u{200F}b\u{E0067}"]
+        let shown = Markup.editable(json: arguments.pretty).html.replacing("&quot;", with: "\"")
+        #expect(try JSONValue(text: shown) == arguments && shown.allSatisfy(\.isASCII))
+    }
 }

@@ -47,7 +47,7 @@ extension Dashboard {
         case .failed: "has failed"
         case .stopped: "was stopped"
         case .canceled: "was canceled"
-        case .scheduled: "runs later"
+        case .scheduled: details.due.map { "is due at \($0.exact)" } ?? "runs later"
         default: "waits"
         }
     }

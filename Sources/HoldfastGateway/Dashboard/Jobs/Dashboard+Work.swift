@@ -8,12 +8,17 @@ extension Dashboard {
     /// The most failed jobs of one queue that are sorted into groups.
     static let mostFailed = 500
 
+    private static func rest(of count: Int) -> Markup {
+        .when(count > mostRows, "<p class=\"quiet\">\(mostRows) of \(count.grouped). List all with: holdfast info</p>")
+    }
+
     @Sendable func work(_ call: Call) async throws -> Page {
         let overview = try await JobsOverview.read(services.store, keys: services.keys)
         let mayOperate = call.caller.scopes.contains(.operate)
         var groups: [FailureGroup] = []
-        for queue in overview.queues.prefix(Self.mostRows) where queue.counts.failed > 0 {
-            let failed = try await services.jobs.failed(QueueName(queue.name), limit: Self.mostFailed)
+        for queue in overview.queues.filter({ $0.counts.failed > 0 }).prefix(Self.mostRows) {
+            guard let name = try? QueueName(queue.name) else { continue }
+            let failed = try await services.jobs.failed(name, limit: Self.mostFailed)
             groups += FailureGroup.groups(failed, in: queue.name)
         }
         groups.sort { $0.jobs.count > $1.jobs.count }
@@ -34,9 +39,9 @@ extension Dashboard {
             ]))
             \(view.failures(groups))
             <h2>Queues</h2>
-            \(view.queues(Array(overview.queues.prefix(Self.mostRows))))
+            \(view.queues(Array(overview.queues.prefix(Self.mostRows))))\(Self.rest(of: overview.queues.count))
             <h2>Workers</h2>
-            \(view.workers(Array(overview.workers.prefix(Self.mostRows))))
+            \(view.workers(Array(overview.workers.prefix(Self.mostRows))))\(Self.rest(of: overview.workers.count))
             <h2>Find a job</h2>
             <form class="row" method="get" action="/find-job"><input class="grow" name="job" required maxlength="256"
             aria-label="The job's id" placeholder="Its id"><button>Show it</button></form>
@@ -60,7 +65,7 @@ struct WorkVerdict: Sendable, Hashable {
             advice = "They finish their jobs and take no others until you resume them: rq resume."
         } else if let stranded {
             (tone, headline) = (.bad, "\(stranded.counts.queued.of("job")) of \(stranded.name) have no worker")
-            advice = "Start one that serves this queue: holdfast worker \(stranded.name)"
+            advice = "Start one that serves this queue: holdfast worker \(stranded.name.shellWord)"
         } else if let paused = waiting.first(where: \.isPaused) {
             (tone, headline) = (.wait, "\(paused.name) is paused, and \(paused.counts.queued.of("job")) wait in it")
             advice = "Jobs that run continue. Resume the queue below."

@@ -1,3 +1,4 @@
+import HoldfastDigest
 import HoldfastJobs
 import HoldfastRuntime
 
@@ -23,7 +24,8 @@ struct FailureGroup: Sendable {
         return groups
     }
 
-    /// The reason with `#` for each word that has a digit.
+    /// A digest of the reason without its words that have a digit. The reason itself may be empty, or have characters
+    /// that a form would not send back.
     static func key(of reason: String) -> String {
         var (key, word) = ("", "")
         for character in reason.prefix(500) + "\n" {
@@ -34,6 +36,6 @@ struct FailureGroup: Sendable {
                 word = ""
             }
         }
-        return String(key.dropLast())
+        return SHA256.hex(of: key.utf8)
     }
 }

@@ -25,7 +25,7 @@ extension Dashboard {
             \(Self.table(report.held))
             <h2>Checks</h2>
             <details><summary>\(passed.count.of("check")) passed</summary>
-            <ul>\(Markup(passed) { "<li>\(Self.place($0, diagnosis)): \($0.what)</li>" })</ul></details>
+            <ul>\(Markup(passed) { "<li>\(Self.place($0, diagnosis)): \(NodeName.told($0.what))</li>" })</ul></details>
             """)
     }
 
@@ -47,20 +47,22 @@ extension Dashboard {
             ?? [node.roundTrip.map { "answers in \($0.short)" }, node.locks.of("lock")].compactMap { $0 }
             .joined(separator: ", ")
         return """
-            <li class="\(tone.rawValue)" id="node-\(node.index)"><b>\(node.server)</b>\(tone.mark(word))
-            <div class="quiet">\(.cut(detail, to: 200))</div></li>
+            <li class="\(tone.rawValue)" id="node-\(node.index)"><b>\(NodeName.of(node.index))</b>
+            <div>\(node.server)</div>\(tone.mark(word))
+            <div class="quiet">\(.cut(NodeName.told(detail), to: 200))</div></li>
             """
     }
 
     private static func place(_ finding: Diagnosis.Finding, _ diagnosis: Diagnosis) -> String {
-        finding.node.map { diagnosis.nodes[$0].server } ?? "all nodes"
+        finding.node.map { "\(NodeName.of($0)) (\(diagnosis.nodes[$0].server))" } ?? "all nodes"
     }
 
     private static func finding(_ finding: Diagnosis.Finding, _ diagnosis: Diagnosis) -> Markup {
         """
         <section class="group"><h3 class="reason">\(finding.severity.tone.mark(place(finding, diagnosis)))
-        \(finding.what)</h3><p>\(finding.why.sentence)</p><p>\(finding.remedy.sentence)</p>
-        \(finding.command.map { "<pre tabindex=\"0\">\($0)</pre>" as Markup } ?? "")</section>
+        \(NodeName.told(finding.what))</h3><p>\(NodeName.told(finding.why).sentence)</p>
+        <p>\(NodeName.told(finding.remedy).sentence)</p>
+        \(finding.command.map { "<pre tabindex=\"0\">\(NodeName.told($0))</pre>" as Markup } ?? "")</section>
         """
     }
 

@@ -61,11 +61,11 @@ struct QuestionCard: Sendable {
         return """
             <div class="answers">
             <form class="approval" \(action)>\(asked)
-            <input type="hidden" name="original" value="\(question.arguments.text)">
+            <input type="hidden" name="original" value="\(.editable(json: question.arguments.text))">
             <button class="main" name="decision" value="approve">\(isRepeat ? "Repeat it" : "Approve")</button>
             <details><summary>Change the arguments</summary>
             <textarea name="arguments" rows="6" aria-label="Arguments of \(question.tool)" spellcheck="false">
-            \(question.arguments.pretty)</textarea></details>
+            \(.editable(json: question.arguments.pretty))</textarea></details>
             </form>
             <form class="row grow" \(action)>\(asked)
             <button name="decision" value="deny">\(isRepeat ? "Do not repeat it" : "Deny")</button>
