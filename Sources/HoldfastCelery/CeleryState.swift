@@ -15,6 +15,14 @@ struct CeleryState: Sendable, Hashable {
     var end: End?
 
     init(bytes: [UInt8]) {
+        // Python writes what is not JSON, such as NaN. The status stands before the result.
+        if (try? JSONValue(exactly: bytes)) == nil,
+            let status = String(decoding: bytes.prefix(200), as: UTF8.self).firstMatch(of: /"status": ?"(\w+)"/)?.1,
+            status != "FAILURE", status != "REVOKED"
+        {
+            end = status == "SUCCESS" ? .succeeded(JSONValue(result: bytes)) : nil
+            return
+        }
         guard let json = try? JSONValue(bytes: bytes), let status = json["status"]?.string else {
             // There is a state, but in pickle, yaml or msgpack.
             end = .interrupted("its result is not JSON: set result_serializer = 'json' in the workers' configuration")

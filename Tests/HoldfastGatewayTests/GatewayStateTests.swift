@@ -35,6 +35,11 @@ import Testing
                 #expect(try await client.post("/v1/jobs/waits/cancel", nil).status == 204)
                 #expect(try await client.get("/v1/jobs/waits").json["status"] == "canceled")
                 #expect(try await client.get("/v1/jobs/none").status == 404)
+                _ = try await client.post("/v1/jobs", ["function": "add", "id": "later", "delaySeconds": 600])
+                let later = try await client.get("/v1/jobs/later")
+                #expect(later.json["due"]?.string != nil)
+                let behindProxy = client.with("If-None-Match", "W/\(later.headers["ETag"] ?? "")")
+                #expect(try await behindProxy.get("/v1/jobs/later").status == 304)
                 #expect(try await client.get("/v1/queues").json["queues"]?[0]?["name"] == "default")
             }
         }

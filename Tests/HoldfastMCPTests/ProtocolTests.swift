@@ -49,6 +49,11 @@ import Testing
             try step(after: .failure(nobody), .success(["protocolVersion": "2031-01-01"]))
         }
     }
+
+    @Test(arguments: [(-32602, false), (-32601, false), (-32603, true), (-32000, true), (-32001, true), (0, true)])
+    func anErrorMayComeAfterTheEffect(_ code: Int64, _ mayHaveActed: Bool) {
+        #expect(MCPError(RPCError(.init(rawValue: code), "no")).mayHaveActed == mayHaveActed)
+    }
 }
 
 @Suite struct CallTableTests {

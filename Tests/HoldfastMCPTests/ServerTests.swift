@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastJobs
 import HoldfastLocks
 import ServerFixture
 import Synchronization
@@ -136,6 +137,27 @@ import Testing
             #expect(try await call("start_job", job)["started_now"] == true)
             #expect(try await call("start_job", job)["started_now"] == false)
             #expect(try await call("get_job", ["id": "j", "wait_seconds": 0])["status"] == "queued")
+            try await JobAdministration(servers.store).cancel(try JobID("j"))
+            #expect(try await call("start_job", job) == ["id": "j", "status": "canceled", "started_now": false])
         }
+    }
+
+    @Test func sharedToolsDoNotTellTheTokenOfAnotherClient() async throws {
+        try await Servers.with { servers in
+            let tools = HoldfastTools(locks: servers.locks, store: nil, isShared: true)
+            let server = try MCPServer(name: "t", version: "1", instructions: "", tools: tools.all)
+            _ = try await ask(server, "tools/call", ["name": "acquire_lock", "arguments": ["name": "a"]])
+            let answer = try await ask(server, "tools/call", ["name": "check_lock", "arguments": ["name": "a"]])
+            await tools.close()
+            let lock = answer["result"]?["structuredContent"]?.object
+            #expect(lock?["held"] == true && lock?.keys.contains("token") == false)
+        }
+    }
+
+    @Test func resultsAndValuesAreNeverChangedSilently() {
+        for text in ["[NaN]", "123456789012345678901234567890"] {
+            #expect(JSONValue(result: Array(text.utf8)) == .string(text))
+        }
+        #expect(throws: ToolError.self) { try JSONValue(storedText: [0xE4]) }
     }
 }

@@ -44,7 +44,7 @@ struct JobTools: Sendable {
         var members: [String: JSONValue] = ["state": .string(job.status.rawValue)]
         if let result = try await queue.result(of: id) {
             members["failure"] = result.failure.map { .string($0) }
-            members["result"] = result.returnValue.map { (try? JSONValue(bytes: $0)) ?? .null }
+            members["result"] = result.returnValue.map(JSONValue.init(result:))
         }
         return .object(members)
     }

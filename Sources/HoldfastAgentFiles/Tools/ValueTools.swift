@@ -38,7 +38,7 @@ struct ValueTools: Sendable {
         let (_, resource) = try resource(arguments)
         // The largest token is never stale, and reading does not raise the fence.
         let value = try await resource.read(.maximum)
-        return value.map { .string(String(decoding: $0, as: UTF8.self)) } ?? .null
+        return try value.map(JSONValue.init(storedText:)) ?? .null
     }
 
     @Sendable private func write(_ arguments: JSONValue, _ context: ToolContext) async throws -> JSONValue {

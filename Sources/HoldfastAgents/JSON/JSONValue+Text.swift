@@ -18,6 +18,20 @@ extension JSONValue {
 
     package init(exactly bytes: [UInt8]) throws(NotJSON) { self = try Self.exact(Self.read(bytes)) }
 
+    /// The result of work that has succeeded. If it cannot be passed on as JSON, like Python's `NaN` or a number with
+    /// more than 64 bits, it becomes a text. An error would invite a model to repeat the work.
+    package init(result bytes: [UInt8]) {
+        self = (try? JSONValue(exactly: bytes)) ?? .string(String(decoding: bytes, as: UTF8.self))
+    }
+
+    /// A stored value for a model, which may write it back: replacing bytes would damage it.
+    package init(storedText bytes: [UInt8]) throws(ToolError) {
+        guard let text = String(validating: bytes, as: UTF8.self) else {
+            throw .refused("the value is not text in UTF-8, so this tool cannot show it")
+        }
+        self = .string(text)
+    }
+
     private typealias Reading = (value: JSONValue, rounded: String?)
 
     private static func read(_ bytes: [UInt8]) throws(NotJSON) -> Reading {

@@ -17,19 +17,11 @@ extension AnyTool {
     ) -> AnyTool {
         AnyTool(name: name, description: description, parameters: parameters, effect: .idempotent) { call, context in
             let id = try JobID(context.workName)
-            // Enqueueing a job that has ended would run it again.
-            if try await queue.fetch(id) == nil {
-                var options = options
-                options.id = id
-                options.resultTTL = options.resultTTL ?? .span(.seconds(7 * 86_400))
-                let payload = try JobPayload(function: function, argumentsJSON: [], keywordsJSON: call.text)
-                do throws(JobsError) {
-                    try await queue.enqueue([NewJob(payload, options: options)])
-                } catch {
-                    // Another worker has enqueued the job at the same time.
-                    if error.code != .alreadyLive { throw error }
-                }
-            }
+            var options = options
+            options.id = id
+            options.resultTTL = options.resultTTL ?? .span(.seconds(7 * 86_400))
+            let payload = try JobPayload(function: function, argumentsJSON: [], keywordsJSON: call.text)
+            _ = try await queue.enqueueOnce(NewJob(payload, options: options))
             throw ToolWait.job(id, queue: queue.name)
         }
     }

@@ -93,30 +93,21 @@ extension GatewayServices {
             options.webhooks = [Webhook(url, on: .finished), Webhook(url, on: .failed)]
         }
         let queue = try Queue(body["queue"]?.string ?? "default", client: store, keys: keys)
+        let job = NewJob(payload, options: options)
         // An id that the client chose may be used again after the job has ended, as everywhere.
-        let isRepeatable = body["id"] == nil && options.id != nil
-        if isRepeatable, let known = try await repeated(options.id, payload, queue) { return known }
-        let id: JobID
-        do { id = try await queue.enqueue([NewJob(payload, options: options)])[0] } catch {
-            guard isRepeatable, error.code == .alreadyLive, let known = try await repeated(options.id, payload, queue)
-            else { throw error }
-            return known
+        guard body["id"] == nil, let id = options.id else {
+            return enqueued(try await queue.enqueue([job])[0], isNew: true)
         }
-        return enqueued(id, isNew: true)
+        if try await queue.enqueueOnce(job) { return enqueued(id, isNew: true) }
+        if let known = try await queue.fetch(id), try known.payload() != payload || known.queue != queue.name {
+            throw Refusal(.unprocessableContent, "keyReused", "the idempotency key was used for another job")
+        }
+        return enqueued(id, isNew: false)
     }
 
     private func enqueued(_ id: JobID, isNew: Bool) -> Response {
         Response(
             json: ["id": .string(id.text)], status: isNew ? .created : .ok, headers: [.location: "/v1/jobs/\(id)"])
-    }
-
-    /// The answer for a job that an earlier request with the same key has enqueued. Nil if there is none.
-    private func repeated(_ id: JobID?, _ payload: JobPayload, _ queue: Queue) async throws -> Response? {
-        guard let id, let known = try await queue.fetch(id) else { return nil }
-        guard try known.payload() == payload, known.queue == queue.name else {
-            throw Refusal(.unprocessableContent, "keyReused", "the idempotency key was used for another job")
-        }
-        return enqueued(id, isNew: false)
     }
 
     @Sendable private func showJob(_ call: Call) async throws -> Response {

@@ -3,15 +3,14 @@ import HoldfastJobs
 import HoldfastRuntime
 
 extension JobDetails {
-    /// The result of a job is JSON, whoever wrote it.
     var json: JSONValue {
-        let returned = result?.returnValue.flatMap { try? JSONValue(bytes: $0) }
+        let returned = result?.returnValue.map(JSONValue.init(result:))
         return .members([
             "id": .string(job.id.text), "queue": .string(job.queue.text), "status": .string(job.status.rawValue),
             "call": .string(job.description), "position": JSONValue(position), "created": JSONValue(job.createdAt),
             "enqueued": JSONValue(job.enqueuedAt), "started": JSONValue(job.startedAt), "ended": JSONValue(job.endedAt),
             "executions": JSONValue(job.executions), "progress": job.progress.map { .number($0) },
-            "result": returned, "failure": JSONValue(result?.failure),
+            "due": JSONValue(due), "result": returned, "failure": JSONValue(result?.failure),
         ])
     }
 
@@ -25,6 +24,7 @@ extension JobDetails {
             "created": ["type": "string", "format": "date-time"],
             "enqueued": ["type": "string", "format": "date-time"],
             "started": ["type": "string", "format": "date-time"], "ended": ["type": "string", "format": "date-time"],
+            "due": ["type": "string", "format": "date-time", "description": "When a scheduled job enters its queue."],
             "executions": ["type": "integer"], "progress": ["type": "number"],
             "result": ["description": "What the function returned."], "failure": ["type": "string"],
         ],

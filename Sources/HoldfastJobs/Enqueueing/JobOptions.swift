@@ -21,6 +21,8 @@ public struct JobOptions: Sendable {
     public var start: Start?
     /// Allows only one live job with this key.
     public var unique: UniqueKey?
+    /// Whether a job that has ended keeps its id too; see ``Queue/enqueueOnce(_:)``.
+    var isOnce: Bool = false
     /// The jobs that must have finished before this one starts, at most ``NewJob/maximumDependencies``. A job that does
     /// not exist (any more) counts as finished, as in RQ. If one of them fails, this job waits until that one is run
     /// again and finishes.

@@ -7,6 +7,7 @@ extension NewJob {
     func placement() throws(JobsError) -> [UInt8] {
         var placement = Placement()
         if options.atFront { placement.front = true }
+        if options.isOnce { placement.once = true }
         placement.ttl = options.queueTTL?.secondsRoundedUp
         switch options.start {
         case .at(let time): placement.at = Double(time.microseconds) / 1e6
@@ -30,6 +31,7 @@ extension NewJob {
     /// ``JobScripts/enqueue`` reads this.
     private struct Placement: Encodable, Equatable {
         var front: Bool?
+        var once: Bool?
         var ttl: Int64?
         var at: Double?
         var delay: Double?

@@ -64,6 +64,19 @@ extension Queue {
         throw Self.alreadyLive(answered)
     }
 
+    /// Enqueues a job unless its id has a record, even that of a job that has ended. Looking first would not do: the
+    /// first job can come and go between the look and the enqueueing.
+    /// - Returns: whether this call has enqueued it.
+    package func enqueueOnce(_ job: NewJob) async throws(JobsError) -> Bool {
+        var job = job
+        job.options.isOnce = true
+        do throws(JobsError) { try await enqueue([job]) } catch {
+            guard error.code == .alreadyLive, let id = job.options.id, error.ids.contains(id) else { throw error }
+            return false
+        }
+        return true
+    }
+
     private static func alreadyLive(_ ids: [JobID]) -> JobsError {
         let names = ids.prefix(5).map(\.text).joined(separator: ", ")
         let verb = ids.count > 5 ? " and \(ids.count - 5) more are" : ids.count > 1 ? " are" : " is"

@@ -13,7 +13,8 @@ extension JobScripts {
     ///     fields (field, value, …); then for each job its id, `data` and `description`.
     ///   - The placement is '' or a JSON object: `front`; `ttl` (seconds in the queue); `at` (Unix seconds) or `delay`
     ///     (seconds); `unique` (a key) and `adopt` (return the live job of that key instead of refusing); `after` (ids)
-    ///     and `tolerant` (their failure is fine too); `group`; `limit` (a key).
+    ///     and `tolerant` (their failure is fine too); `group`; `limit` (a key); `once` (a job with this id that has
+    ///     ended counts as live).
     ///   - The script itself sets the fields `status`, `created_at` and `enqueued_at`, by the server's clock.
     /// - Returns: `{'ok'}`. Or `{'ok', id, …}` with one id per job, if live jobs were adopted in place of some. Or
     ///   `{'live', id, …}`: the live jobs (created, waiting, running, deferred or scheduled) that prevent it. Or an
@@ -69,7 +70,7 @@ extension JobScripts {
             local job = ARGV[at]
             \(uniqueGuard)
             local state = standing(job)
-            if state == 'live' then live[#live + 1] = job end
+            if state == 'live' or (extras.once and state == 'over') then live[#live + 1] = job end
             if holder and holder ~= job then
               if extras.adopt then renamed[job] = holder else live[#live + 1] = holder end
             end

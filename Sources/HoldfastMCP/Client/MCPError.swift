@@ -32,9 +32,9 @@ public struct MCPError: Error, Sendable, Hashable, CustomStringConvertible {
     }
 
     init(_ answer: RPCError) {
-        // An internal error can come in the middle of the work. The others come before it.
-        let isInternal = answer.code == .internalError
-        self.init(.refused, "the server refused: \(answer.message) (\(answer.code.rawValue))", mayHaveActed: isInternal)
+        self.init(
+            .refused, "the server refused: \(answer.message) (\(answer.code.rawValue))",
+            mayHaveActed: !answer.code.isBeforeWork)
         self.answer = answer
     }
 

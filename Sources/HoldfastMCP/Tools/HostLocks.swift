@@ -59,7 +59,8 @@ final class HostLocks: Sendable {
         let ended = Reply<Bool>()
         do {
             try await cluster.withLock(
-                name, ttl: Self.ttl, wait: wait == .zero ? .none : .upTo(wait), holdAtMost: holdAtMost
+                name, ttl: min(Self.ttl, cluster.descriptor?.maximumTTL ?? Self.ttl),
+                wait: wait == .zero ? .none : .upTo(wait), holdAtMost: holdAtMost
             ) { lease in
                 let held = Held(lease: lease, key: key, release: release, ended: ended)
                 self.held.withLock { $0[name] = held }

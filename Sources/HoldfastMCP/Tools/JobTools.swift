@@ -50,21 +50,13 @@ struct JobTools: Sendable {
             try await perform { () async throws(JobsError) in
                 let id = try JobID(arguments.text("id"))
                 let queue = try Queue(arguments.text("queue"), client: store, keys: keys)
-                if let job = try await queue.fetch(id) { return Self.report(id, job.status, isNew: false) }
                 let payload = try JobPayload(
                     function: arguments.text("function"),
                     argumentsJSON: (arguments["arguments"]?.array ?? []).map(\.text),
                     keywordsJSON: arguments["named_arguments"]?.text)
-                do throws(JobsError) {
-                    try await queue.enqueue([
-                        NewJob(payload, options: JobOptions(id: id, resultTTL: .span(Self.retention)))
-                    ])
-                } catch {
-                    // Somebody else has started it at the same time.
-                    guard error.code == .alreadyLive else { throw error }
-                    return Self.report(id, .queued, isNew: false)
-                }
-                return Self.report(id, .queued, isNew: true)
+                let job = NewJob(payload, options: JobOptions(id: id, resultTTL: .span(Self.retention)))
+                if try await queue.enqueueOnce(job) { return Self.report(id, .queued, isNew: true) }
+                return Self.report(id, try await queue.fetch(id)?.status ?? .finished, isNew: false)
             }
         }
     }
@@ -82,7 +74,7 @@ struct JobTools: Sendable {
             effect: .pure
         ) { arguments, _ in
             try await perform { () async throws(JobsError) in
-                let id = try JobID(arguments.text("id"))
+                let id = try JobID(existing: arguments.text("id"))
                 let queue = try Queue(arguments.text("queue"), client: store, keys: keys)
                 let result: JobResult
                 do throws(JobsError) {
@@ -92,7 +84,7 @@ struct JobTools: Sendable {
                     return Self.report(id, job.status)
                 }
                 if result.outcome == .successful {
-                    let value = result.returnValue.flatMap { try? JSONValue(bytes: $0) } ?? .null
+                    let value = result.returnValue.map(JSONValue.init(result:)) ?? .null
                     return ["id": .string(id.text), "status": "finished", "result": value]
                 }
                 let reason = result.failure ?? "nothing says why"

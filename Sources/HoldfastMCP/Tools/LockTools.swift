@@ -96,7 +96,8 @@ struct LockTools: Sendable {
             ]
             if !isShared { result["held_by_this_session"] = .bool(locks[name] != nil) }
             result["holder"] = holder.label.map { .string($0) }
-            result["token"] = holder.token.map { .integer($0.rawValue) }
+            // Where clients share the tools, the token is all that it takes to write and to release.
+            if !isShared { result["token"] = holder.token.map { .integer($0.rawValue) } }
             return .object(result)
         }
     }

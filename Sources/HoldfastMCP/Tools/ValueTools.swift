@@ -39,7 +39,7 @@ struct ValueTools: Sendable {
             }
             return [
                 "name": .string(name.text),
-                "value": value.map { .string(String(decoding: $0, as: UTF8.self)) } ?? .null,
+                "value": try value.map(JSONValue.init(storedText:)) ?? .null,
                 "you_may_write": .bool(held != nil),
             ]
         }

@@ -59,6 +59,12 @@ struct RPCError: Error, Sendable, Hashable {
         static let missingCapability = Code(rawValue: -32021)
         static let unsupportedRevision = Code(rawValue: -32022)
 
+        /// Whether the work has certainly not begun. Any other code can come in its middle: proxies pass on -32000 for
+        /// a lost connection, and -32001 for a time-out.
+        var isBeforeWork: Bool {
+            isStateless || [.notJSON, .invalidRequest, .unknownMethod, .invalidParameters].contains(self)
+        }
+
         /// Whether only servers of the stateless protocol use it.
         var isStateless: Bool { [.headerMismatch, .missingCapability, .unsupportedRevision].contains(self) }
     }

@@ -33,6 +33,8 @@ import Testing
                 #"{"status": "FAILURE", "result": {"exc_type": "WorkerLostError", "exc_message": ["signal 9"]}}"#,
                 .interrupted("the task was interrupted: WorkerLostError: signal 9")
             ),
+            (#"{"status": "PROGRESS", "result": NaN}"#, nil),
+            (#"{"status": "SUCCESS", "result": NaN}"#, .succeeded(#"{"status": "SUCCESS", "result": NaN}"#)),
             (
                 "\u{4}pickle",
                 .interrupted("its result is not JSON: set result_serializer = 'json' in the workers' configuration")

@@ -50,16 +50,14 @@ extension RunStore {
             switch record.status {
             case .finished:
                 guard let value = try await queue.result(of: id)?.returnValue else { return .succeeded(.null) }
-                return .succeeded(try JSONValue(bytes: value))
+                return .succeeded(JSONValue(result: value))
             case .failed, .stopped, .canceled:
                 let reason = try await queue.result(of: id)?.failure ?? "it was \(record.status.rawValue)"
                 return .failed("The job \(id) failed: \(reason)")
             default: return nil
             }
-        } catch let error as JobsError {
-            throw RunError(error)
         } catch {
-            return .failed("The job \(id) has ended, but its result cannot be read: \(error)")
+            throw RunError(error)
         }
     }
 
