@@ -83,9 +83,9 @@ final class FaultyCalls: FileCalls {
         return try base.status(path)
     }
 
-    func read(_ path: String, from offset: Int) throws(FileFailure) -> [UInt8] {
+    func read(_ path: String, from offset: Int, atMost limit: Int) throws(FileFailure) -> [UInt8] {
         if let failure = try enter("read", path) { throw failure }
-        return try base.read(path, from: offset)
+        return try base.read(path, from: offset, atMost: limit)
     }
 
     func makeDirectory(_ path: String) throws(FileFailure) {
@@ -122,7 +122,7 @@ final class FaultyCalls: FileCalls {
         try base.sync(path)
         guard let found = try base.status(path) else { return }
         if found.isRegular {
-            let bytes = try base.read(path, from: 0)
+            let bytes = try base.read(path, from: 0, atMost: .max)
             if flaw != .contentIsNotSynced { state.withLock { $0.contents[found.inode] = bytes } }
         } else if flaw != .namesAreNotSynced {
             let names = Self.names(in: path)

@@ -161,4 +161,17 @@ import Testing
         let long = FileResourceDirectory.fileName(String(repeating: "/", count: 512))
         #expect(long.utf8.count == 130 + 1 + 64)
     }
+
+    /// On ext4 every second tidying gives the log its old inode again.
+    @Test func anotherLogWithTheSameInodeIsReadAnew() async throws {
+        try await withTemporaryDirectory { directory in
+            let idle = try FileResource("\(directory)/a")
+            _ = try await idle.raise(to: FencingToken(rawValue: 1))
+            _ = try await FileResource("\(directory)/b").raise(to: FencingToken(rawValue: 9))
+            let log = try FileHandle(forWritingTo: URL(filePath: "\(directory)/.a.holdfast/log"))
+            try log.write(contentsOf: try Data(contentsOf: URL(filePath: "\(directory)/.b.holdfast/log")))
+            try log.close()
+            await #expect(throws: ResourceError.self) { try await idle.raise(to: FencingToken(rawValue: 2)) }
+        }
+    }
 }

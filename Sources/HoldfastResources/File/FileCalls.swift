@@ -8,7 +8,7 @@ package protocol FileCalls: Sendable {
     /// The status of a file, or nil if there is none. Links are not followed.
     func status(_ path: String) throws(FileFailure) -> FileStatus?
     /// The bytes from `offset` on.
-    func read(_ path: String, from offset: Int) throws(FileFailure) -> [UInt8]
+    func read(_ path: String, from offset: Int, atMost limit: Int) throws(FileFailure) -> [UInt8]
     /// Creates the directory unless there is one.
     func makeDirectory(_ path: String) throws(FileFailure)
     /// Creates a file or empties it, and writes the bytes.

@@ -15,6 +15,9 @@ struct FileSeat: Sendable {
     struct Memory: Sendable {
         var log = FenceLog()
         var inode: UInt64?
+        /// The first bytes of the log. A file system may give a new log the inode of an old one, but its first lines
+        /// name another number of writes.
+        var head: [UInt8] = []
     }
 
     /// A step that failed, and what is known of its effect.
@@ -67,7 +70,7 @@ struct FileSeat: Sendable {
     /// The value as it is under the file's name. One that was there before the first write is a value too.
     func value() throws(Failure) -> [UInt8]? {
         try attempt { () throws(FileFailure) in
-            try calls.status(path) == nil ? nil : try calls.read(path, from: 0)
+            try calls.status(path) == nil ? nil : try calls.read(path, from: 0, atMost: .max)
         }
     }
 
@@ -105,10 +108,13 @@ struct FileSeat: Sendable {
             try replaceLog(FenceLog.blank, &memory)
             return
         }
-        if found.inode != memory.inode || found.size < memory.log.size { memory = Memory(inode: found.inode) }
+        let head = try attempt { () throws(FileFailure) in try calls.read(logPath, from: 0, atMost: 128) }
+        if found.inode != memory.inode || head != memory.head || found.size < memory.log.size {
+            memory = Memory(inode: found.inode, head: head)
+        }
         guard found.size > memory.log.size else { return }
         let from = memory.log.size
-        let bytes = try attempt { () throws(FileFailure) in try calls.read(logPath, from: from) }
+        let bytes = try attempt { () throws(FileFailure) in try calls.read(logPath, from: from, atMost: .max) }
         do throws(FenceLog.Fault) {
             try memory.log.read(bytes)
             if memory.log.lines == 0 { throw .damaged(line: 1) }

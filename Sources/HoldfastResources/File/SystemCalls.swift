@@ -34,20 +34,21 @@ package struct SystemCalls: FileCalls {
             mode: found.st_mode & 0o7777)
     }
 
-    package func read(_ path: String, from offset: Int) throws(FileFailure) -> [UInt8] {
+    package func read(_ path: String, from offset: Int, atMost limit: Int) throws(FileFailure) -> [UInt8] {
         let descriptor = try open(path, O_RDONLY | O_NOFOLLOW)
         defer { close(descriptor) }
         var found = stat()
         guard fstat(descriptor, &found) == 0 else { throw FileFailure("stat", path, errno) }
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(max(0, Int(found.st_size) - offset))
-        var chunk = [UInt8](repeating: 0, count: 1 << 16)
+        bytes.reserveCapacity(min(limit, max(0, Int(found.st_size) - offset)))
+        var chunk = [UInt8](repeating: 0, count: min(limit, 1 << 16))
         while true {
             let count = pread(descriptor, &chunk, chunk.count, off_t(offset + bytes.count))
             if count < 0, errno == EINTR { continue }
             guard count >= 0 else { throw FileFailure("read", path, errno) }
             if count == 0 { return bytes }
-            bytes += chunk[..<count]
+            bytes += chunk[..<min(count, limit - bytes.count)]
+            if bytes.count == limit { return bytes }
         }
     }
 
