@@ -6,7 +6,7 @@ struct ClusterInit: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "init", abstract: "Set up blank Redis servers as a lock cluster.",
         discussion: """
-            All nodes must answer for the first set-up; afterwards a majority is enough. On a cluster that is already \
+            All nodes must answer, and be listed in the same order every time. On a cluster that is already \
             set up the command changes nothing, so you can use it in a start script. 'holdfast cluster up' sets up the \
             servers that it starts.
 

@@ -65,6 +65,12 @@ private struct Initializer {
         guard cluster.nodes == clients.count else {
             throw .invalid("the cluster was initialised with \(cluster.nodes) nodes, not \(clients.count)")
         }
+        for (place, record) in records.enumerated() where record.admitted != nil {
+            guard let index = record.index, index != place else { continue }
+            throw .invalid(
+                "\(clients[place].server) is node \(index) of the cluster, but listed as node \(place): "
+                    + "list the nodes in the order of the first time")
+        }
         let used = records.indices.filter { records[$0].admitted != nil }
         if used.count == clients.count { return cluster }
         guard used.isEmpty else { return try await finish(cluster, infos, records) }

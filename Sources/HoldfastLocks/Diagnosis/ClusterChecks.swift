@@ -38,9 +38,9 @@ struct ClusterChecks {
         let twins = groups.values.filter { $0.count > 1 }.sorted { $0[0].index < $1[0].index }
         if twins.isEmpty { return findings.ok(.identity, "every listed node is a server of its own") }
         for group in twins {
-            let names = group.map { "\($0.index)" }.joined(separator: " and ")
+            let names = group.map { "node \($0.index)" }.joined(separator: " and ")
             findings.add(
-                .error, .identity, "nodes \(names) are the same server",
+                .error, .identity, "\(names) are the same server",
                 why: "a majority could then consist of too few servers",
                 remedy: "List every server once, under one name.")
         }
@@ -138,7 +138,9 @@ struct ClusterChecks {
         }
         let away = facts.count - answering
         for place in candidates.prefix(missing) {
-            let wait = waits[place].map { " --wait \($0.roundedUpSeconds + 1)s" } ?? ""
+            // The wait of a node whose loss is noticed only now has not begun yet.
+            let rest = verdicts[place] == .notice ? cluster.map(AdmissionRule.neededMemory) : nil
+            let wait = (waits[place] ?? rest).map { " --wait \($0.roundedUpSeconds + 1)s" } ?? ""
             findings.add(
                 .error, .quorum, what + ": too few are left to admit the others by themselves",
                 why: "no lock can be acquired or renewed",

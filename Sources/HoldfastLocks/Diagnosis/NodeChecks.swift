@@ -163,6 +163,10 @@ struct NodeChecks {
                 .error, .disk, "writing its append-only file failed",
                 why: "it refuses writes, or loses locks and tokens at its next restart",
                 remedy: "Check its log and the free space on its disk.")
+        } else if facts.info["rdb_last_bgsave_status"] == "err", facts.settings?["save"] != "" {
+            findings.add(
+                .error, .disk, "writing its snapshot failed", why: "by default it then refuses all writes with MISCONF",
+                remedy: "Check its log and the free space on its disk.")
         } else if !facts.info.isEmpty {
             findings.ok(.disk, "writes to its disk without errors")
         }

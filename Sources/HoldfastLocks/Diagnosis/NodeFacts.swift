@@ -83,6 +83,7 @@ struct NodeFacts: Sendable {
         case .tcp(let host, let port): place = "-h \(host) -p \(port)"
         case .unix(let path): place = "-s '\(path)'"
         }
+        if configuration.database != 0 { place += " -n \(configuration.database)" }
         if configuration.secure { place += " --tls" }
         if let user = configuration.username { place += " --user '\(user)'" }
         if configuration.password != nil { place += " --askpass" }

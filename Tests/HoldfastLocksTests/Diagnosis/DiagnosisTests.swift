@@ -170,7 +170,7 @@ import Testing
             #expect(first.voting == 2 && first.reachable == 5)
             let quorum = first.findings.filter { $0.check == .quorum && $0.command != nil }
             #expect(quorum.count == 1, "the first admission brings the others")
-            #expect(quorum[0].command == "holdfast cluster admit --node 0 --floor-from-clock")
+            #expect(quorum[0].command == "holdfast cluster admit --node 0 --floor-from-clock --wait 4s")
             _ = try await LockCluster.admit(0, of: configuration, floor: .fromClock, patience: .seconds(60))
             let locks = try await LockCluster.connect(configuration, patience: .seconds(60))
             try await eventually { locks.votingNodes >= 5 }

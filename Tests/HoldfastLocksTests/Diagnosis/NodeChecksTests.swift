@@ -63,6 +63,11 @@ import Testing
         #expect(try complaints { $0.info["maxmemory"] = "1050000" } == ["memory warning"])
         #expect(try complaints { $0.info["maxmemory"] = "1000000" } == ["memory error"])
         #expect(try complaints { $0.info["aof_last_write_status"] = "err" } == ["disk error"])
+        #expect(
+            try complaints {
+                $0.info["rdb_last_bgsave_status"] = "err"
+                $0.settings?["save"] = "60 1"
+            }.contains("disk error"))
         #expect(try complaints { $0.settings?["appendonly"] = "no" } == ["persistence warning"])
         #expect(try complaints { $0.settings?["appendfsync"] = "everysec" } == ["persistence warning"])
         #expect(try complaints { $0.settings?["no-appendfsync-on-rewrite"] = "yes" } == ["persistence warning"])
