@@ -100,4 +100,24 @@ import Testing
             #expect(found.foreignLinks == [directory + "/docs/out"])
         }
     }
+
+    @Test func aBurstRunsTheJobsThatAreDue() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let outcome = try await shell(
+                """
+                "$HF" enqueue q holdfast.echo 7 --id a --in 100ms; sleep 1.2
+                "$HF" worker q --burst --quiet; "$HF" job wait a --patience 0
+                """, cluster)
+            #expect(outcome.output == "a\n7\n", "\(outcome)")
+        }
+    }
+
+    @Test func nodesInAnotherOrderAreNotInitialised() async throws {
+        try await withLockNodes { cluster, _ in
+            let outcome = try await holdfast([
+                "cluster", "init", "--nodes", cluster.nodeURLs.reversed().joined(separator: ","),
+            ])
+            #expect(outcome.error.contains("is node-3 of the cluster, but listed as node-1"), "\(outcome)")
+        }
+    }
 }

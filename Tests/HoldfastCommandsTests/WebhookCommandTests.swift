@@ -123,4 +123,27 @@ struct WebhookCommandTests {
             }
         }
     }
+
+    @Test func aLongAnswerCountsAndUnknownFieldsAreNull() async throws {
+        try await LocalHTTPServer.run { request, responder in
+            #expect(request.text.contains(#""func_name":null"#))
+            try? await responder.answer(200, [], String(repeating: "a", count: 100_000))
+        } _: { server in
+            try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+                _ = try await Invocation.run([
+                    "enqueue", "q", "holdfast.echo", "1", "--result-ttl", "0", "--webhook", server.url, "--store",
+                    cluster.storeURLs[0],
+                ])
+                let run = try await work(cluster, ["--deliver-webhooks", "--internal-webhooks"])
+                #expect(run.output.contains("2 finished, 0 failed"), "\(run)")
+            }
+        }
+    }
+
+    @Test func oddHeadersAreRead() throws {
+        let text = #"{"url": "http://a", "job_status": "failed", "method": "GET", "timeout": 1, "headers": {"N": 1}}"#
+        #expect(try JSONDecoder().decode(Webhook.self, from: Data(text.utf8)).headers == ["N": "1"])
+        let headers: HTTPHeaders = ["webhook-id": "a", "webhook-timestamp": "\(Int64.min)", "webhook-signature": "v1,"]
+        #expect(try !WebhookSecret(Self.secrets[0]).verifies(headers, body: [], now: LiveRuntime().wallTime))
+    }
 }

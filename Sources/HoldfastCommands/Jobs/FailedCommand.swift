@@ -17,6 +17,8 @@ struct FailedList: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the failed and stopped jobs of a queue, newest first.",
         discussion: """
+            As in RQ, --limit and --offset count from the job whose record is kept longest.
+
             Examples:
               holdfast failed list default
               holdfast failed list default --limit 1000 --json

@@ -7,7 +7,8 @@ struct JobList: AsyncParsableCommand {
         commandName: "list", abstract: "List jobs by queue, state and age.",
         discussion: """
             SINCE is when a job got into its state: when it was enqueued, started or ended, or else created. DUE is \
-            when a scheduled job enters its queue. Times are UTC.
+            when a scheduled job enters its queue. Times are UTC. Jobs that wait for a limit are in no queue yet: \
+            'holdfast limits' counts them.
 
             Examples:
               holdfast job list

@@ -124,7 +124,7 @@ struct QueueEmpty: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "empty", abstract: "Delete the jobs that wait in a queue, and print how many.",
         discussion: """
-            Running, scheduled, failed and finished jobs are kept.
+            Running, scheduled, failed and finished jobs are kept, and so are jobs that wait for a limit or a job.
 
             Examples:
               holdfast queue empty reports

@@ -47,7 +47,7 @@ public struct JobGroup: Sendable {
                 _ = try await Queue(QueueName(unchecked: "any"), client: client, keys: keys)
                     .wait(for: live, patience: min(rest, .seconds(1)))
                 // A job that repeats has a result but is still live.
-                if status.live == 1 { try await pause(runtime, .milliseconds(50)) }
+                try await pause(runtime, .milliseconds(50))
             } catch  where error.code == .wrongState {
                 // The job waits for one that has failed. That one can still be requeued.
                 try await pause(runtime, min(rest, .seconds(1)))
@@ -109,17 +109,13 @@ public struct JobGroup: Sendable {
     }
 
     private func states(_ ids: [JobID]) async throws(RedisError) -> [(JobID, JobStatus)] {
-        guard !ids.isEmpty else { return [] }
-        let outcomes = try await client.pipeline(
-            ids.map { RedisCommand("HMGET", RedisArgument(keys.job($0)), "status", "data").idempotent })
         var states: [(JobID, JobStatus)] = []
         var gone: [RedisArgument] = []
-        for (id, outcome) in zip(ids, outcomes) {
-            let fields = try outcome.get().array ?? []
-            if fields.last?.isNull != false {
-                gone.append(RedisArgument(id.text))
+        for (id, fields) in zip(ids, try await client.fields(["status"], of: ids, keys)) {
+            if let fields {
+                states.append((id, fields[0].text.flatMap(JobStatus.init(rawValue:)) ?? .created))
             } else {
-                states.append((id, fields.first?.text.flatMap(JobStatus.init(rawValue:)) ?? .created))
+                gone.append(RedisArgument(id.text))
             }
         }
         if !gone.isEmpty {

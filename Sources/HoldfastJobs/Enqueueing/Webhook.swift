@@ -41,6 +41,24 @@ public struct Webhook: Sendable, Hashable, Codable {
         case method, headers, timeout
     }
 
+    /// Python also takes a number as the value of a header.
+    private struct HeaderValue: Decodable {
+        let text: String
+
+        init(from decoder: any Decoder) throws {
+            text = try (try? Int64(from: decoder)).map { "\($0)" } ?? String(from: decoder)
+        }
+    }
+
+    public init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        url = try fields.decode(String.self, forKey: .url)
+        event = try fields.decode(Event.self, forKey: .event)
+        method = try fields.decode(Method.self, forKey: .method)
+        headers = try fields.decodeIfPresent([String: HeaderValue].self, forKey: .headers)?.mapValues(\.text)
+        timeout = try fields.decode(Int.self, forKey: .timeout)
+    }
+
     package func validate() throws(JobsError) {
         let parts = URLComponents(string: url)
         guard url.utf8.count <= Self.maximumURLLength, let scheme = parts?.scheme?.lowercased(),

@@ -62,6 +62,15 @@ struct ArgumentsDecoder: Decoder {
         }
 
         func bind<Arguments: Decodable>(to type: Arguments.Type) throws -> Arguments {
+            // JSON has forms of its own for these. A dictionary would ask for names only.
+            let isSingleValue =
+                [Date.self, Data.self, Decimal.self, URL.self].contains { (known: Any.Type) in known == type }
+                || type is any (ExpressibleByDictionaryLiteral & Collection).Type
+            if isSingleValue, positional.count == 1, named.isEmpty,
+                let value = try? positional[0].singleValueContainer().decode(type)
+            {
+                return value
+            }
             let arguments = try Arguments(from: ArgumentsDecoder(call: self))
             try refuseSurplus()
             return arguments

@@ -4,7 +4,10 @@ struct BoundArguments<Key: CodingKey>: KeyedDecodingContainerProtocol {
     var codingPath: [any CodingKey] { [] }
     var allKeys: [Key] { call.named.keys.compactMap { Key(stringValue: $0) } }
 
-    func contains(_ key: Key) -> Bool { (try? call.argument(key.stringValue)) ?? nil != nil }
+    /// An argument with two values counts, so that decoding it names the mistake.
+    func contains(_ key: Key) -> Bool {
+        do { return try call.argument(key.stringValue) != nil } catch { return true }
+    }
 
     private func argument(_ key: Key) throws -> any Decoder {
         guard let found = try call.argument(key.stringValue) else {

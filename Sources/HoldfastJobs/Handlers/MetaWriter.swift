@@ -3,7 +3,7 @@ import HoldfastRuntime
 import Logging
 import Synchronization
 
-/// Saves the progress and other `meta` that handlers report. One round trip saves it for all executions of a worker, at
+/// Saves the progress and other `meta` that handlers report. One round trip saves it for 100 executions of a worker, at
 /// most four times a second, and once more before an outcome is recorded.
 final class MetaWriter: Sendable {
     private let client: RedisClient
@@ -35,13 +35,14 @@ final class MetaWriter: Sendable {
             await wakeUp.wait()
             while !Task.isCancelled {
                 let entries = dirty.withLock { entries in
-                    let some = Array(entries.values.prefix(Self.batch))
-                    for entry in some { entries[ObjectIdentifier(entry)] = nil }
-                    return some
+                    defer { entries = [:] }
+                    return Array(entries.values)
                 }
                 if entries.isEmpty { break }
                 // If Redis fails, `save` marks them again.
-                await save(entries)
+                for start in stride(from: 0, to: entries.count, by: Self.batch) {
+                    await save(Array(entries[start...].prefix(Self.batch)))
+                }
                 do { try await client.runtime.sleep(for: Self.interval) } catch { return }
             }
         }

@@ -18,18 +18,6 @@ struct WebhookCall: Decodable, Sendable {
         case failure = "exc_string"
     }
 
-    private struct Body: Encodable {
-        let type: String
-        let timestamp: String
-        let job_id: String
-        let queue: String
-        let func_name: String?
-        let status: String
-        let enqueued_at: String?
-        let ended_at: String
-        let exc_info: String?
-    }
-
     /// RQ's payload, with the fields `type` and `timestamp` that the Standard Webhooks specification recommends.
     func body(_ context: JobContext) async throws -> [UInt8] {
         var function: String?
@@ -37,12 +25,13 @@ struct WebhookCall: Decodable, Sendable {
             let record = try await Queue(context.queue, client: context.client, keys: context.keys).fetch(id)
             function = try? record?.payload().function()
         }
-        return try JobPayload.encode(
-            Body(
-                type: "job.\(hook.event.rawValue)", timestamp: endedAt, job_id: jobID, queue: queue,
-                func_name: function, status: hook.event.rawValue, enqueued_at: enqueuedAt, ended_at: endedAt,
-                exc_info: failure.map(JobResult.decode(failure:))),
-            as: "a webhook")
+        // What is not known is null, not missing.
+        var body: [String: String?] = [
+            "type": "job.\(hook.event.rawValue)", "timestamp": endedAt, "job_id": jobID, "queue": queue,
+            "func_name": function, "status": hook.event.rawValue, "enqueued_at": enqueuedAt, "ended_at": endedAt,
+        ]
+        if let failure { body["exc_info"] = JobResult.decode(failure: failure) }
+        return try JobPayload.encode(body, as: "a webhook")
     }
 }
 

@@ -78,10 +78,14 @@ public struct WebhookDelivery: Sendable {
             hook.method == .get ? .get : .post, hook.url, headers: headers,
             body: hook.method == .get ? nil : body)
         request.timeout = .seconds(min(hook.timeout, 3600))
-        return try judge(try await http.send(request), of: hook)
+        let response = try await http.stream(request)
+        // The status decides, however long the body is. Reading a short one keeps the connection for the next delivery.
+        let rest = response.body.makeAsyncIterator()
+        while (try? await rest.next()) != nil {}
+        return try judge(response.head, of: hook)
     }
 
-    private func judge(_ response: HTTPResponse, of hook: Webhook) throws -> Int {
+    private func judge(_ response: HTTPHead, of hook: Webhook) throws -> Int {
         switch response.status {
         case 200..<300: return response.status
         case 410: throw PermanentFailure("\(hook.url) answered 410: it does not accept webhooks any more")

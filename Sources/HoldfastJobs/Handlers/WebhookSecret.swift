@@ -41,7 +41,7 @@ public struct WebhookSecret: Sendable, Hashable, CustomStringConvertible, Custom
         _ headers: HTTPHeaders, body: [UInt8], now: WallTime, tolerance: Duration = .seconds(300)
     ) -> Bool {
         guard let id = headers["webhook-id"], let time = headers["webhook-timestamp"], let timestamp = Int64(time),
-            let signatures = headers["webhook-signature"],
+            let signatures = headers["webhook-signature"], timestamp >= 0,
             abs(now.microseconds / 1_000_000 - timestamp) <= tolerance.secondsRoundedUp
         else { return false }
         let signed = Array("\(id).\(timestamp).".utf8) + body

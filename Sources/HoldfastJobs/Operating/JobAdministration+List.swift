@@ -71,27 +71,23 @@ extension JobAdministration {
     private func read(
         _ entries: [(JobID, WallTime?)], _ queue: QueueName, _ state: JobStatus
     ) async throws(JobsError) -> [ListedJob] {
-        let commands = entries.map { id, _ in
-            RedisCommand(
-                "HMGET", RedisArgument(keys.job(id)), "data", "status", "description", "created_at", "enqueued_at",
-                "started_at", "ended_at"
-            ).idempotent
-        }
         let records = try await JobsError.wrapping { () async throws(RedisError) in
-            try await client.pipeline(commands).map { (outcome) throws(RedisError) in try outcome.get().array ?? [] }
+            try await client.fields(
+                ["status", "description", "created_at", "enqueued_at", "started_at", "ended_at"], of: entries.map(\.0),
+                keys)
         }
         return zip(entries, records).compactMap { entry, fields in
-            guard fields.count == 7, !fields[0].isNull else { return nil }
-            let status = fields[1].text.flatMap(JobStatus.init(rawValue:)) ?? state
+            guard let fields else { return nil }
+            let status = fields[0].text.flatMap(JobStatus.init(rawValue:)) ?? state
             let changed =
                 switch status {
-                case .queued: fields[4]
-                case .started: fields[5]
-                case .finished, .failed, .stopped: fields[6]
-                default: fields[3]
+                case .queued: fields[3]
+                case .started: fields[4]
+                case .finished, .failed, .stopped: fields[5]
+                default: fields[2]
                 }
             return ListedJob(
-                id: entry.0, queue: queue, status: status, description: fields[2].text ?? "",
+                id: entry.0, queue: queue, status: status, description: fields[1].text ?? "",
                 since: changed.text.flatMap(RQTime.parse), due: entry.1)
         }
     }

@@ -78,7 +78,8 @@ extension JobAdministration {
     }
 
     /// The failed jobs of a queue, newest first: at most `limit` (up to 10000), after the first `offset`. Jobs whose
-    /// records have expired are left out.
+    /// records have expired are left out. RQ's registry is ordered by expiry, so a job with a shorter `failure_ttl` is
+    /// on a later page.
     ///
     /// - Throws: ``JobsError`` with `redis`, or `unreadable` for a result that is not RQ's.
     public func failed(
@@ -91,32 +92,21 @@ extension JobAdministration {
                 "ZREVRANGE", RedisArgument(keys.registry(.failed, of: queue)), RedisArgument(first),
                 RedisArgument(last)))
         let ids = (reply.array ?? []).compactMap(\.text).filter(JobID.mayExist).map { JobID(unchecked: $0) }
-        let commands = ids.flatMap { id in
-            [
-                RedisCommand("HMGET", RedisArgument(keys.job(id)), "status", "description", "ended_at", "data"),
-                RedisCommand("XREVRANGE", RedisArgument(keys.results(id)), "+", "-", "COUNT", 1),
-            ]
-        }
-        let outcomes = try await JobsError.wrapping { () async throws(RedisError) in
-            try await client.pipeline(commands)
+        let commands = ids.map { RedisCommand("XREVRANGE", RedisArgument(keys.results($0)), "+", "-", "COUNT", 1) }
+        let records = try await JobsError.wrapping { () async throws(RedisError) in
+            let results = try await client.pipeline(commands).map { (reply) throws(RedisError) in try reply.get() }
+            return Array(zip(try await client.fields(["status", "description", "ended_at"], of: ids, keys), results))
         }
         var jobs: [FailedJob] = []
-        for (index, id) in ids.enumerated() {
-            let record: RedisReply, results: RedisReply
-            do {
-                record = try outcomes[index * 2].get()
-                results = try outcomes[index * 2 + 1].get()
-            } catch { throw JobsError(error) }
-            guard let fields = record.array, fields.count == 4, !fields[3].isNull,
-                let status = fields[0].text.flatMap(JobStatus.init(rawValue:))
-            else { continue }
+        for (id, (fields, results)) in zip(ids, records) {
+            guard let fields, let status = fields[0].text.flatMap(JobStatus.init(rawValue:)) else { continue }
             let result = try Queue.newest(of: id, entries: results.array ?? [])
             jobs.append(
                 FailedJob(
                     id: id, status: status, description: fields[1].text ?? "",
                     endedAt: fields[2].text.flatMap(RQTime.parse), reason: result?.reason ?? ""))
         }
-        return jobs
+        return jobs.sorted { $0.endedAt?.microseconds ?? 0 > $1.endedAt?.microseconds ?? 0 }
     }
 
     /// The result of ``requeueFailed(_:)``.

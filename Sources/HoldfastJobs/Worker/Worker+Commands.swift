@@ -16,10 +16,16 @@ extension Worker {
     }
 
     private func obey(_ message: RemoteCommand) async {
-        let running = state.withLock { $0.machine.running }
+        let running = state.withLock { state in
+            // A prefetched job would start in the place of a killed one, and be killed too.
+            if case .killHorse = message { state.machine.returnPrefetched(client.runtime.now) }
+            return state.machine.running
+        }
         switch message {
         case .shutdown: shutdown()
-        case .killHorse: for execution in running { interrupt(execution, .killed) }
+        case .killHorse:
+            for execution in running { interrupt(execution, .killed) }
+            loopWakeUp.signal()
         case .stopJob(let job): await stop(running.filter { $0.job == job })
         case .stopExecution(let job, let id): await stop(running.filter { $0.job == job && $0.id == id })
         }

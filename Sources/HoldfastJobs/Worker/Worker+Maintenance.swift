@@ -6,20 +6,26 @@ extension Worker {
     /// Repairs expired executions, moves scheduled jobs that are due into their queues, and cleans up. Any number of
     /// workers may do this at the same time.
     func maintain() async {
+        // A burst has begun with a pass of its own.
+        if !configuration.burst { await maintainOnce() }
         while !Task.isCancelled {
-            // A failure of one step must not skip the others.
-            do { try await repair() } catch { emit(.troubled(error)) }
-            do { try await promote() } catch { emit(.troubled(error)) }
-            do { try await wakeDependents() } catch { emit(.troubled(error)) }
-            do { try await settleBatches() } catch { emit(.troubled(error)) }
-            do { try await refill() } catch { emit(.troubled(error)) }
-            do { try await sweep() } catch { emit(.troubled(error)) }
-            do { try await returnLostTakes() } catch { emit(.troubled(error)) }
             do { try await client.runtime.sleep(for: configuration.maintenanceInterval) } catch { return }
             state.withLock { $0.machine.returnStalled(client.runtime.now) }
             // Nothing else wakes the loop for paused queues, and for those beyond the watched ones.
             checkQueues()
+            await maintainOnce()
         }
+    }
+
+    func maintainOnce() async {
+        // A failure of one step must not skip the others.
+        do { try await repair() } catch { emit(.troubled(error)) }
+        do { try await promote() } catch { emit(.troubled(error)) }
+        do { try await wakeDependents() } catch { emit(.troubled(error)) }
+        do { try await settleBatches() } catch { emit(.troubled(error)) }
+        do { try await refill() } catch { emit(.troubled(error)) }
+        do { try await sweep() } catch { emit(.troubled(error)) }
+        do { try await returnLostTakes() } catch { emit(.troubled(error)) }
     }
 
     private func repair() async throws(RedisError) {

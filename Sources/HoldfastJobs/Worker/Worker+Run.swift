@@ -61,12 +61,14 @@ extension Worker {
     private func work() async {
         await withTaskGroup(of: Void.self) { services in
             services.addTask { await self.renewLeases() }
-            services.addTask { await self.maintain() }
             services.addTask { await self.sendHeartbeats() }
             services.addTask { await self.obeyCommands() }
             services.addTask { await self.metaWriter.run() }
             services.addTask { await self.waitForJobs() }
             services.addTask { await self.watchDeadlines() }
+            // Otherwise a burst finds its queues empty before the jobs that are due have entered them.
+            if configuration.burst { await maintainOnce() }
+            services.addTask { await self.maintain() }
             await withDiscardingTaskGroup { runners in await loop(&runners) }
             services.cancelAll()
         }

@@ -28,8 +28,7 @@ extension WorkerStateMachine {
             entries[execution.id]?.interruption = reason
             switch reason {
             case .leaseLost, .stopped: removeRevoked(execution, now)
-            case .killed: complete(execution, Self.killed, since: now, now)
-            case .leaseExpired, .stopping, .timedOut:
+            case .killed, .leaseExpired, .stopping, .timedOut:
                 complete(execution, .unfinished(begun: false), since: now, now)
             }
             return Interrupted(event: event)

@@ -29,4 +29,26 @@ import Testing
             #expect(try await queue.counts().queued == count)
         }
     }
+
+    /// Python enqueues over the record of an ended job, and leaves its results.
+    @Test func theResultOfAnEarlierJobWithTheSameIDIsNotAwaited() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let id = try await queue.enqueue("f")
+            _ = try await redis.text("XADD", "rq:results:\(id)", "1000-0", "type", "1")
+            let error = await #expect(throws: JobsError.self) { try await queue.wait(for: id, patience: .zero) }
+            #expect(error?.code == .timedOut)
+        }
+    }
+
+    @Test func listsDoNotDownloadArguments() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let id = try await queue.enqueue("f")
+            _ = try await redis.text("HSET", "rq:job:\(id)", "data", "\(String(repeating: "a", count: 1 << 20))")
+            #expect(try await JobAdministration(redis.client).jobs(in: queue.name, .queued).map(\.id) == [id])
+            let stats = ServerInfo.fields(of: try await redis.text("INFO", "stats") ?? "")
+            #expect(try #require(stats["total_net_output_bytes"].flatMap { Int($0) }) < 1 << 20)
+        }
+    }
 }

@@ -115,6 +115,12 @@ import Testing
         #expect(refusal(Pair.self, #"[1, "x", null, 4], {}"#)?.contains("takes 3 arguments, but 4") == true)
         #expect(refusal(Pair.self, #"[1, "x"], {"d": 1}"#)?.contains("no argument d") == true)
         #expect(refusal(Pair.self, #"[1, "x"], {"a": 1}"#)?.contains("two values for the argument a") == true)
+        #expect(refusal(Pair.self, #"[1, "x", null], {"c": null}"#)?.contains("two values for the argument c") == true)
+    }
+
+    @Test func aDateOrADictionaryCanBeTheOnlyArgument() {
+        #expect(refusal(Date.self, #"["2026-12-24T18:00:00Z"], {}"#) == nil)
+        #expect(refusal([String: Int].self, #"[{"a": 1}], {}"#) == nil)
         #expect(refusal(Pair.self, #"[null, "x"], {}"#) != nil)
         #expect(refusal(NoArguments.self, "[1], {}")?.contains("takes 0 arguments") == true)
         #expect(refusal(NoArguments.self, #"[], {"a": 1}"#)?.contains("no argument a") == true)

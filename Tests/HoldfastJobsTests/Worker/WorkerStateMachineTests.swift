@@ -251,4 +251,14 @@ import Testing
         let weighted = first(.weighted([1000, 1, 1]), 500)
         #expect(weighted.filter { $0 == "a" }.count > 400)
     }
+
+    @Test func aKillReturnsAJobThatHasNotStarted() throws {
+        var machine = machine(1)
+        let jobs = try (1...2).map { try execution("\($0)") }
+        machine.add(jobs, now(0))
+        _ = machine.start(now(0))
+        _ = machine.interrupt(jobs[1], .killed, now(1))
+        guard case .roundTrip(let batch, _) = machine.step(now(100)) else { return #expect(Bool(false), "it is sent") }
+        #expect(batch.map(\.outcome) == [.unfinished(begun: false)])
+    }
 }

@@ -1,0 +1,20 @@
+import HoldfastRedis
+
+extension RedisClient {
+    /// Reads some fields of jobs in one round trip, without their arguments, which may have megabytes.
+    /// - Returns: the values for each job; nil for a job that does not exist.
+    func fields(_ names: [RedisArgument], of jobs: [JobID], _ keys: RQKeys) async throws(RedisError) -> [[RedisReply]?]
+    {
+        if jobs.isEmpty { return [] }
+        let commands = jobs.flatMap { job in
+            let key = RedisArgument(keys.job(job))
+            return [RedisCommand("HEXISTS", key, "data"), RedisCommand("HMGET", arguments: [key] + names)]
+        }
+        let replies = try await pipeline(commands.map(\.idempotent)).map { (reply) throws(RedisError) in try reply.get()
+        }
+        return jobs.indices.map { index in
+            let values = replies[2 * index + 1].array
+            return replies[2 * index].integer == 1 && values?.count == names.count ? values : nil
+        }
+    }
+}
