@@ -121,7 +121,9 @@ public struct AgentWorkshop: Sendable {
             name: name, description: summary, parameters: try tool.parameters(), effect: tool.toolEffect,
             timeLimit: timeLimit
         ) { arguments, context in
-            try await scope.run(arguments, context) { lease in try await body(arguments, context, lease) }
+            try await context.doubtingRefusals {
+                try await scope.run(arguments, context) { lease in try await body(arguments, context, lease) }
+            }
         }
     }
 }

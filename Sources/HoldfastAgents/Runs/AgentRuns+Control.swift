@@ -24,14 +24,7 @@ extension AgentRuns {
     /// - Throws: ``RunError``
     @discardableResult
     public func cancel(_ run: String, reason: String = "", by: String = "") async throws(RunError) -> Bool {
-        let end = RunEnd(.cancelled, reason: reason.isEmpty ? "cancelled" : "cancelled: \(reason)")
-        let reply = try await store.call(
-            RunScripts.cancel,
-            [
-                RedisArgument(run), RedisArgument(RunEvent.cancelled(reason: reason, by: by).json.text),
-                RedisArgument(RunEvent.finished(end).json.text),
-            ])
-        guard let status = reply.text.flatMap(RunStatus.init(rawValue:)) else { throw Self.notFound(run) }
+        guard let status = try await store.cancel(run, reason: reason, by: by) else { throw Self.notFound(run) }
         return !status.isOver
     }
 

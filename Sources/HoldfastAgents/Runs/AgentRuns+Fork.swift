@@ -41,11 +41,10 @@ extension AgentRuns {
             request.input = [request.input, text ?? ""].filter { !$0.isEmpty }.joined(separator: "\n\n")
             return Fork(request: request, calls: [])
         }
-        var loop = state.loop
-        loop.close("The result of this call is not known here.")
-        request.opening = loop.messages
+        state.closeTurn("The result of this call is not known here.")
+        request.opening = state.loop.messages
         request.input = text ?? ""
-        return Fork(request: request, calls: loop.steps.flatMap(\.response.calls))
+        return Fork(request: request, calls: state.loop.steps.flatMap(\.response.calls))
     }
 }
 

@@ -27,6 +27,8 @@ public struct ToolContext: Sendable, Hashable {
     public let attempt: Int
     /// How many tokens a durable run may still use. Nil if they are not limited.
     var tokens: Int?
+    /// Whether an earlier attempt of this call has ended without a known outcome.
+    var mayHaveActed: Bool = false
 
     public init(runID: String, step: Int, index: Int, attempt: Int = 1) {
         self.runID = runID
@@ -41,4 +43,14 @@ public struct ToolContext: Sendable, Hashable {
     /// the same arguments have two effects, and a run that is executed again under the same id uses the same keys. The
     /// last two parts are numbers, so the keys of different runs are always different.
     public var idempotencyKey: String { "\(runID):\(step):\(index)" }
+}
+
+extension ToolContext {
+    /// Calls a program or a server whose refusals speak of one attempt only. After an attempt that may have taken
+    /// effect, the model must not read that nothing happened: it would make the call again under a new key.
+    package func doubtingRefusals(_ call: () async throws -> JSONValue) async throws -> JSONValue {
+        do { return try await call() } catch let error as ToolError where mayHaveActed && error.outcome == .notApplied {
+            throw ToolError.outcomeUnknown("an earlier try may have taken effect, and this one was refused: \(error)")
+        }
+    }
 }

@@ -38,7 +38,10 @@ struct ToolRunner: Sendable {
                 runID: planned.context.runID, step: planned.context.step, index: planned.context.index,
                 attempt: attempt)
             observe(.toolCalled(planned.call, context))
-            let outcome = await once(planned, context)
+            var informed = context
+            informed.tokens = planned.context.tokens
+            informed.mayHaveActed = planned.context.mayHaveActed || attempt > planned.context.attempt
+            let outcome = await once(planned, informed)
             switch outcome {
             case .succeeded(let value): observe(.toolSucceeded(planned.call, context, value))
             case .failed(let message): observe(.toolFailed(planned.call, context, message: message))
@@ -76,7 +79,8 @@ struct ToolRunner: Sendable {
         case .failure(let wait as ToolWait): return .later(wait)
         case .failure(let error as ToolError) where error.outcome == .notApplied: return .failed(error.description)
         case .failure(let error):
-            let message = raced.isLate ? "no answer within \(tool.timeLimit)" : "\(error)"
+            let span = limit == deadline ? "the run's time limit of \(limits.time)" : "\(tool.timeLimit)"
+            let message = raced.isLate ? "no answer within \(span)" : "\(error)"
             // A pure tool has no effect that could be unknown.
             if tool.effect == .pure { return .failed(message) }
             return .unknown(message, needsHuman: tool.effect == .unprotected(onUnknown: .askHuman))

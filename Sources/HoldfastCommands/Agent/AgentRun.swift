@@ -123,6 +123,9 @@ struct AgentRun: AsyncParsableCommand {
             }
             try await host.check(request)
             let started = try await runs.begin(request, id: runID, policy: order.policy, by: by)
+            if try await runs.info(started.id)?.status == .pending {
+                try say("Another run of the thread must end first, on a worker or with 'holdfast agent resume'.")
+            }
             var session = AgentSession(runs, run: started.id, output.runForm, print: print)
             let isAlone = !connection.names(somewhere: Environment.variable)
             if !isAlone { session.resumption = connection.resumption(of: started.id) }

@@ -98,7 +98,9 @@ public final class MCPClient: Sendable {
                 name: names.name(for: definition.name), description: definition.description,
                 parameters: .verbatim(definition.modelParameters), effect: effect, timeLimit: limits.call
             ) { arguments, context in
-                try await self.call(definition.name, arguments, context) { rules.effect(of: $0) == effect }
+                try await context.doubtingRefusals {
+                    try await self.call(definition.name, arguments, context) { rules.effect(of: $0) == effect }
+                }
             }
             return (definition.name, tool)
         }

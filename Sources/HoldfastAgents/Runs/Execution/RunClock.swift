@@ -1,6 +1,7 @@
 import HoldfastRuntime
 
 /// Computes how long workers have executed a run. The time limit does not count the time that the run waited.
+/// It begins anew when somebody resumes a run that had ended.
 enum RunClock {
     static func active(_ entries: [RunEntry]) -> Duration {
         var total: Int64 = 0
@@ -15,6 +16,7 @@ enum RunClock {
             case .waiting, .finished:
                 if let began { total += entry.at.microseconds - began.microseconds }
                 began = nil
+            case .reopened: total = 0
             default: break
             }
             if entry.event.isOfWorker { last = entry.at }

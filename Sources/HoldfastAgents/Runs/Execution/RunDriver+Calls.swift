@@ -55,6 +55,10 @@ extension RunDriver {
     /// The calls that may begin now. Calls that must not run in parallel keep the order of the model.
     private mutating func choose(_ flying: [Int: Int]) async throws(RunError) -> [AgentLoop.PlannedCall] {
         guard state.phase == .calling, state.cancellation == nil, !Task.isCancelled else { return [] }
+        if let reason = state.fatalDoubt {
+            if flying.isEmpty { state.end(.failed, "\(reason)") }
+            return []
+        }
         guard runtime.now < deadline else {
             if flying.isEmpty { state.end(.stopped, "\(StopReason.timeLimit(agent.limits.time))") }
             return []
@@ -68,6 +72,10 @@ extension RunDriver {
             // A refused call may have ended the turn.
             guard state.step == step, state.phase == .calling, !state.calls[index].isOver else { continue }
             let place = CallPlace(step: step, index: index)
+            // A question also expires while it stands behind another call.
+            if expire(place) { continue }
+            if isBarred || flying.count + chosen.count >= limit { continue }
+            let wasBegun = if case .begun = state.calls[index] { true } else { false }
             let tool: AnyTool
             let arguments: JSONValue
             do throws(ToolError) {
@@ -77,13 +85,14 @@ extension RunDriver {
                 continue
             }
             let isConcurrent = tool.effect.isConcurrent
-            let mayBegin = !isBarred && (isConcurrent || !isAnyOpen) && flying.count + chosen.count < limit
+            let mayBegin = isConcurrent || !isAnyOpen
             isAnyOpen = true
-            isBarred = isBarred || !isConcurrent
+            isBarred = !isConcurrent
             guard mayBegin, flying[index] == nil, let attempt = try await attempt(place, tool) else { continue }
             record(.called(place, attempt: attempt))
             var context = ToolContext(runID: state.runID, step: step, index: index, attempt: attempt)
             context.tokens = tokensLeft
+            context.mayHaveActed = wasBegun
             chosen.append(AgentLoop.PlannedCall(call: wanted, tool: tool, arguments: arguments, context: context))
         }
         return chosen
@@ -98,16 +107,21 @@ extension RunDriver {
         case .begun(let attempt):
             // The worker of this attempt crashed before it recorded the outcome.
             return crashed(place, tool, attempt)
-        case .asking(let question, _):
-            guard let expires = question.expires, expires <= runtime.wallTime else { return nil }
-            record(.ended(place, .failed("Nobody allowed the call in time."), spent: TokenUsage()), mark: "\(place)")
-            return nil
         case .deferred(.until(let time, _), let attempt): return time <= runtime.wallTime ? attempt + 1 : nil
         case .deferred(let wait, _):
             if let (outcome, spent) = try await store.result(of: wait) { record(.ended(place, outcome, spent: spent)) }
             return nil
-        case .ended: return nil
+        case .asking, .ended: return nil
         }
+    }
+
+    /// Ends a call whose question has expired, and returns whether it has.
+    private mutating func expire(_ place: CallPlace) -> Bool {
+        guard case .asking(let question, _) = state.calls[place.index], let expires = question.expires,
+            expires <= runtime.wallTime
+        else { return false }
+        record(.ended(place, .failed("Nobody allowed the call in time."), spent: TokenUsage()), mark: "\(place)")
+        return true
     }
 
     private mutating func crashed(_ place: CallPlace, _ tool: AnyTool, _ attempt: Int) -> Int? {

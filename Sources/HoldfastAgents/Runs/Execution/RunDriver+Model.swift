@@ -26,7 +26,8 @@ extension RunDriver {
     /// Asks the model for its next answer, and plans the calls in it.
     /// - Returns: whether the run waits now, because the model does not answer.
     mutating func ask() async throws(RunError) -> Bool {
-        if let answer = handedOver {
+        // A message that came during the hand-off is for the model.
+        if state.inbox.isEmpty, let answer = handedOver {
             state.end(.completed, "completed", text: answer)
             return false
         }
@@ -137,7 +138,7 @@ extension RunDriver {
     /// How many tokens the run, and the runs that it starts, may still use. Nil if they are not limited.
     var tokensLeft: Int? {
         let limits = [state.request?.tokens, agent.limits.tokens].compactMap(\.self)
-        return limits.min().map { $0 - state.usage.input - state.usage.output }
+        return limits.min().map { $0 - state.limitedUsage.input - state.limitedUsage.output }
     }
 
     /// The result of a call of the last turn, if its tool gives the answer of the whole run.
@@ -151,7 +152,7 @@ extension RunDriver {
     /// The limit that forbids another request to the model.
     private func exhausted() -> (RunStatus, String)? {
         let limits = agent.limits
-        let usage = state.usage
+        let usage = state.limitedUsage
         if journal.seen >= RunJournal.longest {
             return (.stopped, "its journal has reached the limit of \(RunJournal.longest) entries")
         }

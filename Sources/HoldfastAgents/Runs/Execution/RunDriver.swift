@@ -37,6 +37,9 @@ struct RunDriver: Sendable {
                 if state.cancellation == nil { return .interrupted }
             }
             if let reason = state.cancellation, !state.phase.isEnding {
+                for case .deferred(.run(let child), _) in state.calls {
+                    _ = try await store.cancel(child, reason: reason, by: "the run \(state.runID)")
+                }
                 state.end(.cancelled, reason.isEmpty ? "cancelled" : "cancelled: \(reason)")
             }
             switch state.phase {
@@ -130,7 +133,7 @@ struct RunDriver: Sendable {
         var finished = state
         finished.apply(last)
         var change = RunJournal.Change(status: end.status)
-        change.memory = try await RunMemory(agent: agent).remember(finished.loop.messages, for: state.request)
+        change.memory = try await RunMemory(agent: agent).remember(finished)
         // A person who sends a message to a run that completes either reaches it or gets an error.
         change.mostWakes = end.status == .completed ? journal.wakes : nil
         let open = state.openQuestions.map(\.description).joined(separator: " ")

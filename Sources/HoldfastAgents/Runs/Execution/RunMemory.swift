@@ -16,26 +16,30 @@ struct RunMemory: Sendable {
         return try list.map { message throws(RunError) in try Message(RunReader(kind: "memory", json: message)) }
     }
 
-    /// What the thread remembers after a run, as JSON. Nil if the run has no thread.
-    func remember(_ messages: [Message], for request: RunRequest?) async throws(RunError) -> String? {
-        guard request?.thread != nil else { return nil }
+    /// What the thread remembers after a run, as JSON. Nil if the run has no thread, or never began.
+    func remember(_ run: RunState) async throws(RunError) -> String? {
+        let messages = run.loop.messages
+        guard run.request?.thread != nil, !messages.isEmpty else { return nil }
         let said = messages.filter { if case .system(let text) = $0 { text != agent.instructions } else { true } }
-        let (forgotten, kept) = Self.divide(said, tokens: agent.memory.tokens)
+        let (forgotten, kept) = Self.divide(said, tokens: agent.memory.tokens, keeping: messages.count - run.older)
         var memory = kept
-        if !forgotten.isEmpty, agent.memory.isSummarized, let summary = await summary(of: forgotten) {
-            memory.insert(.system("Earlier in this conversation: \(summary)"), at: 0)
+        if !forgotten.isEmpty, agent.memory.isSummarized {
+            let notes = await summary(of: forgotten).map { [Message.system("Earlier in this conversation: \($0)")] }
+            memory.insert(contentsOf: notes ?? forgotten.filter(\.isNote), at: 0)
         }
         return JSONValue.array(memory.map(\.json)).text
     }
 
-    /// Divides a conversation before a message of the user, so that calls and results stay together. The last run
-    /// always stays complete.
-    static func divide(_ messages: [Message], tokens: Int) -> (forgotten: [Message], kept: [Message]) {
+    /// Divides a conversation before a message of the user, so that calls and results stay together.
+    /// - Parameter last: How many messages at the end stay in any case.
+    static func divide(_ messages: [Message], tokens: Int, keeping last: Int = 0) -> (
+        forgotten: [Message], kept: [Message]
+    ) {
         var start = messages.count
         var size = 0
         for index in messages.indices.reversed() {
             size += messages[index].estimatedTokens
-            guard case .user = messages[index] else { continue }
+            guard index <= messages.count - last, case .user = messages[index] else { continue }
             if size > tokens, start < messages.count { break }
             start = index
         }
@@ -56,7 +60,7 @@ struct RunMemory: Sendable {
         return .forgot(first: first, count: forgotten.isEmpty ? said.count : forgotten.count)
     }
 
-    /// Nil if the model fails. Then these messages are lost without a summary.
+    /// Nil if the model fails. Then only the earlier summary stays of these messages.
     private func summary(of messages: [Message]) async -> String? {
         let order = "Summarise this conversation in a few sentences. Keep names, numbers, decisions and open questions."
         let text = messages.map(\.transcript).joined(separator: "\n")

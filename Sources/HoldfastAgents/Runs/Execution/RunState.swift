@@ -47,6 +47,8 @@ struct RunState: Sendable {
     private(set) var older = 0
     /// How often the run has waited for the model since its last answer.
     private(set) var outages = 0
+    /// What the run had used when somebody last resumed it from a limit.
+    private var usageAtResumption: TokenUsage = TokenUsage()
 
     init(runID: String, limits: AgentLimits, output: JSONSchema? = nil) {
         self.runID = runID
@@ -63,6 +65,19 @@ struct RunState: Sendable {
         var usage = loop.usage
         usage += delegated
         return usage
+    }
+
+    /// The tokens that count against the run's limits.
+    var limitedUsage: TokenUsage {
+        TokenUsage(input: usage.input - usageAtResumption.input, output: usage.output - usageAtResumption.output)
+    }
+
+    /// Set if a call of this turn has an unknown outcome that must end the run. No other call may begin then.
+    var fatalDoubt: StopReason? {
+        for case (let call, .ended(.unknown(let message))) in zip(loop.steps.last?.response.calls ?? [], calls) {
+            return .outcomeUnknown(call, message)
+        }
+        return nil
     }
 
     mutating func apply(_ event: RunEvent) {
@@ -98,14 +113,22 @@ struct RunState: Sendable {
             older -= count
         case .shortened(let bytes): loop.shortenResults(to: bytes)
         case .finished(let end):
-            loop.close("The call was not made, or its result is not known: the run ended.")
+            closeTurn("The call was not made, or its result is not known: the run ended.")
             phase = .over(end)
         case .reopened(let turns, _):
+            if case .over(let end) = phase, end.status == .stopped { usageAtResumption = usage }
             cancellation = nil
             calls = []
             // A run that was cancelled before it began has no messages yet.
             if loop.messages.isEmpty { phase = .new } else { act(loop.reopen(turns: turns)) }
         }
+    }
+
+    /// Gives the model the outcomes of an unfinished turn, so that it repeats no call that has ended.
+    /// - Parameter reason: The result of the other calls.
+    mutating func closeTurn(_ reason: String) {
+        if loop.phase == .calling { _ = loop.called(outcomes) }
+        loop.close(reason)
     }
 
     /// Ends the run. The end is not recorded yet.
@@ -187,11 +210,13 @@ struct RunState: Sendable {
     /// Continues when all calls of the turn have ended.
     private mutating func settle() {
         guard phase == .calling, calls.allSatisfy(\.isOver) else { return }
-        var outcomes: [Int: ToolOutcome] = [:]
-        for (index, call) in calls.enumerated() {
-            if case .ended(let outcome) = call { outcomes[index] = outcome.tool }
-        }
         act(loop.called(outcomes))
+    }
+
+    private var outcomes: [Int: ToolOutcome] {
+        var outcomes: [Int: ToolOutcome] = [:]
+        for case (let index, .ended(let outcome)) in calls.enumerated() { outcomes[index] = outcome.tool }
+        return outcomes
     }
 
     private mutating func act(_ action: AgentLoop.Action) {

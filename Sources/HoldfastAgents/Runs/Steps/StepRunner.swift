@@ -230,10 +230,11 @@ struct StepRunner: Sendable {
                 continue
             }
             record(.called(place, attempt: attempt))
+            var context = ToolContext(runID: run, step: position, index: index, attempt: attempt)
+            if case .begun = call.stage { context.mayHaveActed = true }
             chosen.append(
                 AgentLoop.PlannedCall(
-                    call: call.wanted, tool: order.runnable, arguments: arguments,
-                    context: ToolContext(runID: run, step: position, index: index, attempt: attempt)))
+                    call: call.wanted, tool: order.runnable, arguments: arguments, context: context))
         }
         return chosen
     }

@@ -108,7 +108,7 @@ enum RunLua {
               end
               local name = known[1]
               if name ~= '' then
-                if memory ~= '' and not known[4] then call('HSET', thread(name), 'memory', memory) end
+                if memory ~= '' and not known[4] then call('HSET', thread(name), 'memory', memory, 'last', id) end
                 if field(thread(name), 'active') == id then
                   call('HDEL', thread(name), 'active')
                   local after = call('LPOP', line(name))

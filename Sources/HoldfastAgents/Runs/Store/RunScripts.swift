@@ -143,16 +143,17 @@ enum RunScripts {
             local id, place, digest = ARGV[2], ARGV[3], ARGV[4]
             local state = field(run(id), 'ask:' .. place)
             if state == '' then return 'none' end
-            if ARGV[6] ~= '' then
-              local number = field(run(id), 'asked:' .. place) .. '-0'
-              local entry = call('XRANGE', journal(id), number, number)[1]
-              -- The fields of an entry are kind, at and data.
-              if not entry or entry[2][4] ~= ARGV[6] then return 'anew' end
-            end
+            local number = field(run(id), 'asked:' .. place) .. '-0'
+            local entry = number ~= '-0' and call('XRANGE', journal(id), number, number)[1]
+            -- The fields of an entry are kind, at and data.
+            if ARGV[6] ~= '' and (not entry or entry[2][4] ~= ARGV[6]) then return 'anew' end
             if state == digest then return 'decided' end
             if over[field(run(id), 'status')] then return 'over' end
             if state == 'closed' then return 'closed' end
             if state ~= 'open' then return 'other' end
+            -- Perhaps no worker has noticed the expiry yet.
+            local ends = entry and cjson.decode(entry[2][6]).expires
+            if type(ends) == 'number' and ends <= tonumber(micros) then return 'closed' end
             call('HSET', run(id), 'ask:' .. place, digest)
             call('ZREM', P .. ':hf:approvals', id .. ':' .. place)
             write(id, 'decided', ARGV[5])
@@ -239,6 +240,9 @@ enum RunScripts {
               call('PERSIST', thread(name))
             end
             call('HDEL', run(id), 'stop', 'forget')
+            -- A run that has begun knows nothing of later runs, so its end must not replace the thread's memory.
+            local last = name ~= '' and field(thread(name), 'last') or ''
+            if last ~= '' and last ~= id and field(run(id), 'owned') ~= '' then call('HSET', run(id), 'forget', '1') end
             call('PERSIST', run(id))
             call('PERSIST', journal(id))
             write(id, 'reopened', ARGV[3])

@@ -10,6 +10,18 @@ extension RunStore {
         return reply.text.flatMap { try? QueueName($0) }
     }
 
+    /// - Returns: the status that the run had; nil if there is no such run.
+    func cancel(_ run: String, reason: String, by: String) async throws(RunError) -> RunStatus? {
+        let end = RunEnd(.cancelled, reason: reason.isEmpty ? "cancelled" : "cancelled: \(reason)")
+        let reply = try await call(
+            RunScripts.cancel,
+            [
+                RedisArgument(run), RedisArgument(RunEvent.cancelled(reason: reason, by: by).json.text),
+                RedisArgument(RunEvent.finished(end).json.text),
+            ])
+        return reply.text.flatMap(RunStatus.init(rawValue:))
+    }
+
     func isCancelled(_ run: String) async throws(RunError) -> Bool {
         !(try await send(RedisCommand("HGET", RedisArgument(key("run", run)), "stop")).isNull)
     }
