@@ -31,7 +31,11 @@ enum SQLiteSchema {
 
     /// Readies a connection for work. A file that is not ours is refused before anything in it is changed.
     static func prepare(_ db: Database, path: String) throws {
-        try check(db, path: path)
+        // In a transaction, because another process may create the tables between the reads.
+        try db.inTransaction(.deferred) {
+            try check(db, path: path)
+            return .commit
+        }
         // Kept in the file. A commit is one append and one fsync, and readers do not wait for the writer.
         let mode = try String.fetchOne(db, sql: "PRAGMA journal_mode = WAL")
         guard mode == "wal" else {

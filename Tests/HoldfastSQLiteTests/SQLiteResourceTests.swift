@@ -165,4 +165,22 @@ import Testing
             await #expect(throws: ResourceError.self) { try await SQLiteStore.open(path) }
         }
     }
+
+    @Test func tablesThatAppearDuringTheCheckAreNotForeign() async throws {
+        try await withTemporaryDirectory { directory in try Self.prepareTwiceAtOnce("\(directory)/store") }
+    }
+
+    private static func prepareTwiceAtOnce(_ path: String) throws {
+        let (first, second) = (try DatabaseQueue(path: path), try DatabaseQueue(path: path))
+        try first.inDatabase { db in
+            try db.execute(sql: "PRAGMA journal_mode = WAL")
+            var isCreated = false
+            db.trace { event in
+                guard !isCreated, "\(event)".contains("user_version") else { return }
+                isCreated = (try? second.inDatabase { try SQLiteSchema.prepare($0, path: path) }) != nil
+            }
+            try SQLiteSchema.prepare(db, path: path)
+            #expect(isCreated)
+        }
+    }
 }
