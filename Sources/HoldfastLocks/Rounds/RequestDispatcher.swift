@@ -78,6 +78,9 @@ final class RequestDispatcher: Sendable {
         _ steps: [RequestBatch.Step], holding: Bool, _ scratch: inout [UInt8], _ refused: inout [RequestBatch.Refusal]
     ) {
         guard let first = steps.first else { return }
+        if steps.count == 1 {
+            return RequestBatch(steps, self).submit(to: first.targets, holding: holding, &scratch, &refused)
+        }
         if steps.allSatisfy({ $0.targets == first.targets }) {
             return submit(steps, to: first.targets, holding: holding, &scratch, &refused)
         }
@@ -100,10 +103,17 @@ final class RequestDispatcher: Sendable {
     /// lock keep their order.
     static func batches(of steps: some Sequence<RequestBatch.Step>) -> [[RequestBatch.Step]] {
         var batches: [[RequestBatch.Step]] = []
+        // For each lock, the first batch behind its last step.
+        var earliest: [Int: Int] = [:]
+        var firstOpen = 0
+        func open(from start: Int) -> Int {
+            batches[start...].firstIndex { $0.count < LockScripts.mostTogether } ?? batches.count
+        }
         for step in steps {
-            let before = batches.lastIndex { $0.contains { $0.request.lock == step.request.lock } }
-            let open = batches[(before.map { $0 + 1 } ?? 0)...].firstIndex { $0.count < LockScripts.mostTogether }
-            if let open { batches[open].append(step) } else { batches.append([step]) }
+            firstOpen = open(from: firstOpen)
+            let place = open(from: max(firstOpen, earliest[step.request.lock] ?? 0))
+            if place < batches.count { batches[place].append(step) } else { batches.append([step]) }
+            earliest[step.request.lock] = place + 1
         }
         for place in batches.indices { _ = batches[place].partition { !$0.request.needsVote } }
         return batches
