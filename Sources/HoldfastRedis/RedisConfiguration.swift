@@ -19,7 +19,11 @@ public struct RedisConfiguration: Sendable, Hashable {
     public var neverFailsOver = false
 
     /// The maximum time from the first packet until the connection is ready, including the handshake.
-    public var connectTimeout: Duration = .seconds(5)
+    public var connectTimeout: Duration = .seconds(5) {
+        didSet { isConnectTimeoutSet = true }
+    }
+    /// Lock nodes have another default, which must not replace the user's value.
+    package private(set) var isConnectTimeoutSet: Bool = false
     /// The maximum time without an answer to the oldest command. After it, the connection is closed, and all its
     /// commands fail with `timedOut` and an unknown outcome. While a large command is being sent, the time counts from
     /// when the server last took a part of it.

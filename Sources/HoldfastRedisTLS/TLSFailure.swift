@@ -18,7 +18,8 @@ enum TLSFailure {
     }
 
     private static let untrusted =
-        "the server's certificate is not trusted: it is not signed by an authority that this client trusts"
+        "the server's certificate is not trusted: it is not signed by an authority that this client trusts, "
+        + "or it has expired or is not valid yet"
 
     private static func sentence(for stack: NIOBoringSSLErrorStack) -> String {
         let text = stack.map(\.description).joined(separator: "; ")

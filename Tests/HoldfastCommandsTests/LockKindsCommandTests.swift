@@ -78,4 +78,24 @@ struct LockKindsCommandTests {
             }
         }
     }
+
+    @Test func theLeaseLastsWhileACommandEndsAfterItsLimit() async throws {
+        try await withLockNodes { _, nodes in
+            let options = ["lock", "page", "--ttl", "1500ms", "--hold-at-most", "200ms", "--kill-after", "60"]
+            var slow = try await Running(options + nodes + ["--", "sh", "-c", "trap '' TERM; sleep 1.6; echo in; cat"])
+            defer { slow.child.signal(.kill) }
+            #expect(try await slow.line() == "in")
+            #expect(try await holdfast(["lock", "page"] + nodes + ["--", "true"]).status == .exited(75))
+            slow.input.close()
+            #expect(try await slow.end().status == .exited(76))
+        }
+    }
+
+    @Test func theTokenOfAnOuterLockIsNotInherited() async throws {
+        try await withLockNodes { _, nodes in
+            let outer = ["lock", "book"] + nodes + ["--", CommandLineTests.path, "lock", "page", "--shared"]
+            let inner = try await holdfast(outer + nodes + ["--", "printenv", "HOLDFAST_LOCK_TOKEN"])
+            #expect(inner.status == .exited(1) && inner.output.isEmpty)
+        }
+    }
 }

@@ -119,10 +119,13 @@ struct LockCommand: AsyncParsableCommand {
         _ = try Executable.find(words[0])
         var configuration = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
         if let label { configuration.label = label }
+        configuration.expectsContention = true
+        // A new process has not measured the nodes yet, and would take usual answers for slow ones.
+        configuration.shortestHedgeDelay = .milliseconds(100)
         let handler = try Self.quitHandler()
         defer { handler?.remove() }
 
-        let child = LockedChild(words, killAfter: killAfter.duration)
+        let child = LockedChild(words, limit: holdAtMost?.duration, killAfter: killAfter.duration)
         let began = runtime.now
         let usual = Duration.seconds(5)
         let locks = try await LockCluster.connect(
@@ -152,19 +155,18 @@ struct LockCommand: AsyncParsableCommand {
     private func run(
         _ child: LockedChild, with locks: LockCluster, _ names: [LockName], _ wait: LockWait
     ) async throws -> HoldfastProcess.ExitStatus {
-        let (ttl, limit) = (ttl.duration, holdAtMost?.duration)
+        let ttl = ttl.duration
         if shared {
-            return try await locks.withSharedLock(names[0], ttl: ttl, wait: wait, holdAtMost: limit) { lease in
+            return try await locks.withSharedLock(names[0], ttl: ttl, wait: wait) { lease in
                 try await child.run(.init(lease)) { lease.validUntil }
             }
         }
         if let slots {
-            return try await locks.withSlot(of: names[0], slots: slots, ttl: ttl, wait: wait, holdAtMost: limit) {
-                lease in
+            return try await locks.withSlot(of: names[0], slots: slots, ttl: ttl, wait: wait) { lease in
                 try await child.run(.init(lease, isSlot: true)) { lease.validUntil }
             }
         }
-        return try await locks.withLocks(names, ttl: ttl, wait: wait, holdAtMost: limit) { lease in
+        return try await locks.withLocks(names, ttl: ttl, wait: wait) { lease in
             try await child.run(.init(lease)) { lease.validUntil }
         }
     }

@@ -5,13 +5,22 @@ import Synchronization
 
 /// A command that runs while a lock is held, and no longer.
 final class LockedChild: Sendable {
+    /// Only some kinds of locks set these. In nested locks, those of the outer one must not pass for the inner one's.
+    private static let variablesOfOneKind: Set<String> = [
+        "HOLDFAST_LOCK_TOKEN", "HOLDFAST_LOCK_READ_TOKEN", "HOLDFAST_LOCK_SLOT",
+    ]
+
     private let command: [[UInt8]]
+    private let limit: Duration?
     private let killAfter: Duration
     private let process = Mutex<LeasedProcess?>(nil)
 
-    /// - Parameter killAfter: How long the command may take to end after SIGTERM.
-    init(_ command: [[UInt8]], killAfter: Duration) {
+    /// - Parameters:
+    ///   - limit: When the command is ended. The lease is renewed until it has ended, so the next holder waits.
+    ///   - killAfter: How long the command may take to end after SIGTERM.
+    init(_ command: [[UInt8]], limit: Duration?, killAfter: Duration) {
         self.command = command
+        self.limit = limit
         self.killAfter = killAfter
     }
 
@@ -28,13 +37,26 @@ final class LockedChild: Sendable {
     func run(_ lease: LeaseVariables, validUntil: () -> Instant) async throws -> HoldfastProcess.ExitStatus {
         try Task.checkCancellation()
         let started = try await LeasedProcess.start(
-            command, variables: lease.variables, until: validUntil(), killAfter: killAfter, handsSignalsOn: true)
+            command, variables: lease.variables, withholding: Self.variablesOfOneKind, until: validUntil(),
+            killAfter: killAfter, handsSignalsOn: true)
         process.withLock { $0 = started }
         // It may have been renewed before anybody could be told.
         started.mayRun(until: validUntil())
-        do { return try await started.waitUnlessCancelled() } catch {
+        do { return try await wait(for: started) } catch {
             await started.terminate()
             throw error
         }
+    }
+
+    private func wait(for process: LeasedProcess) async throws -> HoldfastProcess.ExitStatus {
+        guard let limit else { return try await process.waitUnlessCancelled() }
+        let runtime = LiveRuntime()
+        let raced = await runtime.race(until: runtime.now.advanced(by: limit)) {
+            try? await process.waitUnlessCancelled()
+        }
+        if let status = raced.value { return status }
+        try Task.checkCancellation()
+        throw CommandFailure(
+            "the command was ended: the lock was held for as long as was allowed by --hold-at-most", code: .lost)
     }
 }

@@ -88,7 +88,7 @@ struct LocksList: AsyncParsableCommand {
     }
 
     private static func lines(_ held: HeldLocks, _ palette: Palette) -> [String] {
-        if held.locks.isEmpty { return ["No lock is held."] }
+        if held.locks.isEmpty { return held.sawMajority ? ["No lock is held."] : [] }
         var table = Table(["NAME", "OWNER", "MODE", "TOKEN", "LEFT", "NODES", "HELD"], right: [3, 4, 5])
         for lock in held.locks {
             table.add([

@@ -71,11 +71,11 @@ extension LockCluster {
         try check(request.ttl)
         let began = runtime.now
         let outcome = await spans.acquire(request) {
-            if wait == .none { return await attempt(nil) }
+            if wait == .none { return await firstAttempt(home: home, attempt) }
             let left = wait.remaining(since: began, now: runtime.now)
             switch await localQueue.turn(for: request, since: began, atMost: left, strand) {
             case .first:
-                var outcome = await attempt(nil)
+                var outcome = await firstAttempt(home: home, attempt)
                 if case .failure(let refusal) = outcome {
                     outcome = await LockWaiter(self, request, wait, began, home: home, attempt).run(after: refusal)
                 }
@@ -102,6 +102,19 @@ extension LockCluster {
             notify(.refused(names: request.names, error))
         }
         return try outcome.get()
+    }
+
+    private func firstAttempt(
+        home: Int, _ attempt: (_ home: Int?) async -> Result<Lease, LockError>
+    ) async -> Result<Lease, LockError> {
+        if configuration.expectsContention {
+            let outcome = await attempt(home)
+            guard case .failure(.held) = outcome else { return outcome }
+            // The home may be silent or keep a grant that nobody uses, so the other nodes have the last word. The
+            // client that won at the home gets the time to reach them first.
+            try? await runtime.sleep(for: .milliseconds(50))
+        }
+        return await attempt(nil)
     }
 
     private func check(_ ttl: Duration) throws(LockError) {

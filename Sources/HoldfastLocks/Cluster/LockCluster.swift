@@ -48,14 +48,32 @@ public final class LockCluster: Sendable {
         }
         let cluster = LockCluster(configuration, transport, runtime, logger, telemetry, observe)
         let deadline = runtime.now.advanced(by: patience)
-        while true {
-            if cluster.votingNodes >= cluster.quorum.majority { return cluster }
+        var reminder = runtime.now.advanced(by: .seconds(5))
+        while cluster.votingNodes < cluster.quorum.majority {
             guard runtime.now < deadline, !Task.isCancelled else {
                 let report = cluster.report()
                 await cluster.close()
                 throw Task.isCancelled ? .cancelled(name: "the lock cluster") : report
             }
+            if runtime.now >= reminder {
+                let reasons = cluster.standings.filter { !$0.isVoting }.map { "\($0.server): \($0.reason)" }
+                logger.warning("still waiting for a majority of lock nodes: \(reasons.joined(separator: "; "))")
+                reminder = runtime.now.advanced(by: .seconds(60))
+            }
             try? await runtime.sleep(for: .milliseconds(5))
+        }
+        if configuration.expectsContention { await cluster.waitForOtherNodes() }
+        return cluster
+    }
+
+    /// Gives the remaining nodes a moment to connect, so that clients that start together ask the same nodes.
+    private func waitForOtherNodes() async {
+        func isConnecting(_ node: LockNode) -> Bool {
+            if case .unknown = node.current { node.connectionError == nil } else { false }
+        }
+        let deadline = runtime.now.advanced(by: .milliseconds(250))
+        while nodes.contains(where: isConnecting), runtime.now < deadline, !Task.isCancelled {
+            try? await runtime.sleep(for: .milliseconds(2))
         }
     }
 

@@ -40,6 +40,11 @@ public struct LockClusterConfiguration: Sendable, Hashable {
     /// of the scheduler would look like a slow node.
     public var shortestHedgeDelay: Duration = .milliseconds(2)
 
+    /// For clients that all want a lock at the same moment, like one cron line on several hosts. They could each get a
+    /// part of the nodes, so that nobody gets the lock. With this setting they first ask one node, which decides among
+    /// them. A lock then takes one more round trip, and a refusal 50 ms more.
+    public var expectsContention: Bool = false
+
     /// The client's name, which lists of locks show. It is a part of the client's owner values: at most 128 bytes
     /// without control characters; empty for none. The default is the name of the machine and the number of the
     /// process.
@@ -50,7 +55,7 @@ public struct LockClusterConfiguration: Sendable, Hashable {
         for index in self.nodes.indices {
             // A node that is silent for long is treated as unreachable, so that attempts need not wait for it.
             self.nodes[index].commandTimeout = min(self.nodes[index].commandTimeout, .seconds(1))
-            self.nodes[index].connectTimeout = min(self.nodes[index].connectTimeout, .seconds(1))
+            if !nodes[index].isConnectTimeoutSet { self.nodes[index].connectTimeout = .seconds(1) }
             self.nodes[index].maximumBackoff = min(self.nodes[index].maximumBackoff, .milliseconds(500))
         }
     }

@@ -1,15 +1,13 @@
-internal import HoldfastRuntime
-
 /// The result of a body that had a deadline.
-struct Raced<Value: Sendable>: Sendable {
-    let value: Value
+package struct Raced<Value: Sendable>: Sendable {
+    package let value: Value
     /// Whether the deadline passed first. Then the body was cancelled, and `value` is what it returned after that.
-    let isLate: Bool
+    package let isLate: Bool
 }
 
 extension Runtime {
     /// Runs `body`, and cancels it when the deadline passes. Returns when `body` has returned.
-    func race<Value: Sendable>(
+    package func race<Value: Sendable>(
         until deadline: Instant, _ body: @escaping @Sendable () async -> Value
     ) async -> Raced<Value> {
         await withTaskGroup(of: Runner<Value>.self) { group in
