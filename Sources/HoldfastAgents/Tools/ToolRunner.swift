@@ -76,7 +76,7 @@ struct ToolRunner: Sendable {
         await runtime.reach(AgentPoint.effected)
         switch raced.value {
         case .success(let value): return .succeeded(value)
-        case .failure(let wait as ToolWait): return .later(wait)
+        case .failure(let wait as ToolWait): return .later(wait, attempt: context.attempt)
         case .failure(let error as ToolError) where error.outcome == .notApplied: return .failed(error.description)
         case .failure(let error):
             let span = limit == deadline ? "the run's time limit of \(limits.time)" : "\(tool.timeLimit)"
@@ -94,7 +94,7 @@ enum ToolOutcome: Sendable {
     case failed(String)
     case unknown(String, needsHuman: Bool)
     /// The result comes later. Only a durable run can wait for it.
-    case later(ToolWait)
+    case later(ToolWait, attempt: Int)
 
     var recorded: AgentStep.Outcome {
         switch self {

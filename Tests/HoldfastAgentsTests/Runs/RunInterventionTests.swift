@@ -115,4 +115,38 @@ import Testing
         let said: [Message] = [.user("old"), .user("question"), .user("correction")]
         #expect(RunMemory.divide(said, tokens: 1, keeping: 2).forgotten == [.user("old")])
     }
+
+    @Test(arguments: [true, false]) func aDoubtOutlastsPostponementsAndApprovals(_ isCut: Bool) async throws {
+        try await RunFixture.with { fixture in
+            let pay = tool("pay", CallLog()) { _, context in
+                try await context.doubtingRefusals {
+                    if context.attempt == 1, isCut { throw ToolError.outcomeUnknown("cut") }
+                    if context.attempt <= 2 { throw ToolWait.until(LiveRuntime().wallTime) }
+                    throw ToolError.refused("no")
+                }
+            }
+            var agent = try Agent.scripted([pay], .init(calls: [.init("pay")]), .init(say: "no"))
+            agent.limits.attempts = 2
+            #expect(try await fixture.run(agent).status == (isCut ? .waiting : .completed))
+            guard isCut else { return }
+            try await fixture.runs.decide("r:1:0", approval)
+            #expect(try await fixture.resume(agent).status == .waiting)
+        }
+    }
+
+    @Test func aCancelledRunKeepsAResultThatHadArrived() async throws {
+        try await RunFixture.with { fixture in
+            let runs = fixture.runs
+            try await runs.start("test", "paid", id: "child")
+            let ask = tool("ask", CallLog(), .pure) { _, _ in throw ToolWait.run("child") }
+            let pay = tool("pay", CallLog(), approval: .always)
+            let boss = try Agent.scripted([ask, pay], .init(calls: [.init("ask"), .init("pay")]))
+            try await fixture.run(boss)
+            _ = try await fixture.resume(Agent(model: EchoModel(), tools: .empty), id: "child")
+            try await runs.cancel("r")
+            #expect(try await fixture.resume(boss).status == .cancelled)
+            let copy = try await runs.fork("r", at: 1).request.opening
+            #expect(copy?.contains(.tool(callID: "call_0_0", content: "paid")) == true)
+        }
+    }
 }

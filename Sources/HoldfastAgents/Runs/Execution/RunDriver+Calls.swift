@@ -24,8 +24,8 @@ extension RunDriver {
     mutating func makeCalls() async throws(RunError) {
         let runner = ToolRunner(runtime: runtime, limits: agent.limits, deadline: deadline, observe: observe)
         let failure: RunError? = await withTaskGroup(of: (Int, ToolOutcome).self) { group in
-            // The attempts of the running calls, by the index of the call.
-            var flying: [Int: Int] = [:]
+            // The indexes of the running calls.
+            var flying: Set<Int> = []
             do throws(RunError) {
                 while true {
                     let beginning = try await choose(flying)
@@ -33,13 +33,13 @@ extension RunDriver {
                     if !beginning.isEmpty { try await commit() }
                     if state.cancellation == nil {
                         for call in beginning {
-                            flying[call.context.index] = call.context.attempt
+                            flying.insert(call.context.index)
                             group.addTask { (call.context.index, await runner.run(call)) }
                         }
                     }
                     guard !flying.isEmpty, let (index, outcome) = await group.next() else { return nil }
-                    let attempt = flying.removeValue(forKey: index) ?? 1
-                    try await ended(index, attempt, outcome)
+                    flying.remove(index)
+                    try await ended(index, outcome)
                     // The end of the last call is written together with the next event, which saves a round trip. The
                     // ends of the others are written at once.
                     if !flying.isEmpty { try await commit() }
@@ -52,11 +52,25 @@ extension RunDriver {
         if let failure { throw failure }
     }
 
+    /// Records the results that have arrived, so that no later run repeats their calls, and cancels the runs that are
+    /// still awaited.
+    mutating func abandonWaits(because reason: String) async throws(RunError) {
+        for case (let index, .deferred(let wait, _)) in state.calls.enumerated() {
+            if let (outcome, spent) = try await store.result(of: wait) {
+                record(.ended(CallPlace(step: state.step, index: index), outcome, spent: spent))
+            } else if case .run(let child) = wait {
+                _ = try await store.cancel(child, reason: reason, by: "the run \(state.runID)")
+            }
+        }
+    }
+
     /// The calls that may begin now. Calls that must not run in parallel keep the order of the model.
-    private mutating func choose(_ flying: [Int: Int]) async throws(RunError) -> [AgentLoop.PlannedCall] {
+    private mutating func choose(_ flying: Set<Int>) async throws(RunError) -> [AgentLoop.PlannedCall] {
         guard state.phase == .calling, state.cancellation == nil, !Task.isCancelled else { return [] }
         if let reason = state.fatalDoubt {
-            if flying.isEmpty { state.end(.failed, "\(reason)") }
+            guard flying.isEmpty else { return [] }
+            try await abandonWaits(because: "\(reason)")
+            state.end(.failed, "\(reason)")
             return []
         }
         guard runtime.now < deadline else {
@@ -75,24 +89,26 @@ extension RunDriver {
             // A question also expires while it stands behind another call.
             if expire(place) { continue }
             if isBarred || flying.count + chosen.count >= limit { continue }
-            let wasBegun = if case .begun = state.calls[index] { true } else { false }
+            let isDoubted = state.doubts.contains(place)
             let tool: AnyTool
             let arguments: JSONValue
             do throws(ToolError) {
                 (tool, arguments) = try agent.tools.resolve(wanted, edited: state.edits[index])
             } catch {
-                if flying[index] == nil { refuse(wanted, place, error.description) }
+                let warning = isDoubted ? "An earlier try may have taken effect. " : ""
+                if !flying.contains(index) { refuse(wanted, place, warning + error.description) }
                 continue
             }
             let isConcurrent = tool.effect.isConcurrent
             let mayBegin = isConcurrent || !isAnyOpen
             isAnyOpen = true
             isBarred = !isConcurrent
-            guard mayBegin, flying[index] == nil, let attempt = try await attempt(place, tool) else { continue }
+            guard mayBegin, !flying.contains(index), let attempt = try await attempt(place, tool) else { continue }
             record(.called(place, attempt: attempt))
             var context = ToolContext(runID: state.runID, step: step, index: index, attempt: attempt)
             context.tokens = tokensLeft
-            context.mayHaveActed = wasBegun
+            // A person who allows another try of an unprotected call has found that it had no effect.
+            context.mayHaveActed = isDoubted && tool.effect.isRepeatable
             chosen.append(AgentLoop.PlannedCall(call: wanted, tool: tool, arguments: arguments, context: context))
         }
         return chosen
@@ -130,12 +146,12 @@ extension RunDriver {
         return nil
     }
 
-    private mutating func ended(_ index: Int, _ attempt: Int, _ outcome: ToolOutcome) async throws(RunError) {
+    private mutating func ended(_ index: Int, _ outcome: ToolOutcome) async throws(RunError) {
         let place = CallPlace(step: state.step, index: index)
         switch outcome {
         case .succeeded(let value): record(.ended(place, .succeeded(Self.cut(value)), spent: TokenUsage()))
         case .failed(let message): record(.ended(place, .failed(message), spent: TokenUsage()))
-        case .later(let wait):
+        case .later(let wait, let attempt):
             try await store.follow(wait, for: state.runID, at: place)
             record(.deferred(place, wait, attempt: attempt))
         case .unknown(let message, _):

@@ -37,9 +37,7 @@ struct RunDriver: Sendable {
                 if state.cancellation == nil { return .interrupted }
             }
             if let reason = state.cancellation, !state.phase.isEnding {
-                for case .deferred(.run(let child), _) in state.calls {
-                    _ = try await store.cancel(child, reason: reason, by: "the run \(state.runID)")
-                }
+                try await abandonWaits(because: reason)
                 state.end(.cancelled, reason.isEmpty ? "cancelled" : "cancelled: \(reason)")
             }
             switch state.phase {

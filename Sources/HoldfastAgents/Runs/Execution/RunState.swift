@@ -36,6 +36,7 @@ struct RunState: Sendable {
     private(set) var calls: [Call] = []
     /// The arguments that people gave instead of the model's, for all attempts of these calls.
     private(set) var edits: [Int: JSONValue] = [:]
+    private(set) var doubts: CallDoubts = CallDoubts()
     private(set) var cancellation: String?
     /// People's messages that the model has not seen.
     private(set) var inbox: [String] = []
@@ -81,6 +82,7 @@ struct RunState: Sendable {
     }
 
     mutating func apply(_ event: RunEvent) {
+        doubts.apply(event)
         switch event {
         case .created(let request): self.request = request
         case .begun(_, let opening):

@@ -37,12 +37,12 @@ extension StepRunner {
     }
 
     mutating func ended(
-        _ place: CallPlace, _ order: StepOrder, _ attempt: Int, _ outcome: ToolOutcome
+        _ place: CallPlace, _ order: StepOrder, _ outcome: ToolOutcome
     ) async throws(RunError) {
         switch outcome {
         case .succeeded(let value): end(place, order, .returned(value))
         case .failed(let message): end(place, order, .failed(message))
-        case .later(let wait):
+        case .later(let wait, let attempt):
             try await store.follow(wait, for: run, at: place)
             record(.deferred(place, wait, attempt: attempt))
         // When the worker stops, the step stays recorded as begun. The next worker decides by its effect.

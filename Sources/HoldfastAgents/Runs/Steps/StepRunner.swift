@@ -152,8 +152,8 @@ struct StepRunner: Sendable {
     private mutating func execute(_ orders: [StepOrder]) async throws(RunError) {
         let failure: RunError? = await withTaskGroup(of: Part.self) { group in
             defer { group.cancelAll() }
-            // The attempts of the running steps, by their index.
-            var flying: [Int: Int] = [:]
+            // The indexes of the running steps.
+            var flying: Set<Int> = []
             var isTimed = false
             do throws(RunError) {
                 while true {
@@ -175,7 +175,7 @@ struct StepRunner: Sendable {
                     if state.cancellation == nil, !Task.isCancelled {
                         for call in beginning {
                             let index = call.context.index
-                            flying[index] = call.context.attempt
+                            flying.insert(index)
                             let runner = runner(for: orders[index])
                             group.addTask { .ended(index, await runner.run(call)) }
                         }
@@ -187,7 +187,8 @@ struct StepRunner: Sendable {
                         try await commit()
                     case .ended(let index, let outcome):
                         let place = CallPlace(step: position, index: index)
-                        try await ended(place, orders[index], flying.removeValue(forKey: index) ?? 1, outcome)
+                        flying.remove(index)
+                        try await ended(place, orders[index], outcome)
                         // Without its result, an unprotected step would need a person, or happen again.
                         if case .unprotected = orders[index].tool.effect { due = runtime.now }
                     }
@@ -210,11 +211,11 @@ struct StepRunner: Sendable {
     }
 
     private mutating func choose(
-        _ orders: [StepOrder], _ flying: [Int: Int]
+        _ orders: [StepOrder], _ flying: Set<Int>
     ) async throws(RunError) -> [AgentLoop.PlannedCall] {
         wakesBeforeLook = journal.wakes
         var chosen: [AgentLoop.PlannedCall] = []
-        for (index, order) in orders.enumerated() where flying[index] == nil {
+        for (index, order) in orders.enumerated() where !flying.contains(index) {
             if flying.count + chosen.count >= Self.mostAtOnce || state.cancellation != nil || Task.isCancelled { break }
             let place = CallPlace(step: position, index: index)
             guard let attempt = try await attempt(place, order), let call = state[place] else { continue }
@@ -229,9 +230,9 @@ struct StepRunner: Sendable {
                 record(.ended(place, attempt > 1 ? .unknown(message) : .failed(message), spent: TokenUsage()))
                 continue
             }
-            record(.called(place, attempt: attempt))
             var context = ToolContext(runID: run, step: position, index: index, attempt: attempt)
-            if case .begun = call.stage { context.mayHaveActed = true }
+            context.mayHaveActed = state.doubts.contains(place) && order.tool.effect.isRepeatable
+            record(.called(place, attempt: attempt))
             chosen.append(
                 AgentLoop.PlannedCall(
                     call: call.wanted, tool: order.runnable, arguments: arguments, context: context))

@@ -28,6 +28,7 @@ package struct StepState: Sendable {
     private(set) var request: RunRequest?
     /// The steps in their order. Steps that run at the same time have one position.
     package private(set) var steps: [[Call]] = []
+    private(set) var doubts: CallDoubts = CallDoubts()
     private(set) var cancellation: String?
     private(set) var end: RunEnd?
     /// The tokens of the runs that steps have started.
@@ -36,6 +37,7 @@ package struct StepState: Sendable {
     package init() {}
 
     mutating func apply(_ event: RunEvent) {
+        doubts.apply(event)
         switch event {
         case .created(let request):
             self.request = request
