@@ -49,7 +49,9 @@ import Testing
             try step(after: .failure(nobody), .success(["protocolVersion": "2031-01-01"]))
         }
     }
+}
 
+@Suite struct ErrorAnswerTests {
     @Test(arguments: [(-32602, false), (-32601, false), (-32603, true), (-32000, true), (-32001, true), (0, true)])
     func anErrorMayComeAfterTheEffect(_ code: Int64, _ mayHaveActed: Bool) {
         #expect(MCPError(RPCError(.init(rawValue: code), "no")).mayHaveActed == mayHaveActed)

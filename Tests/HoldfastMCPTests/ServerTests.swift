@@ -158,6 +158,7 @@ import Testing
         for text in ["[NaN]", "123456789012345678901234567890"] {
             #expect(JSONValue(result: Array(text.utf8)) == .string(text))
         }
+        #expect(JSONValue(result: Array("[1, 12345678901234567891]".utf8)) == [1, "12345678901234567891"])
         #expect(throws: ToolError.self) { try JSONValue(storedText: [0xE4]) }
     }
 }

@@ -11,14 +11,21 @@ struct JSONReader {
     /// A whole number that the value does not hold exactly.
     private var rounded: String?
 
-    private init(_ bytes: UnsafeBufferPointer<UInt8>) { self.bytes = bytes }
+    private let keepsDigits: Bool
 
-    /// - Parameter bytes: UTF-8 without a byte-order mark.
+    private init(_ bytes: UnsafeBufferPointer<UInt8>, keepsDigits: Bool) {
+        self.bytes = bytes
+        self.keepsDigits = keepsDigits
+    }
+
+    /// - Parameters:
+    ///   - bytes: UTF-8 without a byte-order mark.
+    ///   - keepsDigits: Whether whole numbers beyond `Int64` become strings instead of being rounded.
     /// - Returns: the value, and the last whole number that was rounded. Nil if this is not JSON, or holds what a value
     ///   cannot: a number beyond `Double`, or half of a surrogate pair.
-    static func read(_ bytes: [UInt8]) -> (value: JSONValue, rounded: String?)? {
+    static func read(_ bytes: [UInt8], keepsDigits: Bool = false) -> (value: JSONValue, rounded: String?)? {
         bytes.withUnsafeBufferPointer { buffer in
-            var reader = JSONReader(buffer)
+            var reader = JSONReader(buffer, keepsDigits: keepsDigits)
             guard let value = reader.value(level: 1), reader.next() == nil else { return nil }
             return (value, reader.rounded)
         }
@@ -164,6 +171,7 @@ struct JSONReader {
         }
         let text = String(decoding: bytes[start..<place], as: UTF8.self)
         if isWhole, let number = Int64(text) { return .integer(number) }
+        if isWhole, keepsDigits { return .string(text) }
         guard let number = Double(text), number.isFinite else { return nil }
         if isWhole, Int128(exactly: number) != Int128(text) ?? .min { rounded = text }
         if number == number.rounded(), let whole = Self.whole(text) ?? Int64(exactly: number) { return .integer(whole) }

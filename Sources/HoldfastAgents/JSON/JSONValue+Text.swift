@@ -18,10 +18,12 @@ extension JSONValue {
 
     package init(exactly bytes: [UInt8]) throws(NotJSON) { self = try Self.exact(Self.read(bytes)) }
 
-    /// The result of work that has succeeded. If it cannot be passed on as JSON, like Python's `NaN` or a number with
-    /// more than 64 bits, it becomes a text. An error would invite a model to repeat the work.
+    /// The result of work that has succeeded, so an error would invite a model to repeat the work. Whole numbers beyond
+    /// `Int64` become strings. A result that is not JSON, like one with Python's `NaN`, becomes one string.
     package init(result bytes: [UInt8]) {
-        self = (try? JSONValue(exactly: bytes)) ?? .string(String(decoding: bytes, as: UTF8.self))
+        self =
+            JSONReader.read(bytes, keepsDigits: true)?.value ?? (try? JSONValue(exactly: bytes))
+            ?? .string(String(decoding: bytes, as: UTF8.self))
     }
 
     /// A stored value for a model, which may write it back: replacing bytes would damage it.

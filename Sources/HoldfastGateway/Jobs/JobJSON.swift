@@ -26,7 +26,10 @@ extension JobDetails {
             "started": ["type": "string", "format": "date-time"], "ended": ["type": "string", "format": "date-time"],
             "due": ["type": "string", "format": "date-time", "description": "When a scheduled job enters its queue."],
             "executions": ["type": "integer"], "progress": ["type": "number"],
-            "result": ["description": "What the function returned."], "failure": ["type": "string"],
+            "result": [
+                "description": "What the function returned. Integers beyond int64, and results with NaN, are strings."
+            ],
+            "failure": ["type": "string"],
         ],
     ]
 }
