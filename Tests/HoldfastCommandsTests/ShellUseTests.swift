@@ -89,10 +89,11 @@ import Testing
 
     @Test func linksAreFollowedWithinTheirFolder() async throws {
         try await withTemporaryDirectory { directory in
-            // As Kubernetes mounts files, with a cycle and a way out.
+            // As Kubernetes mounts files, with a cycle, a way out and broken links.
             let script = """
                 mkdir -p real/..data; touch real/..data/a real/b secret; ln -s real docs; cd real
                 ln -s ..data/a a; ln -s b again; ln -s . cycle; ln -s ../secret out
+                ln -s loop loop; ln -s gone broken
                 """
             _ = try await Invocation.run(["-c", script], in: directory, program: "sh")
             let found = try FoundFiles([directory + "/docs"], besides: directory + "/library")
@@ -118,6 +119,18 @@ import Testing
                 "cluster", "init", "--nodes", cluster.nodeURLs.reversed().joined(separator: ","),
             ])
             #expect(outcome.error.contains("is node-3 of the cluster, but listed as node-1"), "\(outcome)")
+        }
+    }
+
+    @Test func nothingIsRequeuedIfOneJobHasNotFailed() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let outcome = try await shell(
+                """
+                "$HF" enqueue q holdfast.echo --id a --at-front -3; "$HF" enqueue q no.such --id b
+                "$HF" worker q --burst --quiet; "$HF" job wait a --patience 0
+                "$HF" failed requeue q b a || "$HF" failed requeue q b --quiet
+                """, cluster)
+            #expect(outcome.status == .exited(0) && outcome.output == "a\nb\n-3\n", "\(outcome)")
         }
     }
 }

@@ -158,6 +158,8 @@ extension OutputOptions {
 }
 
 extension RunError: ExplainedFailure {
+    var sentence: String { if case .store(let error) = self { description + error.advice } else { description } }
+
     var exitCode: ExitCode {
         switch self {
         case .invalid: .usage

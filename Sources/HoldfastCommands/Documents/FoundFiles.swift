@@ -13,10 +13,10 @@ struct FoundFiles {
     init(_ paths: [String], besides library: String) throws(CommandFailure) {
         seen = [Self.resolved(library)]
         for path in paths {
-            guard FileManager.default.fileExists(atPath: path) else {
+            let name = LibraryOptions.name(of: path)
+            guard !path.isEmpty, FileManager.default.fileExists(atPath: name) else {
                 throw CommandFailure("there is no file \(path)", code: .usage)
             }
-            let name = LibraryOptions.name(of: path)
             if Self.type(of: name) == S_IFDIR { search(name) } else { files.append(name) }
         }
     }
@@ -33,6 +33,9 @@ struct FoundFiles {
             for entry in entries(of: path).sorted(by: >) {
                 if (try? FileManager.default.destinationOfSymbolicLink(atPath: entry)) == nil {
                     plain.append(entry)
+                } else if !FileManager.default.fileExists(atPath: entry) {
+                    // A broken link has no text that could be missed.
+                    continue
                 } else if (Self.resolved(entry) + "/").hasPrefix(root + "/") {
                     links.append(entry)
                 } else {

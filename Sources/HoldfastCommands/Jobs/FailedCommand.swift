@@ -118,7 +118,11 @@ struct FailedRequeue: AsyncParsableCommand {
             var tally = JobAdministration.RequeueTally()
             // All are checked first, so that the corrected command can be repeated.
             for id in ids {
-                guard try await administration.details(of: id).job.queue == name else {
+                let job = try await administration.details(of: id).job
+                guard job.status == .failed || job.status == .stopped else {
+                    throw CommandFailure("the job \(id) is \(job.status.rawValue): only failed jobs are requeued")
+                }
+                guard job.queue == name else {
                     throw CommandFailure(
                         "the job \(id) is not in the queue \(name); see 'holdfast job show \(id.text.shellWord)'")
                 }

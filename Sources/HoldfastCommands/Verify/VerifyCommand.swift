@@ -122,15 +122,15 @@ struct VerifyCommand: AsyncParsableCommand {
     }
 
     private func finish(_ outcome: ChaosRun.Outcome) throws {
-        if output.json {
-            try Output.standard.json(outcome.result)
-        } else {
+        // A full disk must not hide the verdict, and an output that fails must not cost the files.
+        let shown = Result {
+            if output.json { return try Output.standard.json(outcome.result) }
             try ChaosTable.write(outcome.result, quiet: output.quiet)
         }
-        // After the verdict, so that a full disk does not hide it.
         if let junit { try OutputFile.write(outcome.junit, to: junit) }
         if let html { try OutputFile.write(outcome.page(command: repetition), to: html) }
         if let history { try outcome.history.write(to: history) }
+        try shown.get()
         if outcome.result.verdict != .valid { throw ArgumentParser.ExitCode(outcome.result.verdict.exitStatus) }
     }
 
