@@ -38,15 +38,14 @@ public final class LeasedProcess: Sendable {
     /// - Parameters:
     ///   - words: The program's name or path, and its arguments.
     ///   - variables: Environment variables in addition to those of this process.
-    ///   - withheld: Variables of this process that the program does not inherit.
     ///   - until: The deadline. The program is killed then unless ``mayRun(until:)`` has extended it.
     ///   - killAfter: How long the processes may take to end after SIGTERM.
     ///   - handsSignalsOn: Whether the program gets every signal that this process gets, from now on until this process
     ///     ends. Signals caused by this process's own faults are excluded.
     /// - Throws: `ProcessError` when the program does not run.
     public static func start(
-        _ words: [[UInt8]], variables: [String: String] = [:], withholding withheld: Set<String> = [], until: Instant,
-        killAfter: Duration, handsSignalsOn: Bool = false, runtime: any Runtime = LiveRuntime()
+        _ words: [[UInt8]], variables: [String: String] = [:], until: Instant, killAfter: Duration,
+        handsSignalsOn: Bool = false, runtime: any Runtime = LiveRuntime()
     ) async throws(ProcessError) -> LeasedProcess {
         precondition(!words.isEmpty, "a program has a name")
         var ends: [Int32] = [-1, -1]
@@ -59,7 +58,7 @@ public final class LeasedProcess: Sendable {
         do {
             var request = StartRequest(
                 path: try Executable.find(words[0]), words: words,
-                environment: Command.Environment.inheritBut(foreign.union(withheld), variables).entries(),
+                environment: Command.Environment.inheritBut(foreign, variables).entries(),
                 streams: StandardStreams.inherited)
             request.grouping = sharesTerminal ? .shared : .ownGroup
             request.supervision = cprocess_supervision(

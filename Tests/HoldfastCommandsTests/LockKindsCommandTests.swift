@@ -91,11 +91,4 @@ struct LockKindsCommandTests {
         }
     }
 
-    @Test func theTokenOfAnOuterLockIsNotInherited() async throws {
-        try await withLockNodes { _, nodes in
-            let outer = ["lock", "book"] + nodes + ["--", CommandLineTests.path, "lock", "page", "--shared"]
-            let inner = try await holdfast(outer + nodes + ["--", "printenv", "HOLDFAST_LOCK_TOKEN"])
-            #expect(inner.status == .exited(1) && inner.output.isEmpty)
-        }
-    }
 }

@@ -5,11 +5,6 @@ import Synchronization
 
 /// A command that runs while a lock is held, and no longer.
 final class LockedChild: Sendable {
-    /// Only some kinds of locks set these. In nested locks, those of the outer one must not pass for the inner one's.
-    private static let variablesOfOneKind: Set<String> = [
-        "HOLDFAST_LOCK_TOKEN", "HOLDFAST_LOCK_READ_TOKEN", "HOLDFAST_LOCK_SLOT",
-    ]
-
     private let command: [[UInt8]]
     private let limit: Duration?
     private let killAfter: Duration
@@ -37,8 +32,7 @@ final class LockedChild: Sendable {
     func run(_ lease: LeaseVariables, validUntil: () -> Instant) async throws -> HoldfastProcess.ExitStatus {
         try Task.checkCancellation()
         let started = try await LeasedProcess.start(
-            command, variables: lease.variables, withholding: Self.variablesOfOneKind, until: validUntil(),
-            killAfter: killAfter, handsSignalsOn: true)
+            command, variables: lease.variables, until: validUntil(), killAfter: killAfter, handsSignalsOn: true)
         process.withLock { $0 = started }
         // It may have been renewed before anybody could be told.
         started.mayRun(until: validUntil())

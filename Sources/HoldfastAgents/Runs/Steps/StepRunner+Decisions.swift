@@ -36,9 +36,7 @@ extension StepRunner {
         }
     }
 
-    mutating func ended(
-        _ place: CallPlace, _ order: StepOrder, _ outcome: ToolOutcome
-    ) async throws(RunError) {
+    mutating func ended(_ place: CallPlace, _ order: StepOrder, _ outcome: ToolOutcome) async throws(RunError) {
         switch outcome {
         case .succeeded(let value): end(place, order, .returned(value))
         case .failed(let message): end(place, order, .failed(message))
