@@ -68,9 +68,7 @@ extension RunDriver {
     private mutating func choose(_ flying: Set<Int>) async throws(RunError) -> [AgentLoop.PlannedCall] {
         guard state.phase == .calling, state.cancellation == nil, !Task.isCancelled else { return [] }
         if let reason = state.fatalDoubt {
-            guard flying.isEmpty else { return [] }
-            try await abandonWaits(because: "\(reason)")
-            state.end(.failed, "\(reason)")
+            if flying.isEmpty { state.end(.failed, "\(reason)") }
             return []
         }
         guard runtime.now < deadline else {

@@ -37,7 +37,6 @@ struct RunDriver: Sendable {
                 if state.cancellation == nil { return .interrupted }
             }
             if let reason = state.cancellation, !state.phase.isEnding {
-                try await abandonWaits(because: reason)
                 state.end(.cancelled, reason.isEmpty ? "cancelled" : "cancelled: \(reason)")
             }
             switch state.phase {
@@ -127,6 +126,7 @@ struct RunDriver: Sendable {
             state.goOn()
             return nil
         }
+        try await abandonWaits(because: state.cancellation ?? end.reason)
         let last = RunEvent.finished(end)
         var finished = state
         finished.apply(last)
