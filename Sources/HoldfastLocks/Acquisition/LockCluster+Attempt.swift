@@ -26,7 +26,9 @@ extension LockCluster {
             guard case .failed = verdict else { return }
             self.submit(requests.release, to: late)
         }
-        let timeout = min(configuration.nodeTimeout, request.ttl)
+        // The round trip to the home must not use up the time of a caller that does not try again.
+        let trips = home != nil && configuration.expectsContention ? 2 : 1
+        let timeout = min(configuration.nodeTimeout * trips, request.ttl)
         let hedgeDelay = reserve.isEmpty ? nil : rounds.hedgeDelay
         let hedgeAfter = hedgeDelay?.current(within: timeout)
         let verdict = await withTaskCancellationHandler {

@@ -109,7 +109,8 @@ extension LockCluster {
     ) async -> Result<Lease, LockError> {
         if configuration.expectsContention {
             let outcome = await attempt(home)
-            guard case .failure(.held) = outcome else { return outcome }
+            // If readers have refused, the other nodes were asked too, and a waiting writer has left its mark there.
+            guard case .failure(let error) = outcome, !error.isByReaders, !Task.isCancelled else { return outcome }
             // The home may be silent or keep a grant that nobody uses, so the other nodes have the last word. The
             // client that won at the home gets the time to reach them first.
             try? await runtime.sleep(for: .milliseconds(50))

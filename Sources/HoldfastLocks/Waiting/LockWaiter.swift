@@ -113,7 +113,7 @@ extension LockError {
     fileprivate var isCancelled: Bool { if case .cancelled = self { true } else { false } }
 
     /// Whether readers kept a writer out.
-    fileprivate var isByReaders: Bool {
+    var isByReaders: Bool {
         switch self {
         case .held(_, _, let nodes), .unavailable(_, let nodes):
             nodes.contains { if case .heldByReaders = $0 { true } else { false } }
