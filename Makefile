@@ -45,11 +45,19 @@ chaos-long: setup ## the same over many seeds, for hours
 	@scripts/chaos.sh long
 
 test: setup ## build and run every test; says at the end how many ran
+	@$(MAKE) --no-print-directory --jobs=2 test-programs test-packages
+	@scripts/test.sh
+
+# Side by side, because each leaves a processor idle at times.
+.PHONY: test-programs test-packages
+test-programs:
+	$(SWIFT) build --build-tests
+
+test-packages:
 	@scripts/rq-venv.sh
 	@scripts/examples-venv.sh
 	@scripts/celery-venv.sh
 	@scripts/api-venv.sh
-	@scripts/test.sh
 
 test-llm: setup ## test the clients of models with a real one: URL=…/v1 MODEL=NAME, or FOLDER=PATH with a .gguf
 	@scripts/test-llm.sh

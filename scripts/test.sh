@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
 
-# The protocol before the code. Not when a part of the tests is asked for.
+# The protocol is checked first. Not when a part of the tests is asked for.
 if (($# == 0)); then
     docs/model/run.sh --short
 fi
