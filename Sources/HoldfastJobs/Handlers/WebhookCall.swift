@@ -25,7 +25,7 @@ struct WebhookCall: Decodable, Sendable {
             let record = try await Queue(context.queue, client: context.client, keys: context.keys).fetch(id)
             function = try? record?.payload().function()
         }
-        // What is not known is null, not missing.
+        // Unknown fields are sent as null instead of being left out.
         var body: [String: String?] = [
             "type": "job.\(hook.event.rawValue)", "timestamp": endedAt, "job_id": jobID, "queue": queue,
             "func_name": function, "status": hook.event.rawValue, "enqueued_at": enqueuedAt, "ended_at": endedAt,
