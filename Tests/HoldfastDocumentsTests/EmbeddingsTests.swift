@@ -1,3 +1,4 @@
+import TestWorld
 import Foundation
 import HoldfastHTTP
 import LocalHTTPServer
@@ -37,6 +38,37 @@ import Testing
             let error = await #expect(throws: DocumentError.self) { try await model.vectors(for: ["wrong"]) }
             #expect(error?.message.hasSuffix("no such key: <API key>") == true)
             await client.close()
+        }
+    }
+
+    @Test func wordsAreFoundWhileTheModelIsDown() async throws {
+        try await withTemporaryDirectory { directory in
+            let model = TestEmbeddings { if $0 > 1 { throw DocumentError(.service, "down") } }
+            let pets = try await DocumentLibrary(directory) { _ throws(DocumentError) in model }
+                .collection("pets", embeddings: EmbeddingSettings(name: "test"))
+            try await pets.add(Array("dog".utf8), as: "a")
+            await #expect(throws: DocumentError.self) { try await pets.search("dog") }
+            #expect(try await pets.search("dog", wordsOnly: true).map(\.document) == ["a"])
+        }
+    }
+
+    @Test func smallBatchesAndErrorsInsideAnswersAreMet() async throws {
+        let requests = Log<String>()
+        try await LocalHTTPServer.run { request, responder in
+            requests.add(request.text)
+            if requests.all.count == 1 {
+                return try await responder.answer(200, [], #"{"error": {"code": 429}}"#)
+            }
+            if request.text.matches(of: /"[ae]"/).count > 2 {
+                return try await responder.answer(413, [], "over 2")
+            }
+            try await answerEmbeddings(request, responder)
+        } _: { server in
+            let client = HTTPClient()
+            let vectors = try await OpenAIEmbeddings(name: "m", baseURL: server.url, client: client).vectors(
+                for: ["e", "a", "a", "e"])
+            await client.close()
+            #expect(vectors == [[1, 1], [0, 1], [0, 1], [1, 1]] && requests.all.count == 4)
         }
     }
 }

@@ -53,7 +53,7 @@ public struct OpenAIEmbeddings: EmbeddingModel {
         return [zip(halves[0], halves[1]).map { ($0 + $1) / 2 }]
     }
 
-    /// - Returns: nil if one of the texts is too long for the model.
+    /// - Returns: nil if one of the texts is too long for the model, or they are too many for its server.
     private func answer(for texts: [String]) async throws(DocumentError) -> [[Float]]? {
         var request = HTTPRequest.toModel(
             baseURL, "/embeddings", OpenAIDialect(baseURL: baseURL).authorize([:], key),
@@ -71,10 +71,13 @@ public struct OpenAIEmbeddings: EmbeddingModel {
                 trouble = error.description
             }
             if let answer {
-                if answer.status == 200 { return try read(answer.body, count: texts.count) }
-                trouble = "status \(answer.status): \((key?.redacted(answer.text) ?? answer.text).prefix(300))"
+                let status: Int = Self.status(of: answer)
+                if status == 200 { return try read(answer.body, count: texts.count) }
+                trouble = "status \(status): \((key?.redacted(answer.text) ?? answer.text).prefix(300))"
                 if TokenLimit.isReached(trouble) { return nil }
-                let passes = [408, 409, 429].contains(answer.status) || answer.status >= 500
+                // Servers have no common words for too many texts. Another fault shows again with the first text.
+                if texts.count > 1, [400, 413, 422].contains(status) { return nil }
+                let passes = [408, 409, 429].contains(status) || status >= 500
                 if !passes { throw DocumentError(.service, "the embedding model \(name) answered \(trouble)") }
             }
             if attempt == Self.attempts {
@@ -89,10 +92,15 @@ public struct OpenAIEmbeddings: EmbeddingModel {
         preconditionFailure("the last attempt returns or throws")
     }
 
+    /// Some gateways send their errors with status 200. Errors are short, so megabytes of vectors are not read twice.
+    private static func status(of answer: HTTPResponse) -> Int {
+        guard answer.status == 200, answer.body.count < 1 << 14 else { return answer.status }
+        return ReportedError((try? JSONValue(bytes: answer.body))?["error"])?.status ?? 200
+    }
+
     private func read(_ body: [UInt8], count: Int) throws(DocumentError) -> [[Float]] {
         let answer: Answer
         do { answer = try JSONDecoder().decode(Answer.self, from: Data(body)) } catch {
-            // Some gateways send their errors with status 200.
             let text = String(decoding: body.prefix(300), as: UTF8.self)
             throw DocumentError(
                 .service, "the answer of the embedding model \(name) cannot be read: \(key?.redacted(text) ?? text)")

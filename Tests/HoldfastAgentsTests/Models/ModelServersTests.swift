@@ -57,7 +57,8 @@ import Testing
 
     @Test(arguments: [
         ("model_length", ModelResponse.FinishReason.length), ("max_tokens", .length), ("SAFETY", .contentFilter),
-        ("stop", .stop), ("eos", .stop), ("novel", .other("novel")),
+        ("stop", .stop), ("eos", .stop), ("novel", .other("novel")), ("sensitive", .contentFilter),
+        ("content_filter: PROHIBITED_CONTENT", .contentFilter), ("model_context_window_exceeded", .length),
     ])
     func reasonsHaveManyNames(_ name: String, _ reason: ModelResponse.FinishReason) throws {
         #expect(try assembled([#"{"content":"a"}"#], finish: name).finishReason == reason)
@@ -101,6 +102,7 @@ import Testing
         let two = found("Two steps.\n\(call)\n\(call)\n", request)
         #expect(two.text == "Two steps." && two.calls.map(\.id) == ["call_0", "call_1"])
 
+        #expect(WrittenCalls.found(in: ModelResponse(text: call, finishReason: .length), request).calls.isEmpty)
         var silent = request
         silent.toolChoice = .none
         #expect(found(call, silent).calls.isEmpty)
@@ -234,4 +236,55 @@ import Testing
 
     @Test(arguments: [#"[{"error":{"code":429,"message":"no quota"}}]"#, #"{"detail":"no quota"}"#])
     func errorsHaveManyForms(_ body: String) { #expect(AnswerText.errorMessage(Array(body.utf8)) == "no quota") }
+
+    @Test(arguments: ["network_error", "function_call_filter: MALFORMED_FUNCTION_CALL"])
+    func anAnswerThatBrokeOffIsWorthAnotherTry(_ reason: String) {
+        let error = #expect(throws: ModelError.self) { try assembled([], finish: reason) }
+        #expect(error?.isPassing == true)
+    }
+
+    @Test func aWithheldAnswerMayHaveNoMessage() throws {
+        let whole = Array(#"{"choices":[{"finish_reason":"content_filter: OTHER"}]}"#.utf8)
+        #expect(try OpenAIAnswer.response(whole).finishReason == .contentFilter)
+    }
+
+    @Test func thoughtsCountThatAreOnlyInTheTotal() {
+        let usage = OpenAIAnswer.usage(["prompt_tokens": 100, "completion_tokens": 10, "total_tokens": 5110])
+        #expect(usage == TokenUsage(input: 100, output: 5010))
+    }
+
+    @Test func streamedThoughtsReturnWholeWithTheirSignature() throws {
+        let text: JSONValue = ["type": "reasoning.text", "index": 0]
+        let secret: JSONValue = ["type": "reasoning.encrypted", "data": "x"]
+        let next = text.adding(["text": "Next"])
+        let fragments = [
+            text.adding(["text": "Let", "signature": ""]), text.adding(["text": " me"]),
+            text.adding(["signature": "S"]), next, secret, secret,
+        ]
+        let response = try assembled(
+            fragments.map { #"{"reasoning_details":[\#($0.text)]}"# } + [Self.call("", "look", "{}")])
+        let request = ModelRequest(messages: [.assistant(text: nil, calls: response.calls)])
+        let body = OpenAIWire.body(request, model: "m", streams: false, OpenAIDialect(baseURL: "http://h/v1"))
+        let whole = text.adding(["text": "Let me", "signature": "S"])
+        #expect(body["messages"]?[0]?["reasoning_details"] == [whole, next, secret, secret])
+    }
+
+    @Test func theCauseBehindAGatewayIsShown() {
+        let raw: JSONValue = ["error": ["message": "input length and `max_tokens` exceed context limit"]]
+        let body: JSONValue = ["error": ["message": "Provider returned error", "metadata": ["raw": .string(raw.text)]]]
+        #expect(TokenLimit.isReached(AnswerText.errorMessage(body.bytes)))
+    }
+
+    @Test func aCallThatTheServerFindsWrongIsAskedForAgain() async throws {
+        let wrong = #"{"error":{"message":"no match","type":"invalid_request_error","code":"tool_use_failed"}}"#
+        try await PlayedServer.run([
+            PlayedServer.sends(400, wrong), PlayedServer.streams([wrong]),
+            PlayedServer.sends(200, #"{"choices":[{"message":{"content":"4"}}]}"#),
+        ]) { url, client, _ in
+            let runtime = RecordingRuntime(skipping: .seconds(100))
+            let model = OpenAIModel(name: "m", baseURL: url, client: client, runtime: runtime)
+            let response = try await model.complete(ModelRequest(messages: [.user("go")]))
+            #expect(response.text == "4")
+        }
+    }
 }

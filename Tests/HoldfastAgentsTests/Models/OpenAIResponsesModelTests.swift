@@ -161,4 +161,26 @@ import Testing
             #expect(response.calls.count == 1 && log.all.count == 5)
         }
     }
+
+    @Test func overloadAndAzuresRateLimitAreWaitedFor() async throws {
+        let failed = Self.event("response.failed", ["response": Self.answer([], ["status": "failed"])])
+        let limit = Self.event("error", ["error": ["code": "rate_limit_exceeded", "message": "slow down"]])
+        let azure: PlayedServer.Answer = { _, responder in
+            try await responder.answer(
+                200, [("content-type", "text/event-stream"), ("retry-after", "20")],
+                "data: \(failed)\n\ndata: \(limit)\n\n")
+        }
+        try await PlayedServer.run([
+            azure, PlayedServer.streams([failed]),
+            PlayedServer.streams([Self.event("error", ["code": "server_is_overloaded"])]),
+            PlayedServer.streams(Self.stream),
+        ]) { url, client, _ in
+            let (runtime, retries) = (RecordingRuntime(skipping: .seconds(100)), CallLog())
+            let model = OpenAIResponsesModel(name: "gpt", baseURL: url, client: client, runtime: runtime)
+            var request = ModelRequest(messages: Self.question)
+            request.onRetry = { retries.add("\($0.error), \($0.wait)") }
+            _ = try await model.complete(request)
+            #expect(retries.all.count == 3 && retries.all[0].hasSuffix("slow down, 20.0 seconds"))
+        }
+    }
 }

@@ -15,7 +15,8 @@ enum AnswerText {
         let whole = try? JSONValue(bytes: bytes)
         // Gemini puts its error into a list. Servers that are built on FastAPI call it `detail`.
         let root = whole?[0] ?? whole
-        let places = [root?["error"]?["message"], root?["error"], root?["message"], root?["detail"]]
+        if root?["error"]?["message"]?.string != nil, let error = ReportedError(root?["error"]) { return error.message }
+        let places = [root?["error"], root?["message"], root?["detail"]]
         return places.compactMap { $0?.string }.first ?? excerpt(bytes)
     }
 
@@ -24,7 +25,7 @@ enum AnswerText {
     static let missingCall = ModelError.refused(
         status: 502, message: "the answer announces a tool call, and has none", attempts: 1)
 
-    private static func excerpt(_ bytes: [UInt8]) -> String {
+    static func excerpt(_ bytes: [UInt8]) -> String {
         let text = String(decoding: bytes.prefix(300), as: UTF8.self)
         return bytes.isEmpty ? "an empty body" : String(reflecting: text) + (bytes.count > 300 ? "…" : "")
     }

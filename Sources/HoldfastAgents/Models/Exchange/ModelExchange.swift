@@ -52,10 +52,12 @@ struct ModelExchange: Sendable {
         _ request: HTTPRequest, _ assembler: some AnswerAssembler, _ attempt: Int, _ onText: (String) -> Void
     ) async throws(Failure) -> ModelResponse {
         let head: HTTPHead
+        var pause: Duration?
         var whole: [UInt8] = []
         do {
             let stream = try await client.stream(request)
             head = stream.head
+            pause = head.headers.retryPause(now: runtime.wallTime)
             if head.isSuccess, head.headers["Content-Type"]?.lowercased().hasPrefix("text/event-stream") == true {
                 return try await read(stream.body, assembler, onText)
             }
@@ -64,12 +66,12 @@ struct ModelExchange: Sendable {
             if error.kind == .cancelled { throw Failure(error: .cancelled) }
             throw Failure(error: .transport(error, attempts: attempt), isRetryable: error.isWorthRetrying)
         } catch let error as ModelError {
-            throw inside(error, attempt)
+            throw inside(error, attempt, pause)
         } catch {
             preconditionFailure("HTTP and the assembler throw typed errors, not \(error)")
         }
-        guard head.isSuccess else { throw refusal(head, whole, attempt) }
-        do { return try Self.response(whole, assembler) } catch { throw inside(error, attempt) }
+        guard head.isSuccess else { throw refusal(head.status, Self.message(head, whole), attempt, pause) }
+        do { return try Self.response(whole, assembler) } catch { throw inside(error, attempt, pause) }
     }
 
     /// Reads an answer that has arrived as a whole. Some gateways stream events and call them JSON.
@@ -108,29 +110,28 @@ struct ModelExchange: Sendable {
     }
 
     /// A failure that came with the status 200.
-    private func inside(_ error: ModelError, _ attempt: Int) -> Failure {
+    private func inside(_ error: ModelError, _ attempt: Int, _ pause: Duration?) -> Failure {
         switch error {
-        case .refused(let status, let message, _): refusal(status, message, attempt)
+        case .refused(let status, let message, _): refusal(status, message, attempt, pause)
         case .endedEarly: Failure(error: error, isRetryable: true)
         default: Failure(error: error)
         }
     }
 
-    private func refusal(_ head: HTTPHead, _ body: [UInt8], _ attempt: Int) -> Failure {
+    private static func message(_ head: HTTPHead, _ body: [UInt8]) -> String {
         var message = AnswerText.errorMessage(body)
         // An API that knows the path answers with JSON, for example that there is no such model.
         if head.status == 404, (try? JSONValue(bytes: body)) == nil {
             message += " (is the address of the API right? Most end in /v1)"
         }
-        var failure = refusal(head.status, message, attempt)
-        failure.retryAfter = head.headers.retryPause(now: runtime.wallTime)
-        return failure
+        return message
     }
 
-    private func refusal(_ status: Int, _ message: String, _ attempt: Int) -> Failure {
+    private func refusal(_ status: Int, _ message: String, _ attempt: Int, _ pause: Duration?) -> Failure {
         let error = ModelError.refused(
             status: status, message: apiKey?.redacted(message) ?? message, attempts: attempt)
-        return Failure(error: error, isRetryable: error.isPassing)
+        return Failure(
+            error: error, isRetryable: error.isPassing || message.contains(ReportedError.wrongCall), retryAfter: pause)
     }
 }
 

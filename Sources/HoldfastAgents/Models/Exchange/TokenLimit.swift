@@ -3,7 +3,7 @@ package enum TokenLimit {
     private static let words = [
         "context length", "context size", "context window", "prompt is too long", "input is too long",
         "maximum prompt length", "maximum input length", "maximum number of tokens", "reduce the length",
-        "too large to process", "must have less than",
+        "too large to process", "must have less than", "context limit",
     ]
 
     /// Whether a server refused a request with this message because it is too long for the model.

@@ -2,12 +2,15 @@
 enum OpenAIAnswer {
     static func response(_ bytes: [UInt8]) throws(ModelError) -> ModelResponse {
         let root = try AnswerText.json(bytes)
-        try check(root["error"])
+        try ReportedError.check(root["error"])
         guard let choices = root["choices"]?.array else { throw .malformedAnswer("it has no choices array") }
         guard let choice = choices.first else { throw .emptyAnswer }
-        try check(choice["error"])
+        try ReportedError.check(choice["error"])
         guard let message = choice["message"], message.object != nil else {
-            throw .malformedAnswer("its first choice has no message")
+            // Gemini leaves out a message that it has withheld.
+            let reason = try reason(choice["finish_reason"]?.string, hasCalls: false)
+            guard reason.isIncomplete else { throw .malformedAnswer("its first choice has no message") }
+            return ModelResponse(text: nil, finishReason: reason, usage: usage(root["usage"]))
         }
         var calls = StreamedCalls()
         for call in message["tool_calls"]?.array ?? [] { try calls.add(whole: call) }
@@ -46,34 +49,29 @@ enum OpenAIAnswer {
         }
     }
 
-    /// Some servers report a failure inside an answer with the status 200.
-    static func check(_ error: JSONValue?) throws(ModelError) {
-        guard let error, error != .null else { return }
-        let code = error["code"]?.integer ?? error["code"]?.string.flatMap { Int64($0) } ?? error["status"]?.integer
-        // Without a code the server has failed, unless it says that the request is wrong.
-        let isOurs = error["type"]?.string?.hasPrefix("invalid_request") == true
-        let status = code.map(Int.init).flatMap { (400..<600).contains($0) ? $0 : nil } ?? (isOurs ? 400 : 502)
-        throw .refused(status: status, message: error["message"]?.string ?? error.string ?? error.text, attempts: 1)
-    }
-
+    /// Every server has reasons of its own, such as `content_filter: PROHIBITED_CONTENT`, so their parts decide.
     private static func reason(
         _ text: String?, hasCalls: Bool
     ) throws(ModelError) -> ModelResponse.FinishReason {
-        switch text?.lowercased() {
-        case "length", "max_tokens", "model_length": return .length
-        case "content_filter", "safety", "recitation", "prohibited_content", "blocklist", "refusal":
-            return .contentFilter
-        case "tool_calls", "function_call", "tool_use": return .toolCalls
-        case "stop", "eos", "end_turn", "stop_sequence", "", nil: return hasCalls ? .toolCalls : .stop
+        let name: String = text?.lowercased() ?? ""
+        func has(_ parts: String...) -> Bool { parts.contains { name.contains($0) } }
+        if ["tool_calls", "function_call", "tool_use"].contains(name) { return .toolCalls }
+        if ["stop", "eos", "end_turn", "stop_sequence", ""].contains(name) { return hasCalls ? .toolCalls : .stop }
+        if has("length", "max_", "context", "token_limit") { return .length }
         // The server gave up, or the model wrote a call that the server could not read. Another try may succeed.
-        case "error", "abort", "malformed_function_call", "insufficient_system_resource":
+        if has("error", "fail", "abort", "cancel", "time", "malformed", "unexpected", "insufficient", "repetition") {
             throw .refused(status: 502, message: "the answer ended with \(text ?? "")", attempts: 1)
-        case .some: return .other(text ?? "")
         }
+        if has("filter", "safety", "recitation", "prohibited", "block", "refusal", "sensitive", "guardrail", "spii") {
+            return .contentFilter
+        }
+        return .other(text ?? "")
     }
 
     static func usage(_ value: JSONValue?) -> TokenUsage {
-        TokenUsage(
-            input: TokenUsage.count(value?["prompt_tokens"]), output: TokenUsage.count(value?["completion_tokens"]))
+        let input: Int = TokenUsage.count(value?["prompt_tokens"])
+        // xAI bills the model's thoughts, but counts them only in the total.
+        let rest: Int = TokenUsage.count(value?["total_tokens"]) - input
+        return TokenUsage(input: input, output: max(TokenUsage.count(value?["completion_tokens"]), rest))
     }
 }

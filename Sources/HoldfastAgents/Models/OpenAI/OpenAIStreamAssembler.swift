@@ -24,12 +24,12 @@ struct OpenAIStreamAssembler: AnswerAssembler {
             return true
         }
         let root = try AnswerText.json(data)
-        try OpenAIAnswer.check(root["error"])
+        try ReportedError.check(root["error"])
         if let counts = root["usage"], counts != .null { usage = OpenAIAnswer.usage(counts) }
         // The last event before [DONE] has the token usage and no choice.
         guard let choice = root["choices"]?[0] else { return false }
         sawChoice = true
-        try OpenAIAnswer.check(choice["error"])
+        try ReportedError.check(choice["error"])
         if let reason = choice["finish_reason"]?.string, !reason.isEmpty { finish = reason }
         guard let delta = choice["delta"] else { return false }
         if let piece = OpenAIAnswer.text(delta["content"]) {
@@ -46,8 +46,11 @@ struct OpenAIStreamAssembler: AnswerAssembler {
     func response() throws(ModelError) -> ModelResponse {
         guard isDone || finish != nil else { throw .endedEarly }
         guard sawChoice else { throw .emptyAnswer }
-        return try OpenAIAnswer.response(
-            text: text, refusal: refusal, calls, echo: echo.joined, finish: finish, usage: usage)
+        var echo: [String: JSONValue] = echo.joined
+        if let fragments = echo["reasoning_details"]?.array {
+            echo["reasoning_details"] = .array(ReasoningDetails.joined(fragments))
+        }
+        return try OpenAIAnswer.response(text: text, refusal: refusal, calls, echo: echo, finish: finish, usage: usage)
     }
     func response(_ whole: [UInt8]) throws(ModelError) -> ModelResponse { try OpenAIAnswer.response(whole) }
 }

@@ -26,12 +26,12 @@ struct ResponsesAnswer: AnswerAssembler {
             if let index = event["output_index"]?.integer { items[index] = event["item"] }
         case "response.completed", "response.incomplete", "response.failed":
             last = event["response"]
-            return true
+            // Azure sends the cause of a failure in the next event.
+            return event["type"] != "response.failed" || ReportedError(last?["error"]) != nil
         case "error":
             // The fields are in the event itself, or in an object as everywhere else.
-            throw Self.failure(event["error"]?.object == nil ? event : event["error"])
-        default:
-            if let error = event["error"], error != .null { throw Self.failure(error) }
+            try ReportedError.check(event["error"]?.object == nil ? event : event["error"])
+        default: try ReportedError.check(event["error"])
         }
         return false
     }
@@ -47,7 +47,10 @@ struct ResponsesAnswer: AnswerAssembler {
     }
 
     private func response(_ root: JSONValue, items: [JSONValue]?) throws(ModelError) -> ModelResponse {
-        if let error = root["error"], error != .null { throw Self.failure(error) }
+        try ReportedError.check(root["error"])
+        if root["status"] == "failed" {
+            throw .refused(status: 502, message: "the answer failed without a cause", attempts: 1)
+        }
         guard let items = items ?? root["output"]?.array else { throw .malformedAnswer("it has no output array") }
         let usage = TokenUsage(
             input: TokenUsage.count(root["usage"]?["input_tokens"]),
@@ -91,15 +94,4 @@ struct ResponsesAnswer: AnswerAssembler {
         }
     }
 
-    /// The status that stands for the code of an error inside an answer.
-    private static func failure(_ error: JSONValue?) -> ModelError {
-        let code = error?["code"]?.string ?? error?["type"]?.string ?? ""
-        let status =
-            switch code {
-            case "rate_limit_exceeded": 429
-            case "server_error", "vector_store_timeout", "": 502
-            default: Int(code).flatMap { (400..<600).contains($0) ? $0 : nil } ?? 400
-            }
-        return .refused(status: status, message: error?["message"]?.string ?? error?.text ?? code, attempts: 1)
-    }
 }

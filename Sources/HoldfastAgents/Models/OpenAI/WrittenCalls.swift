@@ -10,8 +10,8 @@ enum WrittenCalls {
     /// The answer with these calls. Only offered tools count, and only if nothing follows the calls: a model may write
     /// about this form.
     static func found(in response: ModelResponse, _ request: ModelRequest) -> ModelResponse {
-        guard response.calls.isEmpty, request.toolChoice != .none, let text = response.text,
-            let start = text.firstRange(of: opening)?.lowerBound
+        guard response.calls.isEmpty, !response.finishReason.isIncomplete, request.toolChoice != .none,
+            let text = response.text, let start = text.firstRange(of: opening)?.lowerBound
         else { return response }
         var calls: [ToolCall] = []
         var rest = text[start...]

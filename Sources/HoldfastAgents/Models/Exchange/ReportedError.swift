@@ -1,0 +1,40 @@
+/// The `error` member of an answer, as OpenAI's APIs and their imitations write it.
+package struct ReportedError {
+    /// Groq checks the model's calls itself, and refuses the request if one is wrong. Another try may succeed.
+    static let wrongCall: String = "tool_use_failed"
+
+    /// Parts of the codes and types which say that the same request would fail again.
+    private static let finalWords: [String] = [
+        "invalid", "quota", "billing", "auth", "permission", "not_found", "unsupported", "policy", "filter", "length",
+    ]
+
+    private let json: JSONValue
+
+    package init?(_ json: JSONValue?) {
+        guard let json, json != .null else { return nil }
+        self.json = json
+    }
+
+    /// Throws the failure that a server reports inside an answer with the status 200, if there is one.
+    static func check(_ json: JSONValue?) throws(ModelError) {
+        if let error = ReportedError(json) { throw .refused(status: error.status, message: error.message, attempts: 1) }
+    }
+
+    /// The HTTP status that stands for it. The server has failed, unless it says that the request is wrong.
+    package var status: Int {
+        let number: Int64? =
+            json["code"]?.integer ?? json["code"]?.string.flatMap { Int64($0) } ?? json["status"]?.integer
+        if let number, (400..<600).contains(number) { return Int(number) }
+        let names: String = ["code", "type"].compactMap { json[$0]?.string }.joined(separator: " ").lowercased()
+        if names.contains("rate_limit") || names.contains("too_many_requests") { return 429 }
+        return Self.finalWords.contains { names.contains($0) } ? 400 : 502
+    }
+
+    var message: String {
+        let message: String = json["message"]?.string ?? json.string ?? AnswerText.excerpt(json.bytes)
+        if json["code"]?.string == Self.wrongCall { return "\(message) (\(Self.wrongCall))" }
+        // OpenRouter says "Provider returned error", and adds the provider's own answer.
+        guard let raw = json["metadata"]?["raw"], raw != .null else { return message }
+        return "\(message): \(AnswerText.errorMessage(Array((raw.string ?? raw.text).utf8)))"
+    }
+}

@@ -1,0 +1,31 @@
+/// OpenRouter's `reasoning_details`. A stream has each thought in fragments, but its signature fits only the whole.
+enum ReasoningDetails {
+    static func joined(_ fragments: [JSONValue]) -> [JSONValue] {
+        var thoughts: [[JSONValue]] = []
+        for fragment in fragments {
+            if let last = thoughts.last?.last, continues(fragment, last) {
+                thoughts[thoughts.count - 1].append(fragment)
+            } else {
+                thoughts.append([fragment])
+            }
+        }
+        return thoughts.map { $0.count == 1 ? $0[0] : whole($0) }
+    }
+
+    private static func continues(_ fragment: JSONValue, _ last: JSONValue) -> Bool {
+        ["reasoning.text", "reasoning.summary"].contains(last["type"]?.string) && fragment["type"] == last["type"]
+            && fragment["index"] == last["index"] && last["signature"]?.string?.isEmpty != false
+    }
+
+    private static func whole(_ fragments: [JSONValue]) -> JSONValue {
+        var members: StreamedMembers = StreamedMembers()
+        for (name, value) in fragments.flatMap({ $0.object ?? [:] }) where value != .null {
+            if name == "text" || name == "summary" {
+                members.append(value, to: name)
+            } else {
+                members.replace(name, with: value)
+            }
+        }
+        return .object(members.joined)
+    }
+}
