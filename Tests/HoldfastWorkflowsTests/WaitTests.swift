@@ -101,4 +101,30 @@ import Testing
             #expect(log.all == ["pay", "typed"])
         }
     }
+
+    @Test func aCancelReachesTheRunThatIsAwaited() async throws {
+        try await WorkflowFixture.with { fixture in
+            let runs = fixture.runs
+            let ask = AnyTool.agent(name: "ask", description: "Asks.", agent: "inner", runs: runs)
+            let inner = Workflow("inner") { (run, _: String) in
+                _ = try await run.ask("pay", about: 1)
+                return "paid"
+            }
+            let outer = Workflow("outer") { (run, _: String) in try await run.call(ask, ["input": "Pay."]).string ?? ""
+            }
+            var handlers = HandlerRegistry()
+            runs.serve(in: &handlers, workflows: inner, outer)
+            try await runs.start(outer, "go", id: "r")
+            try await fixture.serving(handlers) {
+                try await eventually { try await runs.approvals().count == 1 }
+                try await runs.cancel("r", reason: "enough")
+                for run in ["r", "r:1:0"] { try await eventually { try await runs.info(run)?.status == .cancelled } }
+                #expect(try await runs.approvals().isEmpty)
+                for run in ["r:1:0", "r"] { try await runs.reopen(run) }
+                try await eventually { try await runs.approvals().count == 1 }
+                try await fixture.decide(.approve(arguments: nil), run: "r:1:0")
+                #expect(try await runs.result(of: "r", outer, patience: .seconds(50)) == "paid")
+            }
+        }
+    }
 }

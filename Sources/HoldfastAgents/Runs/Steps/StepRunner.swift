@@ -112,6 +112,11 @@ struct StepRunner: Sendable {
     }
 
     mutating func finish(_ end: RunEnd) async throws(RunError) {
+        if let reason = state.cancellation {
+            for case .deferred(.run(let child), _) in (state.steps.last ?? []).map(\.stage) {
+                _ = try await store.cancel(child, reason: reason, by: "the run \(run)")
+            }
+        }
         let open = state.openQuestions.map(\.description).joined(separator: " ")
         _ = try await journal.finish(.finished(end), closing: open, .init(status: end.status), summary: summary)
     }
