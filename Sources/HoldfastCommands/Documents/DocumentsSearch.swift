@@ -45,19 +45,22 @@ struct DocumentsSearch: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The maximum number of passages, 1 to 100.", valueName: "count"))
     var limit = 5
 
+    @Flag(help: "Do without the embedding model, for example while its server is down.")
+    var wordsOnly: Bool = false
+
     @OptionGroup var library: LibraryOptions
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
         let collection = try await library.open().collection(collection, mustExist: true)
         guard words == ["-"] else {
-            let passages = try await collection.search(words.joined(separator: " "), limit: limit)
+            let passages = try await collection.search(words.joined(separator: " "), limit: limit, wordsOnly: wordsOnly)
             if output.json { try Output.standard.json(passages.map(PassageReport.init)) } else { try show(passages) }
             if passages.isEmpty { throw CommandFailure("nothing in \(collection.name) fits these words") }
             return
         }
         try await GivenFile.eachLineOfInput { question in
-            let passages = try await collection.search(question, limit: limit)
+            let passages = try await collection.search(question, limit: limit, wordsOnly: wordsOnly)
             if output.json {
                 try Output.endless.jsonLine(passages.map(PassageReport.init))
             } else {

@@ -11,8 +11,9 @@ extension DocumentCollection {
     /// - Parameters:
     ///   - limit: At most so many, 1 to 100.
     ///   - document: Searches only in this document.
+    ///   - wordsOnly: Does without the embedding model, for example while its server is down.
     public func search(
-        _ question: String, limit: Int = 8, in document: String? = nil
+        _ question: String, limit: Int = 8, in document: String? = nil, wordsOnly: Bool = false
     ) async throws(DocumentError) -> [Passage] {
         guard (1...Self.mostPassages).contains(limit) else {
             throw DocumentError(.invalid, "a search gives 1 to \(Self.mostPassages) passages, not \(limit)")
@@ -22,7 +23,7 @@ extension DocumentCollection {
         if let query = SearchText.query(question) {
             rankings.append(try await byWords(query, depth, document))
         }
-        if let embeddings, let vector = try await embeddings.vectors(for: [question]).first {
+        if !wordsOnly, let embeddings, let vector = try await embeddings.vectors(for: [question]).first {
             rankings.append(try await byMeaning(Vector.normalized(vector), embeddings.name, depth, document))
         }
         return try await passages(Ranking.merged(rankings, limit: limit))
