@@ -5,7 +5,7 @@ extension RedisConfiguration {
     ///
     /// | option | effect |
     /// | --- | --- |
-    /// | `username`, `password` | the credentials |
+    /// | `username`, `password` | the credentials; a `+` in this password is a space |
     /// | `socket_connect_timeout` | ``connectTimeout`` |
     /// | `socket_timeout` | ``commandTimeout`` |
     /// | `health_check_interval` | ``idleCheckInterval`` |

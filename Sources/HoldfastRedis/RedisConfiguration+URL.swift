@@ -60,12 +60,14 @@ extension RedisConfiguration {
         }
         username = parts.user.flatMap { $0.isEmpty ? nil : $0 }
         password = parts.password.flatMap { $0.isEmpty ? nil : $0 }
+        guard parts.fragment == nil else { throw refuse("a # in a password must be written %23") }
+        for item in parts.percentEncodedQueryItems ?? [] where !item.name.isEmpty {
+            // redis-py reads a + here as a space.
+            let value: String = (item.name == "password" ? item.value?.replacing("+", with: " ") : item.value) ?? ""
+            if let problem = take(option: item.name, value.removingPercentEncoding ?? value) { throw refuse(problem) }
+        }
         // An ACL user may need no password (`nopass`).
         if username != nil && password == nil { password = "" }
-        guard parts.fragment == nil else { throw refuse("a # in a password must be written %23") }
-        for item in parts.queryItems ?? [] {
-            if let problem = take(option: item.name, item.value ?? "") { throw refuse(problem) }
-        }
         if let name = clientName, !name.utf8.allSatisfy({ (33...126).contains($0) }) {
             throw refuse("client_name takes printable ASCII without spaces")
         }

@@ -3,7 +3,7 @@ public struct ServerInfo: Sendable, Hashable {
     /// The incarnation of the server process: 40 hexadecimal digits, new at every start. A lock node with a new
     /// incarnation may have forgotten its promises. Empty if the user may not call INFO.
     public var runID: String
-    /// The version of Redis, or of a compatible server, such as `7.0.15`. Empty if the user may not call INFO.
+    /// The version of Redis, or of a compatible server, such as `7.0.15`. Empty if the server does not tell it.
     public var version: String
     /// The time since the process started, in whole seconds.
     public var uptime: Duration
@@ -22,6 +22,16 @@ public struct ServerInfo: Sendable, Hashable {
         mode = fields["redis_mode"] ?? fields["server_mode"] ?? "standalone"
     }
 
+    /// Reads the reply to `HELLO 2`, which has no run id.
+    init(hello reply: RedisReply) {
+        self.init()
+        let parts: [String?] = (reply.array ?? []).map(\.text)
+        for index in stride(from: 1, to: parts.count, by: 2) {
+            if parts[index - 1] == "version" { version = parts[index] ?? version }
+            if parts[index - 1] == "mode" { mode = parts[index] ?? mode }
+        }
+    }
+
     /// A server that forbids INFO.
     static let untold = ServerInfo()
 
@@ -33,6 +43,9 @@ public struct ServerInfo: Sendable, Hashable {
         guard !own.isEmpty else { return false }
         return own.lexicographicallyPrecedes(minimum.split(separator: ".").map { Int($0) ?? 0 })
     }
+
+    /// Whether one script may use any keys with this prefix. On a node of a Redis Cluster that takes a hash tag.
+    package func keepsTogether(_ prefix: String) -> Bool { mode != "cluster" || prefix.contains(/\{[^{}]+\}/) }
 
     /// The fields of a reply to `INFO`, for any section, by their names.
     public static func fields(of text: String) -> [String: String] {

@@ -99,7 +99,9 @@ public struct RedisTLS: Sendable, Hashable {
         func refuse(_ reason: String) -> RedisError {
             RedisError(.invalidConfiguration, .notSent, "\(file) cannot be read as \(what): \(reason)")
         }
-        guard let data = FileManager.default.contents(atPath: file) else { throw refuse("it cannot be opened") }
+        guard let data = FileManager.default.contents(atPath: file) else {
+            throw refuse("it cannot be opened, or is no regular file")
+        }
         let bytes = (try? String(given: data)).map { Array($0.utf8) } ?? Array(data)
         do { return try read(bytes, bytes.contains(Array("-----BEGIN".utf8)) ? .pem : .der) } catch {
             throw refuse("it must be PEM or DER, without a pass phrase")

@@ -28,6 +28,8 @@ import Testing
         // A user of an ACL with `nopass`.
         let user = try RedisConfiguration(url: "redis://worker@h")
         #expect(user.username == "worker" && user.password == "" && !"\(user)".contains("worker"))
+        #expect(try RedisConfiguration(url: "redis://h?username=worker&") == user)
+        #expect(try RedisConfiguration(url: "redis://h?password=a+b%2B").password == "a b+")
         let python = try RedisConfiguration(
             url: "rediss://h?username=u&password=p&socket_timeout=2.5&socket_connect_timeout=3&health_check_interval=0"
                 + "&decode_responses=True&max_connections=10&ssl_cert_reqs=required&protocol=3")

@@ -152,8 +152,8 @@ import Testing
 
     @Test func aUserWithoutTheRightToCallInfoIsServed() {
         var handshake = Handshake(RedisConfiguration(address: .unix(path: "/x")), scripts: [])
-        let verdict = handshake.receive(
-            .error("NOPERM this user has no permissions to run the 'info' command"))
+        _ = handshake.receive(.error("NOPERM this user has no permissions to run the 'info' command"))
+        let verdict = handshake.receive(.error("ERR unknown command 'HELLO'"))
         guard case .ready(let info, _) = verdict else { return #expect(Bool(false), "\(verdict)") }
         #expect(info.runID.isEmpty && info.version.isEmpty)
     }
@@ -179,6 +179,14 @@ import Testing
         #expect(
             verdict("6.0.16")?.message == "the server has version 6.0.16, and the job queue needs Redis 6.2 or later")
         for version in ["6.2.0", "6.10", "7.0.15", "10.0"] { #expect(verdict(version) == nil) }
+    }
+
+    @Test func withoutInfoAnOldServerIsRefusedToo() {
+        let script = RedisScript(name: "take", minimumVersion: "6.2", feature: "the job queue", "return 1")
+        var handshake = Handshake(RedisConfiguration(address: .unix(path: "/x")), scripts: [script])
+        for reply in [RedisReply.error("NOPERM"), .status("d1")] { _ = handshake.receive(reply) }
+        let verdict = handshake.receive(.array(["server", "redis", "version", "6.0.16"].map { .status($0) }))
+        #expect("\(verdict)".contains("has version 6.0.16"))
     }
 
     @Test func valkeysModeIsKnown() {

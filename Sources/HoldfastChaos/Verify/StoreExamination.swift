@@ -16,9 +16,9 @@ public struct StoreExamination: Sendable, Hashable {
         var examination = StoreExamination()
         do throws(RedisError) {
             let info = try await client.ready(within: .seconds(5))
-            examination.version = info.version
-            // A server without a version has refused INFO.
-            for section: RedisArgument in ["replication", "memory"] where !info.version.isEmpty {
+            // A server without a run id has refused INFO.
+            if !info.runID.isEmpty { examination.version = info.version }
+            for section: RedisArgument in ["replication", "memory"] where !info.runID.isEmpty {
                 let text = try await client.send(RedisCommand("INFO", section).idempotent).text ?? ""
                 examination.doubts += doubts(ServerInfo.fields(of: text))
             }

@@ -5,7 +5,7 @@ extension RQKeys {
     /// all keys have one slot, so the node with that slot can serve them.
     /// - Throws: `RedisError` with `handshakeRefused`, or why there is no connection.
     package func checkServer(of client: RedisClient) async throws(RedisError) {
-        guard try await client.ready().mode == "cluster", !prefix.contains(/\{[^{}]+\}/) else { return }
+        if try await client.ready().keepsTogether(prefix) { return }
         throw RedisError(
             .handshakeRefused, .notSent, "jobs do not work on a Redis Cluster: use a server with cluster mode disabled",
             server: client.server)

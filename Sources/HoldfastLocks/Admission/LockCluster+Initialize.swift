@@ -46,6 +46,9 @@ private struct Initializer {
 
     func run(_ maximumTTL: Duration) async throws(LockError) -> ClusterDescriptor {
         let infos = try await each { client throws(RedisError) in try await client.ready() }
+        for (client, info) in zip(clients, infos) where !info.keepsTogether(keys.prefix) {
+            throw .invalid("\(client.server) belongs to a Redis Cluster: use servers with cluster mode disabled")
+        }
         let records = try await each { client throws(RedisError) in
             NodeRecord(try await client.send(NodeRecord.query(keys))) ?? NodeRecord()
         }

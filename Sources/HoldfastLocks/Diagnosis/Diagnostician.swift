@@ -41,7 +41,7 @@ struct Diagnostician {
         let facts = facts[place]
         var node = Diagnosis.Node(index: facts.index, server: facts.configuration.address.description)
         node.failure = facts.failure?.message
-        node.version = facts.server?.version
+        node.version = facts.version
         node.uptime = facts.server.map { max($0.uptime, .zero) }
         node.roundTrip = facts.roundTrips.min()
         node.clockAhead = facts.clock?.ahead

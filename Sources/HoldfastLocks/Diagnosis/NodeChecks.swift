@@ -70,7 +70,7 @@ struct NodeChecks {
     }
 
     private mutating func version() {
-        guard let version = facts.server?.version else { return }
+        guard let version = facts.version else { return }
         let numbers = version.split(separator: ".").map { Int($0) ?? 0 }
         if numbers.lexicographicallyPrecedes([5]) {
             findings.add(

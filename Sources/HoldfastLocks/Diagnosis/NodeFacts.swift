@@ -76,6 +76,9 @@ struct NodeFacts: Sendable {
     /// The clock at the beginning of the examination.
     var clock: Clock? { clocks.first }
 
+    /// Valkey reports the Redis version that it is compatible with, and its own beside it.
+    var version: String? { info["valkey_version"] ?? server?.version }
+
     /// The command line that runs `command` at this node with `redis-cli`.
     func shell(_ command: String) -> String {
         var place: String
@@ -85,7 +88,11 @@ struct NodeFacts: Sendable {
         }
         if configuration.database != 0 { place += " -n \(configuration.database)" }
         if configuration.secure { place += " --tls" }
-        if let user = configuration.username { place += " --user '\(user)'" }
+        // The user of a lock node need not have the right to change the server.
+        let changesServer: Bool = ["ACL ", "CONFIG ", "REPLICAOF "].contains(where: command.hasPrefix)
+        if let user = configuration.username {
+            place += changesServer && user != "default" ? " --user ADMINISTRATOR" : " --user '\(user)'"
+        }
         if configuration.password != nil { place += " --askpass" }
         return "redis-cli \(place) \(command)"
     }

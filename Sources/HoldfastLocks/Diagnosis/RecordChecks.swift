@@ -169,8 +169,9 @@ struct RecordChecks {
             findings.add(
                 .error, .scripts, "this user may not call \(Array(Set(denied)).sorted().joined(separator: ", "))",
                 why: "the lock scripts need them, for all keys and channels that begin with \(keys.prefix)",
-                remedy: "Allow them.",
-                command: facts.shell("ACL SETUSER \(user) \(rights) '~\(keys.prefix)*' '&\(keys.prefix)released:*'"))
+                remedy: "Allow them. Redis refuses a pattern if the user has * already, which does no harm.",
+                command: [rights, "'~\(keys.prefix)*'", "'&\(keys.prefix)released:*'"]
+                    .map { facts.shell("ACL SETUSER \(user) \($0)") }.joined(separator: "; "))
         } else if facts.denied.isEmpty {
             findings.ok(.scripts, "runs the lock scripts")
         }

@@ -3,6 +3,8 @@
 struct Handshake {
     enum Verdict {
         case pending
+        /// This command is to be sent too.
+        case asks([UInt8])
         case ready(ServerInfo, scripts: [String])
         case refused(RedisError)
     }
@@ -12,10 +14,11 @@ struct Handshake {
         case select(Int)
         case name
         case info
+        case hello
         case script(RedisScript)
     }
 
-    private let steps: [Step]
+    private var steps: [Step]
     let commands: [[UInt8]]
     private let server: String
     private let password: String?
@@ -78,10 +81,10 @@ struct Handshake {
                 return refuse("it answers, but is not a Redis server: its INFO has no run_id")
             }
             self.info = info
-        case (.script(let script), _) where info?.isOlder(than: script.minimumVersion) == true:
-            return refuse(
-                "the server has version \(info?.version ?? ""), and \(script.feature) needs Redis "
-                    + "\(script.minimumVersion) or later")
+        case (.hello, _):
+            info = ServerInfo(hello: reply)
+            for case .script(let script) in steps where isTooOld(for: script) { return refuseVersion(for: script) }
+        case (.script(let script), _) where isTooOld(for: script): return refuseVersion(for: script)
         case (.script(let script), _) where script.needsRunID && info?.runID.isEmpty == true:
             return refuse(
                 "it does not allow INFO, which shows that a server was restarted: allow it, in an ACL with +info")
@@ -97,7 +100,19 @@ struct Handshake {
         case (.authenticate, _), (.select, _), (.name, _): break
         }
         guard answered == steps.count, let info else { return .pending }
-        return .ready(info, scripts: digests)
+        if case .hello = step { return .ready(info, scripts: digests) }
+        guard info == .untold else { return .ready(info, scripts: digests) }
+        // Every user may call HELLO, which tells the version and the mode.
+        steps.append(.hello)
+        return .asks(RESPEncoder.encode("HELLO", [2]))
+    }
+
+    private func isTooOld(for script: RedisScript) -> Bool { info?.isOlder(than: script.minimumVersion) == true }
+
+    private func refuseVersion(for script: RedisScript) -> Verdict {
+        refuse(
+            "the server has version \(info?.version ?? ""), and \(script.feature) needs Redis "
+                + "\(script.minimumVersion) or later")
     }
 
     private func refuse(_ message: String) -> Verdict {

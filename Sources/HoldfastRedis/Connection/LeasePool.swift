@@ -88,9 +88,9 @@ private final class SingleConnection: @unchecked Sendable {
             configuration, strand: parent.strand, runtime: parent.runtime,
             onOpen: { [self] in
                 guard let pipeline = reference.object else { return }
-                let sink = HandshakeSink(Handshake(configuration, scripts: [])) { [self] verdict in
+                let sink = HandshakeSink(Handshake(configuration, scripts: []), on: pipeline) { [self] verdict in
                     switch verdict {
-                    case .pending: break
+                    case .pending, .asks: break
                     case .ready(let info, _):
                         timer?.cancel()
                         // Whoever asked may be gone; then nobody else would ever end this connection.
@@ -101,7 +101,7 @@ private final class SingleConnection: @unchecked Sendable {
                     case .refused(let error): pipeline.end(error)
                     }
                 }
-                for command in sink.commands { _ = pipeline.append(command, .sink(sink, tag: 0)) }
+                sink.start()
             },
             onEnd: { [self] error in
                 timer?.cancel()

@@ -153,16 +153,14 @@ final class Link: @unchecked Sendable {
 
     private func shakeHands() {
         guard let pipeline = attempt else { return }
-        let handshake = HandshakeSink(Handshake(configuration, scripts: scripts)) { [weak self] verdict in
+        let handshake = HandshakeSink(Handshake(configuration, scripts: scripts), on: pipeline) { [weak self] verdict in
             switch verdict {
-            case .pending: break
+            case .pending, .asks: break
             case .ready(let info, _): self?.established(pipeline, info)
             case .refused(let error): pipeline.end(error)
             }
         }
-        for (index, command) in handshake.commands.enumerated() {
-            _ = pipeline.append(command, .sink(handshake, tag: index))
-        }
+        handshake.start()
     }
 
     private func established(_ pipeline: Pipeline, _ info: ServerInfo) {
@@ -244,20 +242,25 @@ final class Link: @unchecked Sendable {
 final class HandshakeSink: ReplySink, @unchecked Sendable {
     // @unchecked: lives on one connection's strand.
     private var handshake: Handshake
+    private let pipeline: Pipeline
     private var report: ((Handshake.Verdict) -> Void)?
 
-    init(_ handshake: Handshake, report: @escaping (Handshake.Verdict) -> Void) {
+    init(_ handshake: Handshake, on pipeline: Pipeline, report: @escaping (Handshake.Verdict) -> Void) {
         self.handshake = handshake
+        self.pipeline = pipeline
         self.report = report
     }
 
-    var commands: [[UInt8]] { handshake.commands }
+    func start() { for command in handshake.commands { send(command) } }
+
+    private func send(_ command: [UInt8]) { _ = pipeline.append(command, .sink(self, tag: 0)) }
 
     func receive(_ outcome: ReplyOutcome, tag: Int) {
         // A failed connection reports through its pipeline's end.
         guard let report, case .reply(let cursor) = outcome else { return }
         let verdict = handshake.receive(cursor.materialized())
         if case .pending = verdict { return }
+        if case .asks(let command) = verdict { return send(command) }
         self.report = nil
         report(verdict)
     }

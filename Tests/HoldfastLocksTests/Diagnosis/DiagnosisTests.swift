@@ -142,6 +142,9 @@ import Testing
             #expect(lacking.isSuperset(of: expected), "\(lacking)")
             let denied = rights.findings.first { $0.check == .scripts && $0.node == 0 }
             #expect(denied?.what == (tellsRights(rights) ? "this user may not call HSET, PUBLISH" : nil))
+            if let command = denied?.command {
+                #expect(command.contains("--user ADMINISTRATOR --askpass ACL SETUSER narrow +hset +publish; "))
+            }
             #expect(!"\(rights)".contains("hunter-2"), "a diagnosis gets posted somewhere")
         }
     }
