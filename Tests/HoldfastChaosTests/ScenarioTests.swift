@@ -144,4 +144,12 @@ import Testing
         #expect(Set(scenarios.flatMap(\.mutants)) == Set(Mutant.allCases))
         #expect(Set(scenarios.flatMap(\.sometimes)) == Set(Occurrence.allCases))
     }
+
+    @Test(arguments: [("on: minority", "three lock nodes"), ("on: worker, points: job.begun", "never comes to")])
+    func aFaultThatStrikesNothingIsRefusedExceptInAReport(_ fault: String, _ reason: String) throws {
+        let yaml = Self.minimal + "topology: {nodes: 2}\nfaults: [{fault: kill, every: 1s, \(fault)}]"
+        let error = #expect(throws: ChaosError.self) { try read(yaml) }
+        #expect(error?.description.contains(reason) == true)
+        #expect(try Scenario(yaml: yaml, name: "x", file: "x.yml", hasRun: true).faults.count == 1)
+    }
 }

@@ -33,6 +33,15 @@ enum Points {
 
     /// Those to which a program comes, and no worker.
     static let ofPrograms = [programBegun, programEffected]
+    static func reached(by workload: Workload.Kind) -> [String] {
+        let ofLocks: [String] = [asking, confirming, granted]
+        return switch workload {
+        case .jobs: [begun, effected] + ofPrograms
+        case .agents: ofLocks + [decided, acted, opened, committed]
+        case .counter, .election, .readers: ofLocks + [raised, written]
+        }
+    }
+
     static let all =
         [decided, acted, asking, confirming, granted, opened, committed, raised, written, begun, effected] + ofPrograms
 }

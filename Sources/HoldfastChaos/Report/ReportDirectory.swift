@@ -42,7 +42,7 @@ public struct ReportDirectory: Sendable {
     /// The scenario of the run, with the duration that the run had.
     public func scenario() throws -> Scenario {
         let result = try result()
-        var scenario = try Scenario(file: "\(path)/scenario.yml")
+        var scenario = try Scenario(file: "\(path)/scenario.yml", hasRun: true)
         scenario.name = result.scenario
         scenario.budget.seconds = result.seconds
         return scenario
@@ -67,7 +67,7 @@ public struct ReportDirectory: Sendable {
         let earlier = FileManager.default.fileExists(atPath: "\(path)/results.json") ? try result() : nil
         // A result that came from a history alone knows nothing of the history that is here now.
         guard let earlier, earlier.judgement(ChaosResult.faultsHappened) != nil else {
-            let scenario = try Scenario(file: "\(path)/scenario.yml")
+            let scenario = try Scenario(file: "\(path)/scenario.yml", hasRun: true)
             let history = try history()
             return (ChaosResult(scenario, judging: history), history)
         }

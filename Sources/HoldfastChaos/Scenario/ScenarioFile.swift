@@ -6,9 +6,14 @@ import HoldfastYAML
 extension Scenario {
     /// Reads a scenario from a file.
     /// - Throws: ``ChaosError`` that names the file, the line and the field.
-    public init(file path: String) throws(ChaosError) {
+    public init(file path: String) throws(ChaosError) { try self.init(file: path, hasRun: false) }
+
+    /// - Parameter hasRun: Accepts faults that can strike nothing, as earlier releases did, so that their reports open.
+    init(file path: String, hasRun: Bool) throws(ChaosError) {
         guard let data = FileManager.default.contents(atPath: path) else {
-            throw ChaosError("cannot read the scenario \(path): check its path and permissions", isUsage: true)
+            throw ChaosError(
+                "cannot read the scenario \(path): check its path and permissions, and that it is no pipe",
+                isUsage: true)
         }
         let file = URL(fileURLWithPath: path)
         let yaml: String
@@ -16,7 +21,8 @@ extension Scenario {
             throw ChaosError("\(file.lastPathComponent):\(error.line): \(error.reason)", isUsage: true)
         }
         try self.init(
-            yaml: yaml, name: file.deletingPathExtension().lastPathComponent, file: file.lastPathComponent)
+            yaml: yaml, name: file.deletingPathExtension().lastPathComponent, file: file.lastPathComponent,
+            hasRun: hasRun)
     }
 
     /// The scenarios in a directory, ordered by name.
@@ -33,6 +39,10 @@ extension Scenario {
 
     /// - Parameter file: The name of the file in errors.
     public init(yaml: String, name: String, file: String) throws(ChaosError) {
+        try self.init(yaml: yaml, name: name, file: file, hasRun: false)
+    }
+
+    init(yaml: String, name: String, file: String, hasRun: Bool) throws(ChaosError) {
         let root: FileNode?
         do { root = try FileNode.parse(yaml) } catch {
             throw ChaosError("\(file):\(error.mistakes[0].line): \(error.mistakes[0].message)", isUsage: true)
@@ -47,7 +57,11 @@ extension Scenario {
             self.topology.workers = try topology.number("workers", in: 1...32) ?? self.topology.workers
             try topology.finish()
         }
-        for var record in try fields.records("faults") { faults.append(try FaultSpec(&record, topology)) }
+        for var record in try fields.records("faults") {
+            let fault = try FaultSpec(&record, topology)
+            if !hasRun { try fault.checkReach(record, in: self) }
+            faults.append(fault)
+        }
         guarantees = try fields.choices("guarantees", Guarantee.self) ?? []
         guard !guarantees.isEmpty else {
             throw fields.complaint("guarantees", "name at least one guarantee")
@@ -152,6 +166,17 @@ extension FaultSpec {
         if target != .worker, topology.nodes == 0 { throw fields.complaint("on", "there are no lock nodes") }
         if case .named(let name) = target, !(1...max(1, topology.nodes)).contains(where: { name == "node-\($0)" }) {
             throw fields.complaint("on", "there is no \(name): there are node-1 to node-\(topology.nodes)")
+        }
+    }
+
+    /// Refuses a fault that would strike nothing.
+    fileprivate func checkReach(_ fields: FieldReader, in scenario: Scenario) throws(ChaosError) {
+        if target == .minority || target == .ring, scenario.topology.nodes < 3 {
+            throw fields.complaint("on", "a minority or a ring needs three lock nodes or more")
+        }
+        let workload: Workload.Kind = scenario.workload.kind
+        for case let point? in points where kind != .killProgram && !Points.reached(by: workload).contains(point) {
+            throw fields.complaint("points", "the workload \(workload) never comes to \(point)")
         }
     }
 
