@@ -139,6 +139,11 @@ extension AgentRuns {
         return end
     }
 
+    package func newestEntry(of run: String) async throws(RunError) -> RunEntry? {
+        guard let record = try await store.record(of: run) else { throw Self.notFound(run) }
+        return try await store.entries(of: run, after: record.entries - 1).last
+    }
+
     static func notFound(_ run: String) -> RunError {
         .notFound("there is no run \(run): it was never started, has expired or was deleted")
     }

@@ -1,3 +1,4 @@
+import TestWorld
 import HoldfastAgents
 import HoldfastGateway
 import HoldfastHTTP
@@ -93,6 +94,22 @@ import Testing
                 let member = browser.with("Cookie", cookie)
                 #expect(try await member.get("/runs").status == 200)
                 #expect(try await Self.form(member, "/runs/x/cancel", "").status == 403)
+            }
+        }
+    }
+
+    @Test func aSampleOfFailuresSaysSoAndRequeuesAllOfAReason() async throws {
+        try await GatewayFixture.with { fixture in
+            let queue = try Queue("default", client: fixture.store)
+            try await queue.enqueue([NewJob("add", "x")] + (0..<1100).map { try NewJob("missing", $0) })
+            try await fixture.working(try .clerk()) { try await eventually { try await queue.counts().failed == 1101 } }
+            try await fixture.serving { client in
+                let page = try await client.get("/jobs").text
+                #expect(page.contains("1,000 of 1,101 failures") && page.contains("Requeue all with this reason"))
+                let reason = try #require(page.firstMatch(of: /name="reason" value="([^"]+)"/)?.output.1)
+                _ = try await Self.form(
+                    client.with("Origin", client.url), "/queues/default/requeue", "reason=\(reason)")
+                #expect(try await queue.counts().queued == 1100)
             }
         }
     }

@@ -45,9 +45,15 @@ extension Dashboard {
             try await services.jobs.requeueFailed(queue)
             return
         }
-        let failed = try await services.jobs.failed(queue, limit: Self.mostFailed)
-        for job in failed where FailureGroup.key(of: job.reason) == form["reason"] {
-            do { try await services.jobs.requeue(job.id) } catch {
+        // All are read first, because requeueing moves the others in the list.
+        let total: Int = try await Queue(queue, client: services.store, keys: services.keys).counts().failed
+        var ids: [JobID] = []
+        for offset in stride(from: 0, to: total, by: 500) {
+            ids += try await services.jobs.failed(queue, limit: 500, offset: offset)
+                .filter { FailureGroup.key(of: $0.reason) == form["reason"] }.map(\.id)
+        }
+        for id in ids {
+            do { try await services.jobs.requeue(id) } catch {
                 // Somebody else has requeued or deleted it.
                 guard [.wrongState, .noSuchJob, .alreadyLive].contains(error.code) else { throw error }
             }

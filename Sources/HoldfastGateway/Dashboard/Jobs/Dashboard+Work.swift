@@ -5,8 +5,8 @@ import HoldfastRuntime
 extension Dashboard {
     /// The most queues, and workers, on the page.
     private static let mostRows = 200
-    /// The most failed jobs of one queue that are sorted into groups.
-    static let mostFailed = 500
+    /// The most failed jobs that are sorted into groups, of all queues together.
+    private static let mostFailed = 1000
 
     private static func rest(of count: Int) -> Markup {
         .when(count > mostRows, "<p class=\"quiet\">\(mostRows) of \(count.grouped). List all with: holdfast info</p>")
@@ -16,12 +16,15 @@ extension Dashboard {
         let overview = try await JobsOverview.read(services.store, keys: services.keys)
         let mayOperate = call.caller.scopes.contains(.operate)
         var groups: [FailureGroup] = []
-        for queue in overview.queues.filter({ $0.counts.failed > 0 }).prefix(Self.mostRows) {
+        let failing = overview.queues.filter { $0.counts.failed > 0 }.prefix(Self.mostRows)
+        let share: Int = Self.mostFailed / max(1, failing.count)
+        for queue in failing {
             guard let name = try? QueueName(queue.name) else { continue }
-            let failed = try await services.jobs.failed(name, limit: Self.mostFailed)
+            let failed = try await services.jobs.failed(name, limit: share)
             groups += FailureGroup.groups(failed, in: queue.name)
         }
         groups.sort { $0.jobs.count > $1.jobs.count }
+        let sampled: Set<String> = Set(failing.filter { $0.counts.failed > share }.map(\.name))
         let verdict = WorkVerdict(overview)
         let view = WorkView(now: services.runtime.wallTime, mayOperate: mayOperate)
         func sum(_ count: KeyPath<QueueCounts, Int>) -> Int {
@@ -37,7 +40,7 @@ extension Dashboard {
                 ("Failed", "<span class=\"\(sum(\.failed) > 0 ? "bad" : "")\">\(sum(\.failed).grouped)</span>"),
                 ("Workers", "\(overview.workers.count.grouped)"),
             ]))
-            \(view.failures(groups))
+            \(view.failures(groups, of: sum(\.failed), sampled: sampled))
             <h2>Queues</h2>
             \(view.queues(Array(overview.queues.prefix(Self.mostRows))))\(Self.rest(of: overview.queues.count))
             <h2>Workers</h2>

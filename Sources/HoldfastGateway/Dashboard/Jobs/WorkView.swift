@@ -9,11 +9,19 @@ struct WorkView: Sendable {
     let now: WallTime
     let mayOperate: Bool
 
-    func failures(_ groups: [FailureGroup]) -> Markup {
-        .when(!groups.isEmpty, "<h2>Failures by reason</h2>\(Markup(groups.prefix(50), group))")
+    /// - Parameter sampled: The queues whose older failures were not read.
+    func failures(_ groups: [FailureGroup], of total: Int, sampled: Set<String>) -> Markup {
+        let shown: ArraySlice<FailureGroup> = groups.prefix(50)
+        let count: Int = shown.reduce(0) { $0 + $1.jobs.count }
+        let note: Markup = """
+            <p class="quiet">These are \(count.grouped) of \(total.grouped) failures. List the others with:
+            holdfast failed list QUEUE</p>
+            """
+        let sections: Markup = Markup(shown) { group($0, isSample: sampled.contains($0.queue)) }
+        return .when(!groups.isEmpty, "<h2>Failures by reason</h2>\(.when(count < total, note))\(sections)")
     }
 
-    private func group(_ group: FailureGroup) -> Markup {
+    private func group(_ group: FailureGroup, isSample: Bool) -> Markup {
         let newest = group.jobs[0]
         let reason = newest.reason.isEmpty ? "They give no reason" : newest.reason
         let count = group.jobs.count
@@ -24,6 +32,7 @@ struct WorkView: Sendable {
             \(.when(mayOperate, .button("/jobs/\(job.id.text.inPath)/requeue", "Requeue")))</li>
             """
         }
+        let action: String = isSample ? "Requeue all with this reason" : "Requeue \(count.grouped)"
         let fields = [("reason", group.key)]
         return """
             <section class="group" id="group-\(group.queue)-\(group.key)"><div class="row">
@@ -33,7 +42,7 @@ struct WorkView: Sendable {
             <ul>\(jobs)</ul>
             <p class="quiet">\(count > Self.jobsInGroup ? "and \((count - Self.jobsInGroup).grouped) more" : "")</p>
             </details></div>
-            \(.when(mayOperate, .button("/queues/\(group.queue.inPath)/requeue", "Requeue \(count.grouped)", fields)))
+            \(.when(mayOperate, .button("/queues/\(group.queue.inPath)/requeue", action, fields)))
             </div></section>
             """
     }

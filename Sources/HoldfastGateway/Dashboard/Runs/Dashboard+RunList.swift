@@ -34,7 +34,9 @@ extension Dashboard {
         let waiting = active.count { $0.status == .waiting }
         let pause =
             waiting == 0
-            ? "" : "\(waiting) \(waiting == 1 ? "waits" : "wait") for a person, a job, another run or a time."
+            ? ""
+            : (active.count < 100 ? "" : "At least ")
+                + "\(waiting) \(waiting == 1 ? "waits" : "wait") for a person, a job, another run or a time."
         var rows: [Markup] = []
         for run in found.prefix(Self.runsOnPage) { rows.append(row(run, task: try await task(of: run), now)) }
         let filters = Markup(RunFilter.allCases) { other in

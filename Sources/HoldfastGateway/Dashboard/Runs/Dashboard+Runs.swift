@@ -44,15 +44,19 @@ extension Dashboard {
         let number = min(call.integer("page") ?? pages, pages)
         let shown = steps.dropFirst((number - 1) * Self.stepsOnPage).prefix(Self.stepsOnPage)
         let now = services.runtime.wallTime
-        let last = run.status.isOver ? entries.last?.at ?? run.updated : max(now, entries.last?.at ?? now)
+        let newest: RunEntry? =
+            entries.count < Self.mostEntries ? entries.last : try await services.runs.newestEntry(of: id)
+        let isCut: Bool = newest?.number != entries.last?.number
+        let end: RunEnd? = isCut ? try await services.runs.end(of: id) : timeline.end
+        let last = run.status.isOver ? newest?.at ?? run.updated : max(now, newest?.at ?? now)
         let view = StepView(run: id, start: run.created, end: last)
-        let answer = timeline.end?.text.map { text -> Markup in
-            let whole = view.link(entries.last?.number ?? 1)
+        let answer = end?.text.map { text -> Markup in
+            let whole = view.link(newest?.number ?? 1)
             return "<h2>Answer</h2><p class=\"sheet said\">\(.cut(text, rest: whole))</p>"
         }
         return Page(
             .runs, open.isEmpty ? run.status.tone : .wait,
-            Self.headline(run, steps.last { $0.ended == nil }, questions: open.count, timeline.end),
+            Self.headline(run, isCut ? nil : steps.last { $0.ended == nil }, questions: open.count, end),
             refresh: run.status.isOver ? 10 : 1,
             """
             \(Self.facts(run, view, task: entries))
@@ -61,6 +65,7 @@ extension Dashboard {
             <h2>Steps</h2>
             <ol class="steps" start="\((number - 1) * Self.stepsOnPage + 1)">\(Markup(shown, view.markup))</ol>
             \(.pages("/runs/\(id.inPath)?page=", number, hasNext: number < pages))
+            \(.when(isCut, "<p class=\"quiet\">Show the later steps with: holdfast agent show \(id.shellWord)</p>"))
             \(call.caller.scopes.contains(.run) ? Self.controls(run) : "")
             """)
     }
