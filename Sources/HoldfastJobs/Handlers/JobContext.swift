@@ -26,6 +26,7 @@ public struct JobContext: Sendable {
     /// When the job's timeout passes; nil if it has none.
     public let deadline: Instant?
 
+    let repetition: Int64
     let workersLogger: Logger
     let lease: ExecutionLease
     let client: RedisClient
@@ -47,6 +48,8 @@ public struct JobContext: Sendable {
     public var leaseDeadline: Instant { lease.deadline }
 
     /// A key for one step of this job. It is the same in every execution, so a receiver can recognise a repeated
-    /// effect.
-    public func idempotencyKey(step: String) -> String { "\(jobID):\(step)" }
+    /// effect. Each ``Repetition`` has keys of its own, because its effects are meant to happen again.
+    public func idempotencyKey(step: String) -> String {
+        repetition == 0 ? "\(jobID):\(step)" : "\(jobID).\(repetition):\(step)"
+    }
 }

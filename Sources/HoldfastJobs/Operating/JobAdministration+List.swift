@@ -16,7 +16,7 @@ extension JobAdministration {
 
     /// The states that ``jobs(in:_:olderThan:limit:)`` can list.
     public static let listedStates: [JobStatus] = [
-        .started, .queued, .scheduled, .deferred, .failed, .canceled, .finished,
+        .started, .queued, .scheduled, .deferred, .rateLimited, .failed, .canceled, .finished,
     ]
 
     /// How many records one round trip reads.
@@ -31,33 +31,70 @@ extension JobAdministration {
     public func jobs(
         in queue: QueueName, _ state: JobStatus, olderThan age: Duration = .zero, limit: Int = 100
     ) async throws(JobsError) -> [ListedJob] {
+        try await jobs(in: [queue], [state], olderThan: age, limit: limit)
+    }
+
+    /// The same for several states and queues, or for all queues if none is given. Jobs that wait for a limit come
+    /// last, because limits span queues.
+    package func jobs(in queues: [QueueName], _ states: [JobStatus], olderThan age: Duration, limit: Int)
+        async throws(JobsError) -> [ListedJob]
+    {
         let now = try await JobsError.wrapping { () async throws(RedisError) in try await client.time() }
         let latest = now.microseconds - age.nanoseconds / 1000
+        let wanted: Set<QueueName> = Set(queues)
         var jobs: [ListedJob] = []
-        var first = 0
-        while jobs.count < limit {
-            let entries = try await entries(queue, state, from: first)
-            if entries.isEmpty { break }
-            first += Self.page
-            for job in try await read(entries, queue, state) where jobs.count < limit {
-                if age == .zero || (job.since.map { $0.microseconds <= latest } ?? true) { jobs.append(job) }
+        for source in try await sources(queues, states) {
+            var first = 0
+            while jobs.count < limit {
+                let entries = try await entries(source, from: first)
+                if entries.isEmpty { break }
+                first += Self.page
+                for job in try await read(entries, source) where jobs.count < limit {
+                    guard wanted.isEmpty || wanted.contains(job.queue) else { continue }
+                    if age == .zero || (job.since.map { $0.microseconds <= latest } ?? true) { jobs.append(job) }
+                }
             }
         }
         return jobs
     }
 
+    /// A list or sorted set with the ids of jobs in one state.
+    private struct Source {
+        let key: String
+        let state: JobStatus
+        /// Nil for a limit, which has jobs of any queue.
+        let queue: QueueName?
+    }
+
+    private func sources(_ queues: [QueueName], _ states: [JobStatus]) async throws(JobsError) -> [Source] {
+        var queues: [QueueName] = queues
+        if queues.isEmpty {
+            queues = try await JobsOverview.queueNames(client, keys: keys).compactMap { try? QueueName($0) }
+        }
+        let sources: [Source] = queues.flatMap { queue in
+            states.filter { $0 != .rateLimited }.map { state in
+                let registry = RQKeys.Registry(rawValue: state == .started ? "wip" : state.rawValue) ?? .failed
+                let key: String = state == .queued ? keys.queue(queue) : keys.registry(registry, of: queue)
+                return Source(key: key, state: state, queue: queue)
+            }
+        }
+        guard states.contains(.rateLimited) else { return sources }
+        let full: [LimitUse] = try await limits().filter { $0.waiting > 0 }
+        return sources
+            + full.map {
+                Source(key: "\(keys.prefix):rl:\($0.limit.key):rate_limited", state: .rateLimited, queue: nil)
+            }
+    }
+
     /// One page of ids, with their times if they are scheduled.
-    private func entries(
-        _ queue: QueueName, _ state: JobStatus, from first: Int
-    ) async throws(JobsError) -> [(JobID, WallTime?)] {
+    private func entries(_ source: Source, from first: Int) async throws(JobsError) -> [(JobID, WallTime?)] {
+        let (key, state) = (RedisArgument(source.key), source.state)
         let (start, end) = (RedisArgument(first), RedisArgument(first + Self.page - 1))
         if state == .queued {
-            let reply = try await send(RedisCommand("LRANGE", RedisArgument(keys.queue(queue)), start, end))
+            let reply = try await send(RedisCommand("LRANGE", key, start, end))
             return (reply.array ?? []).compactMap(\.text).compactMap { try? JobID(existing: $0) }.map { ($0, nil) }
         }
-        let registry = RQKeys.Registry(rawValue: state == .started ? "wip" : state.rawValue) ?? .failed
-        let reply = try await send(
-            RedisCommand("ZRANGE", RedisArgument(keys.registry(registry, of: queue)), start, end, "WITHSCORES"))
+        let reply = try await send(RedisCommand("ZRANGE", key, start, end, "WITHSCORES"))
         let parts = reply.array ?? []
         return stride(from: 0, to: parts.count - 1, by: 2).compactMap { index in
             guard let entry = parts[index].text else { return nil }
@@ -68,23 +105,24 @@ extension JobAdministration {
         }
     }
 
-    private func read(
-        _ entries: [(JobID, WallTime?)], _ queue: QueueName, _ state: JobStatus
-    ) async throws(JobsError) -> [ListedJob] {
+    private func read(_ entries: [(JobID, WallTime?)], _ source: Source) async throws(JobsError) -> [ListedJob] {
         let records = try await JobsError.wrapping { () async throws(RedisError) in
             try await client.fields(
-                ["status", "description", "created_at", "enqueued_at", "started_at", "ended_at"], of: entries.map(\.0),
-                keys)
+                ["status", "description", "created_at", "enqueued_at", "started_at", "ended_at", "origin"],
+                of: entries.map(\.0), keys)
         }
         return zip(entries, records).compactMap { entry, fields in
-            guard let fields else { return nil }
-            let status = fields[0].text.flatMap(JobStatus.init(rawValue:)) ?? state
+            guard let fields, let queue = source.queue ?? fields[6].text.flatMap({ try? QueueName($0) }) else {
+                return nil
+            }
+            let status = fields[0].text.flatMap(JobStatus.init(rawValue:)) ?? source.state
             let changed =
                 switch status {
                 case .queued: fields[3]
                 case .started: fields[4]
                 case .finished, .failed, .stopped: fields[5]
-                default: fields[2]
+                // A retry or a repetition waits since its last execution.
+                default: fields[5].text?.isEmpty == false ? fields[5] : fields[2]
                 }
             return ListedJob(
                 id: entry.0, queue: queue, status: status, description: fields[1].text ?? "",

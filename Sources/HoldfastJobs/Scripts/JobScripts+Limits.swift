@@ -4,27 +4,31 @@ extension JobScripts {
     /// Frees the places of jobs that neither wait nor run any more, and admits waiting jobs.
     ///
     /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; how many milliseconds must pass until another call, from any worker, does something again.
-    /// - Returns: `{trouble, more}`: the first error in one limit's keys, or '', which does not affect the other
-    ///   limits; 1 if there may be more jobs to admit, else 0. Then the next call need not wait.
+    /// - ARGV: prefix; how many milliseconds must pass until another call, from any worker, begins a round again;
+    ///   within a round, the cursor of the last reply.
+    /// - Returns: `{trouble, more, cursor}`: the first error in one limit's keys, or '', which does not affect the
+    ///   other limits; 1 if the round continues, else 0; and where.
     ///
     /// A finished job's place is reused immediately. This script is for jobs that end in another way (canceled,
     /// deleted, expired, lost with their worker), and for rates, which admit jobs as time passes. It also deletes
     /// limits without jobs.
     ///
-    /// One call looks at 500 places and admits 250 jobs at most. It begins with another limit each time, and picks
-    /// places at random, so later calls reach the rest.
+    /// A round visits every limit. One call visits some 100, looks at 500 places and admits 250 jobs at most. It picks
+    /// places at random, so later rounds reach the rest.
     static let refill = RedisScript(
         name: "refill", minimumVersion: minimumVersion, feature: feature,
         Lua.prelude + Lua.lenient + Lua.runs + Lua.limits + """
-            if not call('SET', P .. ':hf:refill', '1', 'NX', 'PX', ARGV[2]) then return { '', 0 } end
+            local gate, cursor = P .. ':hf:refill', ARGV[3] or '0'
+            if not ARGV[3] and call('EXISTS', gate) == 1 then return { '', 0, cursor } end
+            call('SET', gate, '1', 'PX', ARGV[2])
             call = lenient
-            local looks, keys = 0, call('SRANDMEMBER', P .. ':rl-keys', 200) or {}
+            local page = call('SSCAN', P .. ':rl-keys', cursor, 'COUNT', 100) or { '0', {} }
+            local keys = page[2]
+            local looks = math.max(1, math.min(100, math.floor(500 / #keys)))
             for turn = 1, #keys do
               local key = keys[(turn + USEC) % #keys + 1]
               local base = P .. ':rl:' .. key
-              for _, job in ipairs(call('ZRANDMEMBER', base .. ':allowed', math.min(100, 500 - looks)) or {}) do
-                looks = looks + 1
+              for _, job in ipairs(call('ZRANDMEMBER', base .. ':allowed', looks) or {}) do
                 local status = field(P .. ':job:' .. job, 'status')
                 local isOn = status == 'queued' or status == 'started' or runs(job, '')
                   or (call('ZCOUNT', P .. ':executions:' .. job, '(' .. STAMP, '+inf') or 0) > 0
@@ -35,10 +39,9 @@ extension JobScripts {
                 call('SREM', P .. ':rl-keys', key)
                 call('DEL', base)
               end
-              if looks >= 500 or places <= 0 then break end
+              if places <= 0 then return { trouble, 1, cursor } end
             end
-            if places <= 0 then call('DEL', P .. ':hf:refill') end
-            return { trouble, places <= 0 and 1 or 0 }
+            return { trouble, page[1] == '0' and 0 or 1, page[1] }
             """)
 
     /// Lists limits.

@@ -2,7 +2,7 @@ import HoldfastRedis
 
 extension JobScripts {
     /// A take ends before the data of its jobs exceeds this many bytes, unless it is a single job.
-    static let maximumTakenBytes = 32 << 20
+    static let maximumTakenBytes = 2 << 20
 
     /// Takes jobs from an ordered list of queues, and claims them for a worker in the same step.
     ///
@@ -18,7 +18,8 @@ extension JobScripts {
     ///     enqueue, or ``settle`` batches; else 0.
     ///   - Each queue is followed by the number of its jobs, and each job is `id, data, enqueued_at, rest`, with '' for
     ///     a missing time. `rest` is '' for the first execution of a job with the usual settings, else `{timeout,
-    ///     token, executions, crashes, keep}` with '' for a missing timeout.
+    ///     token, executions, crashes, keep}` with '' for a missing timeout. A job that repeats adds the number of its
+    ///     earlier runs.
     ///   - `keep`: for how many seconds the record stays after a success, or '' if there is more to do then. The worker
     ///     sends it back with the outcome, so the server need not read most records a second time.
     ///   - The id of an execution is the 24 digits and, in eight more, the place of its job in the reply.
@@ -119,6 +120,7 @@ extension JobScripts {
               local rest = ''
               if known[7] or known[8] or keep ~= usualKeep or known[3] ~= usualTimeout then
                 rest = { known[3] or '', token, executions, span(known[8] or '', 0), tostring(keep) }
+                if known[11] then rest[6] = span(field(hash, 'hf_repeats'), 0) end
               end
               out[filled + 1], out[filled + 2], out[filled + 3], out[filled + 4] = job, known[1], known[13] or '', rest
               filled = filled + 4

@@ -9,7 +9,15 @@ struct StackTrace {
     }
 
     /// The line that names the error.
-    var reason: String { String(ofPython ?? ofPanic ?? aboveCalls ?? lines.last ?? "") }
+    var reason: String { String(ofPython ?? ofPanic ?? aboveCalls ?? ofSignal ?? lines.last ?? "") }
+
+    /// The last words of a program that was killed may have nothing to do with it.
+    private var ofSignal: Substring? {
+        guard lines.count > 1, lines[0].contains("the program "), lines[0].contains(" was ended by ") else {
+            return nil
+        }
+        return "\(lines[0]) \(lines[lines.count - 1])"
+    }
 
     /// The first line after the last list of calls. Messages can have more lines, which end with hints.
     private var ofPython: Substring? {

@@ -26,6 +26,8 @@ final class Execution: Sendable {
     let token: Int64
     let attempt: Int
     let crashes: Int
+    /// How often the job has succeeded before, if it repeats.
+    let repetition: Int64
     /// How many seconds the record stays after a success. The take script says it, and the completion sends it back.
     let keep: String
     /// How long the job waited in its queue; nil if its record does not say since when.
@@ -50,6 +52,7 @@ final class Execution: Sendable {
         token = terms.token
         attempt = terms.attempt
         crashes = terms.crashes
+        repetition = terms.repetition
         keep = terms.keep
         self.claimedAt = claimedAt
         self.arrivedAt = arrivedAt

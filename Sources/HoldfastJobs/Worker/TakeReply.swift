@@ -63,6 +63,7 @@ extension Execution {
         let attempt: Int
         let crashes: Int
         let keep: String
+        private(set) var repetition: Int64 = 0
 
         /// The terms of most jobs, which the script leaves out: RQ's defaults.
         static let usual = Terms(field: usualTimeout, token: 1, attempt: 1, crashes: 0, keep: usualKeep)
@@ -84,10 +85,11 @@ extension Execution {
                 self = .usual
                 return
             }
-            guard parts.count == 5, let field = parts[0].text, let token = parts[1].integer,
+            guard parts.count >= 5, let field = parts[0].text, let token = parts[1].integer,
                 let attempt = parts[2].integer, let crashes = parts[3].integer, let keep = parts[4].text
             else { return nil }
             self.init(field: field, token: token, attempt: Int(attempt), crashes: Int(crashes), keep: keep)
+            repetition = parts.dropFirst(5).first?.integer ?? 0
         }
     }
 }

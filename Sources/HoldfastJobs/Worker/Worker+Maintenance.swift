@@ -84,10 +84,12 @@ extension Worker {
 
     private func refill() async throws(RedisError) {
         let interval = RedisArgument(max(configuration.maintenanceInterval.milliseconds * 9 / 10, 1))
+        var cursor: [RedisArgument] = []
         try await client.inPieces { () throws(RedisError) in
-            let reply = try await client.run(JobScripts.refill, keys: [], arguments: [prefix, interval])
+            let reply = try await client.run(JobScripts.refill, keys: [], arguments: [prefix, interval] + cursor)
+            cursor = [RedisArgument(reply.array?.last?.text ?? "0")]
             emit(trouble: reply.array?.first)
-            return reply.array?.last?.integer == 1
+            return reply.array?.dropFirst().first?.integer == 1
         }
     }
 

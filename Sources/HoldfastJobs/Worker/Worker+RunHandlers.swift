@@ -39,7 +39,7 @@ extension Worker {
                 jobID: execution.job, queue: execution.queue, function: function, executionID: execution.id,
                 workerName: name, attempt: execution.attempt, token: execution.token, crashes: execution.crashes,
                 runtime: client.runtime, deadline: execution.timeout.map { client.runtime.now.advanced(by: $0) },
-                workersLogger: logger, lease: execution.lease,
+                repetition: execution.repetition, workersLogger: logger, lease: execution.lease,
                 client: client, keys: keys, locks: handlers.locks, unsavedMeta: meta, metaWriter: metaWriter)
             let result: Result<[UInt8]?, any Error>
             do {

@@ -71,7 +71,7 @@ struct WorkerStateMachine {
     /// Outcomes in one round trip. Bounds how long one script blocks the server.
     static let maximumBatch = 256
     /// Bytes of the outcomes in one round trip. A single outcome may exceed it.
-    static let maximumBatchBytes = 24 << 20
+    static let maximumBatchBytes = 2 << 20
     /// How long an outcome waits for others to share its round trip, while all slots are busy.
     static let linger: Duration = .milliseconds(1)
     /// The age at which an execution's lease is renewed for the first time. Most jobs end before it, and then RQ's
@@ -113,15 +113,19 @@ struct WorkerStateMachine {
         completions.removeFirst(batch.count)
         // An outcome can fill an empty queue, with a retry or a dependent job.
         queuesAreEmpty = false
-        return .roundTrip(batch, take: wanted)
+        // Taking more than is recorded would let the outcomes pile up.
+        return .roundTrip(batch, take: completions.isEmpty ? wanted : min(wanted, batch.count))
     }
 
     private func nextBatch() -> [Completion] {
         var bytes = 0
+        var work: Int = 0
         var batch: [Completion] = []
-        for completion in completions.prefix(Self.maximumBatch) {
+        for completion in completions {
+            // Retries, callbacks, webhooks and limits cost the server about four times as much as a plain success.
+            if case .success = completion.outcome, !completion.execution.keep.isEmpty { work += 1 } else { work += 4 }
             bytes += completion.outcome.bytes
-            if bytes > Self.maximumBatchBytes && !batch.isEmpty { break }
+            if work > Self.maximumBatch || bytes > Self.maximumBatchBytes, !batch.isEmpty { break }
             batch.append(completion)
         }
         return batch

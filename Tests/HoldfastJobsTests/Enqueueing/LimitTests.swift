@@ -299,6 +299,19 @@ import Testing
         options.limit = limit
         #expect(throws: JobsError.self) { _ = try NewJob("f", options: options).fields(queue: QueueName("q")) }
     }
+
+    @Test func onePassReachesEveryLimit() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let ids = try await queue.enqueue(
+                (0..<1200).map { try NewJob("f", $0, options: [.limit("user-\($0 % 600)", concurrency: 1)]) })
+            // As if the first job of each limit had expired.
+            let gone = ids.prefix(600).map { RedisArgument("rq:job:\($0)") }
+            try await redis.client.send(RedisCommand("DEL", arguments: gone + ["rq:queue:q"]))
+            try await worker(redis, handlers: HandlerRegistry()).maintainOnce()
+            #expect(try await Set(queue.waiting(limit: 1200)) == Set(ids.suffix(600)))
+        }
+    }
 }
 
 extension Fixture {

@@ -10,7 +10,7 @@ import Testing
             let queue = try redis.queue("q")
             let fields = [
                 "timeout", "ttl", "failure_ttl", "retry_intervals", "webhooks", "hf_token", "hf_executions",
-                "hf_crashes", "hf_retry_jitter",
+                "hf_crashes", "hf_retry_jitter", "hf_repeats",
             ]
             let values = ["", "None", "600.5", "nan", "inf", "9223372036854775807", "[NaN]", "[null]"]
             for field in fields {

@@ -106,6 +106,7 @@ import Testing
         ("panic: full\n\ngoroutine 1 [running]:\nmain.main()\n\t/a.go:4 +0x25\n", "panic: full"),
         ("thread 'main' panicked at a.rs:1:1:\nfull\nstack backtrace:\n   0: a::main\nnote: details", "full"),
         ("Error: logged\n    at f (a.js:1:1)\ngiving up", "giving up"),
+        ("the program sh was ended by SIGKILL:\nbegun\nworking", "the program sh was ended by SIGKILL: working"),
     ])
     func theReasonIsTheLineThatNamesTheError(_ failure: String, _ reason: String) throws {
         let fields = ["type": Array("2".utf8), "exc_string": Array(JobResult.encode(failure: failure).utf8)]

@@ -169,13 +169,16 @@ import Testing
     }
 
     /// Repeats a script while it has more to do. Returns the number of commands of each call.
-    private func pieces(of script: RedisScript, _ argument: RedisArgument, _ redis: Fixture) async throws -> [Int] {
+    private func pieces(
+        of script: RedisScript, _ argument: RedisArgument, _ redis: Fixture, cursor: [RedisArgument] = []
+    ) async throws -> [Int] {
         var (counts, more) = ([Int](), true)
         while more {
             counts.append(
                 try await redis.commands {
                     more =
-                        try await redis.client.run(script, keys: [], arguments: ["rq", argument]).array?[1].integer == 1
+                        try await redis.client.run(script, keys: [], arguments: ["rq", argument] + cursor).array?[1]
+                        .integer == 1
                 })
         }
         return counts
@@ -216,7 +219,7 @@ import Testing
             try await redis.client.send(RedisCommand("ZADD", arguments: ["rq:rl:k:rate_limited"] + expired))
             let first = try await redis.take(from: "q", lease: .seconds(60))[0]
             #expect(try await redis.commands { _ = try await redis.finish(first, value: "1") } <= Self.most)
-            #expect(try await pieces(of: JobScripts.refill, 1, redis).allSatisfy { $0 <= Self.most })
+            #expect(try await pieces(of: JobScripts.refill, 1, redis, cursor: [0]).allSatisfy { $0 <= Self.most })
             #expect(try await queue.waiting() == [ids[1]])
         }
     }

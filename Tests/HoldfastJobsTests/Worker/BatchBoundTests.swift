@@ -13,7 +13,7 @@ import Testing
         try await withRedis { redis in
             let queue = try redis.queue("q")
             let ids = try await queue.enqueue(try (0..<5).map { try NewJob("f", $0) })
-            for id in ids { try await fill(redis, id, bytes: 12 << 20) }
+            for id in ids { try await fill(redis, id, bytes: JobScripts.maximumTakenBytes * 3 / 8) }
             #expect(
                 try await redis.take(5, from: "q", worker: "a", lease: .seconds(60)).map(\.job) == Array(ids[0..<2]))
             #expect(try await queue.waiting() == Array(ids[2...]), "what did not fit waits where it was")
@@ -38,7 +38,7 @@ import Testing
         try await withRedis { redis in
             let queue = try redis.queue("q")
             for id in try await queue.enqueue(try (0..<5).map { try NewJob("f", $0) }) {
-                try await fill(redis, id, bytes: 12 << 20)
+                try await fill(redis, id, bytes: JobScripts.maximumTakenBytes * 3 / 8)
             }
             var handlers = HandlerRegistry()
             // Its results are as big, so the completions are cut as well.

@@ -261,4 +261,12 @@ import Testing
         guard case .roundTrip(let batch, _) = machine.step(now(100)) else { return #expect(Bool(false), "it is sent") }
         #expect(batch.map(\.outcome) == [.unfinished(begun: false)])
     }
+
+    @Test func costlyOutcomesGoInSmallerBatchesAndDoNotPileUp() throws {
+        var machine = machine(256)
+        for index in 0..<200 {
+            machine.complete(try execution("\(index)"), .failure(reason: "no", retry: .policy), since: now(0), now(1))
+        }
+        #expect(isRoundTrip(machine.step(now(5)), completing: 64, taking: 64))
+    }
 }
