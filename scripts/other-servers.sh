@@ -17,6 +17,7 @@ servers=.build/servers
 short='^(HoldfastRedisTests\.ServerTests|HoldfastResourcesTests\.(RedisResourceTests|LedgerTests)'
 short+='|HoldfastLocksTests\.(LockNodeTests|ForgetIdleTests|SharedLockTests|SemaphoreTests|HeldLocksTests)'
 short+='|HoldfastJobsTests\.(ScriptTests|CompletionTests|TakeTests|LimitTests|UniqueTests|GroupTests|QueueTests)'
+short+='|HoldfastCommandsTests\.ShellUseTests/theDocumentedRightsAreEnough\(\)'
 short+='|HoldfastAgentsTests\.RunStoreTests|HoldfastChaosTests\.InjectorTests/aCutTakesTheNewestWritesOfANode\(\))/'
 case "$battery" in
     short) filter="$short" ;;

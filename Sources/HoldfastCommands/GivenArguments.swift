@@ -31,6 +31,7 @@ enum GivenArguments {
     static func prepared(_ arguments: [String]) throws(CommandFailure) -> [String] {
         let end = arguments.firstIndex(of: "--") ?? arguments.count
         let own = try arguments[..<end].map { argument throws(CommandFailure) in try meant(argument) }
+        if own.first == LockCommand.configuration.commandName { try refuseCommand(in: own) }
         var arguments = EnqueueCommand.marking(own + arguments[end...])
         if arguments.first == LockCommand.configuration.commandName, let end = arguments.firstIndex(of: "--") {
             arguments = Array(arguments.prefix(end + 2))
@@ -43,13 +44,30 @@ enum GivenArguments {
         return arguments
     }
 
+    /// In `holdfast lock disk df -h` the parser would see a request for help, and end with success.
+    private static func refuseCommand(in words: [String]) throws(CommandFailure) {
+        guard let flag = words.firstIndex(where: ["-h", "-help", "--help", "--version"].contains) else { return }
+        let names: [String] = zip(words, words[1..<flag]).filter { before, word in
+            !word.hasPrefix("-") && (!before.hasPrefix("--") || before.contains("=") || before == "--shared")
+        }.map(\.1)
+        if names.count > 1 { throw CommandFailure("put -- in front of the command '\(names[1])'", code: .usage) }
+    }
+
     /// An argument of this program as its user means it.
     ///
     /// - Throws: ``CommandFailure`` for an option whose hyphens a word processor has changed. It would be taken for a
     ///   name.
     private static func meant(_ argument: String) throws(CommandFailure) -> String {
+        // The parser reads `-avh` as three flags, prints the help for the last one, and ends with success.
+        if argument.hasPrefix("-"), !argument.hasPrefix("--"), argument.contains("h"),
+            !["-h", "-help"].contains(argument)
+        {
+            throw CommandFailure(
+                "'\(argument)' is no option: long options begin with --. Put other words that begin with - behind --, "
+                    + "and a value behind =, as in --option=-value", code: .usage)
+        }
         let dashed = /-*[\u{2010}-\u{2015}\u{2212}][\-\u{2010}-\u{2015}\u{2212}]*([a-z][a-z\-]*)(=.*)?/
-        if let option = argument.wholeMatch(of: dashed)?.output.1 {
+        if !argument.utf8.allSatisfy({ $0 < 0x80 }), let option = argument.wholeMatch(of: dashed)?.output.1 {
             let name = (option.count == 1 ? "-" : "--") + option
             throw CommandFailure("'\(argument)' begins with a dash that is no hyphen: write \(name)", code: .usage)
         }

@@ -36,6 +36,7 @@ final class Interruption: Sendable {
         var work: Task<Void, any Error>?
         var signals = 0
         var last: Instant?
+        var isReading: Bool = false
         var handler: (@Sendable (_ signals: Int) -> Void)?
         var isIgnored: @Sendable (Signal) -> Bool = { _ in false }
     }
@@ -54,6 +55,15 @@ final class Interruption: Sendable {
             return state.signals
         }
         if missed > 0 { body(missed) }
+    }
+
+    /// Runs a read that blocks, and that no cancellation ends. The first signal meanwhile ends the process, so the
+    /// command must have nothing to clean up.
+    static func reading<Value>(_ body: () throws -> Value) throws -> Value {
+        current?.state.withLock { $0.isReading = true }
+        defer { current?.state.withLock { $0.isReading = false } }
+        if current?.isInterrupted == true { throw CancellationError() }
+        return try body()
     }
 
     /// From here on these signals mean nothing.
@@ -82,7 +92,7 @@ final class Interruption: Sendable {
             state.last = now
             return (state.signals, state.handler, state.work)
         }
-        if signals > (handler == nil ? 1 : 2) { return true }
+        if signals > (handler == nil ? 1 : 2) || state.withLock({ $0.isReading }) { return true }
         if let handler { handler(signals) } else { work?.cancel() }
         return false
     }

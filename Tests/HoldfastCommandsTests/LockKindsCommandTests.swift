@@ -90,5 +90,4 @@ struct LockKindsCommandTests {
             #expect(try await slow.end().status == .exited(76))
         }
     }
-
 }

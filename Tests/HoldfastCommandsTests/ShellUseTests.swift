@@ -133,4 +133,79 @@ import Testing
             #expect(outcome.status == .exited(0) && outcome.output == "a\nb\n-3\n", "\(outcome)")
         }
     }
+
+    @Test func jobsThatWaitForALimitAreListed() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let outcome = try await shell(
+                """
+                for name in a b c; do "$HF" enqueue q$name f --id $name --limit api --limit-concurrency 1; done >&2
+                { "$HF" job list; "$HF" job list qc --state rate_limited; } | awk '!/^JOB/ { print $1, $2, $3 }'
+                """, cluster)
+            #expect(outcome.output == "a qa queued\nb qb rate_limited\nc qc rate_limited\nc qc rate_limited\n")
+        }
+    }
+
+    @Test func commandsThatChangeSomethingAnswerInJSON() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let outcome = try await shell(
+                """
+                for words in 'queue pause q' 'queue resume q' 'queue resume q' 'agent new a'; do
+                    "$HF" $words --json
+                done | tr -d ' \\n'
+                """, cluster)
+            #expect(outcome.output == #"{"paused":true}{"resumed":true}{"resumed":false}{"file":"a.yml"}"#)
+        }
+    }
+
+    @Test func aRepetitionHasItsOwnKeyAndARetryDoesNot() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let outcome = try await shell(
+                """
+                "$HF" enqueue q --id a --repeat 2 --retries 1 -- \\
+                    sh -c 'echo $HOLDFAST_JOB_IDEMPOTENCY_KEY >> keys; test $HOLDFAST_JOB_ATTEMPT != 2' >&2
+                "$HF" worker q --max-jobs 4 --allow-commands --quiet >&2; cat keys
+                """, cluster)
+            #expect(outcome.output == "a:run\na.1:run\na.1:run\na.2:run\n", "\(outcome)")
+        }
+    }
+
+    /// The users are made by the commands in the manual.
+    @Test func theDocumentedRightsAreEnough() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let outcome = try await shell(
+                """
+                set -e; url='\(cluster.storeURLs[0])'; cd '\(Verified.repository)/docs'; unset HOLDFAST_DIR
+                redis-cli() { command redis-cli -u "$url" "$@"; }
+                eval "$(sed -n '/^redis-cli ACL SETUSER/,/^```/{/^```/!p}' jobs-operations.md cluster.md)"
+                export HOLDFAST_STORE="redis://jobs:PASSWORD@${url#*//}"
+                export HOLDFAST_NODES="redis://locks:PASSWORD@${url#*//}"
+                "$HF" cluster init >&2; "$HF" lock a -- echo locked
+                "$HF" enqueue q holdfast.echo 7 --id a; "$HF" worker q --burst --quiet; "$HF" job wait a; "$HF" info >&2
+                """, cluster)
+            #expect(outcome.output == "OK\nOK\nlocked\na\n7\n" && outcome.status == .exited(0), "\(outcome)")
+        }
+    }
+
+    @Test(arguments: [
+        "lock b rsync -avh a b", "lock b --wait 1s df -h", "lock --shared b git --version", "verify -html x",
+    ])
+    func aMisplacedWordIsNotTakenForAWishForHelp(_ line: String) throws {
+        #expect(throws: CommandFailure.self) { try GivenArguments.prepared(line.components(separatedBy: " ")) }
+        let help = ["lock", "b", "--wait", "1s", "-h"]
+        #expect(try GivenArguments.prepared(help) == help)
+    }
+
+    @Test func theFirstSignalEndsACommandThatReadsItsInput() async throws {
+        var command = try await Running(["cron", "load", "-"])
+        defer { command.child.signal(.kill) }
+        // More than a pipe holds, so the command has begun to read.
+        try await command.input.write([UInt8](repeating: 10, count: 1 << 21))
+        command.child.signal(.interrupt)
+        #expect(try await command.end().status == .exited(130))
+    }
+
+    @Test func nobodyWaitsForAResultThatIsNotKept() async throws {
+        let outcome = try await holdfast(["enqueue", "q", "f", "--wait", "--result-ttl", "0"])
+        #expect(outcome.status == .exited(2) && outcome.error.contains("--result-ttl 0"))
+    }
 }

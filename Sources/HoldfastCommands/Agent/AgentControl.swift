@@ -37,7 +37,7 @@ struct AgentResume: AsyncParsableCommand {
         try connection.requireServers()
         if detach {
             try await connection.withAgentRuns { try await $0.reopen(id, turns: turns, by: ConnectionOptions.person) }
-            return try output.remark("a worker continues \(id)")
+            return try output.done("a worker continues \(id)", ["run": id])
         }
         let outcome = try await AgentServers(connection: connection, say: { _ in }).withHost { host in
             let runs = host.runs
@@ -79,7 +79,7 @@ struct AgentCancel: AsyncParsableCommand {
         let wasLive = try await connection.withAgentRuns {
             try await $0.cancel(id, reason: reason, by: ConnectionOptions.person)
         }
-        try output.remark(wasLive ? "cancelling \(id)" : "\(id) had already ended")
+        try output.done(wasLive ? "cancelling \(id)" : "\(id) had already ended", ["cancelling": wasLive])
     }
 }
 
@@ -103,7 +103,7 @@ struct AgentSay: AsyncParsableCommand {
 
     func run() async throws {
         try await connection.withAgentRuns { try await $0.say(text, to: id, by: ConnectionOptions.person) }
-        try output.remark("message sent to \(id)")
+        try output.done("message sent to \(id)", ["run": id])
     }
 }
 
@@ -181,6 +181,6 @@ struct AgentDelete: AsyncParsableCommand {
 
     func run() async throws {
         try await connection.withAgentRuns { runs in for id in ids { try await runs.delete(id) } }
-        try output.remark("deleted: \(ids.joined(separator: ", "))")
+        try output.done("deleted: \(ids.joined(separator: ", "))", ["deleted": ids])
     }
 }

@@ -30,7 +30,7 @@ struct AgentApprovals: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let approvals = try await connection.withAgentRuns { try await $0.approvals(of: owner) }
+        let approvals = try await connection.withAgentRuns { try await $0.approvals(of: owner, limit: .max) }
         if output.json {
             return try Output.standard.json(
                 approvals.map { one in
@@ -107,7 +107,8 @@ struct AgentApprove: AsyncParsableCommand {
             verdict = .approve(arguments: changed)
         }
         try await question.decide(id, verdict, connection)
-        try output.remark(result == nil ? "approved: \(id)" : "settled: \(id)")
+        let action: String = result == nil ? "approved" : "settled"
+        try output.done("\(action): \(id)", [action: id])
     }
 }
 
@@ -132,7 +133,7 @@ struct AgentDeny: AsyncParsableCommand {
 
     func run() async throws {
         try await question.decide(id, .deny(reason: reason), connection)
-        try output.remark("denied: \(id)")
+        try output.done("denied: \(id)", ["denied": id])
     }
 }
 

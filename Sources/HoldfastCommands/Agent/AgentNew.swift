@@ -34,7 +34,7 @@ struct AgentNew: AsyncParsableCommand {
                     : "\(path) cannot be written: \(error.systemReason)",
                 code: .usage)
         }
-        try output.remark("Wrote \(path). Try: holdfast agent run \(path.shellWord) \"What day is it?\"")
+        try output.done("Wrote \(path). Try: holdfast agent run \(path.shellWord) \"What day is it?\"", ["file": path])
     }
 
     static func text(name: String) -> String {

@@ -28,7 +28,8 @@ struct AgentList: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let runs = try await connection.withAgentRuns { try await $0.list(Set(state.map(\.status)), limit: limit) }
+        let found = try await connection.withAgentRuns { try await $0.list(Set(state.map(\.status)), limit: limit + 1) }
+        let runs: ArraySlice<RunInfo> = found.prefix(limit)
         if output.json { return try Output.standard.json(runs.map(RunRow.init)) }
         if output.quiet { return try runs.forEach { try Output.standard.line(Output.standard.shown($0.id)) } }
         if runs.isEmpty { return try output.remark("No runs found.") }
@@ -41,6 +42,7 @@ struct AgentList: AsyncParsableCommand {
             ])
         }
         for line in table.lines(Palette(for: .standard)) { try Output.standard.line(line) }
+        if found.count > limit { try output.remark("there are more: see --limit") }
     }
 }
 

@@ -33,7 +33,7 @@ struct AgentSession: Sendable {
         for entry in try await runs.entries(of: run, after: report.value.last) { tell(entry) }
         return AgentOutcome(
             info: info, end: info.status.isOver ? report.value.end : nil,
-            approvals: info.status.isOver ? [] : try await runs.approvals(of: run), resumption: resumption)
+            approvals: info.status.isOver ? [] : try await runs.approvals(of: run, limit: .max), resumption: resumption)
     }
 
     private func watching(_ work: @escaping @Sendable () async throws -> RunInfo) async throws -> RunInfo {

@@ -16,7 +16,7 @@ enum ModelChoice: Equatable {
                 return
             }
             if parts[0] == "scripted" {
-                self = .scripted(path: parts[1])
+                self = .scripted(path: GivenFile.fromHome(parts[1]))
                 return
             }
         }

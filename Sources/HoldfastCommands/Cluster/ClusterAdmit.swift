@@ -140,7 +140,7 @@ struct ClusterAdmit: AsyncParsableCommand {
             If a larger token was ever issued, tokens will be issued a second time, and a resource may accept a write
             from a holder whose lease ended long ago. Continue? Type yes:\u{20}
             """)
-        guard readLine()?.trimmingCharacters(in: .whitespaces) == "yes" else {
+        guard try Interruption.reading({ readLine() })?.trimmingCharacters(in: .whitespaces) == "yes" else {
             throw CommandFailure("not confirmed; nothing was changed")
         }
     }

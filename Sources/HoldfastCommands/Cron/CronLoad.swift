@@ -46,6 +46,8 @@ struct CronLoad: AsyncParsableCommand {
             }
             return removed
         }
-        try output.remark("\(entries.count) loaded" + (removeOthers ? ", \(removed) removed" : ""))
+        try output.done(
+            "\(entries.count) loaded" + (removeOthers ? ", \(removed) removed" : ""),
+            ["loaded": entries.count, "removed": removed])
     }
 }

@@ -20,6 +20,6 @@ struct CronRemove: AsyncParsableCommand {
             try await CronTable(client: $0, keys: .configured()).remove(name)
         }
         guard existed else { throw CommandFailure("there is no entry '\(name)': see 'holdfast cron list'") }
-        try output.remark("removed \(name)")
+        try output.done("removed \(name)", ["removed": name])
     }
 }

@@ -54,7 +54,7 @@ struct CronSet: AsyncParsableCommand {
     func run() async throws {
         let entry = try entry()
         try await connection.withJobsClient { try await CronTable(client: $0, keys: .configured()).define(entry) }
-        try output.remark("\(name): \(entry.schedule)")
+        try output.done("\(name): \(entry.schedule)", ["name": name, "schedule": "\(entry.schedule)"])
     }
 
     func entry() throws -> CronEntry {

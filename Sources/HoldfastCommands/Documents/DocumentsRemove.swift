@@ -32,17 +32,24 @@ struct DocumentsRemove: AsyncParsableCommand {
         let library = library.open()
         if all {
             guard try library.remove(collection) else { throw CommandFailure("there is no collection \(collection)") }
-            return try output.remark("Removed \(collection).")
+            return try output.done("Removed \(collection).", ["removed": [collection]])
         }
         let collection = try await library.collection(collection, mustExist: true)
+        var removed: [String] = []
         var missing: [String] = []
         for document in documents {
             // Documents that came over HTTP have names that are no paths.
             let names = [document, LibraryOptions.name(of: document)]
             var isRemoved = false
             for name in names where !isRemoved { isRemoved = try await collection.remove(name) }
-            if isRemoved { try output.remark("Removed \(document.visible).") } else { missing.append(document) }
+            guard isRemoved else {
+                missing.append(document)
+                continue
+            }
+            removed.append(document)
+            try output.remark("Removed \(document).")
         }
+        if output.json { try Output.standard.json(["removed": removed]) }
         if !missing.isEmpty {
             throw CommandFailure("\(collection.name) has no document \(missing.joined(separator: ", "))")
         }

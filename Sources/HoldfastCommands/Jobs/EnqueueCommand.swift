@@ -90,6 +90,9 @@ struct EnqueueCommand: AsyncParsableCommand {
         if function == nil, wordsBehind.isEmpty {
             throw ValidationError("Give a function, or a command after --.")
         }
+        if wait, enqueue.resultTtl?.duration == .zero {
+            throw ValidationError("--wait needs the result, which --result-ttl 0 does not keep: give a longer time.")
+        }
     }
 
     private func payload() throws -> JobPayload {

@@ -66,7 +66,9 @@ struct FailedList: AsyncParsableCommand {
                         ended: $0.endedAt?.text, reason: $0.reason)
                 })
         }
-        guard !jobs.isEmpty else { return try output.remark("no failed jobs") }
+        guard !jobs.isEmpty else {
+            return try output.remark(offset > 0 ? "\(total) failed, none from --offset \(offset) on" : "no failed jobs")
+        }
         var table = Table(["JOB", "STATUS", "ENDED", "CALL", "REASON"])
         for job in jobs {
             table.add([

@@ -7,8 +7,7 @@ struct JobList: AsyncParsableCommand {
         commandName: "list", abstract: "List jobs by queue, state and age.",
         discussion: """
             SINCE is when a job got into its state: when it was enqueued, started or ended, or else created. DUE is \
-            when a scheduled job enters its queue. Times are UTC. Jobs that wait for a limit are in no queue yet: \
-            'holdfast limits' counts them.
+            when a scheduled job enters its queue. Times are UTC.
 
             Examples:
               holdfast job list
@@ -25,7 +24,7 @@ struct JobList: AsyncParsableCommand {
             valueName: "state"), completion: .list(JobAdministration.listedStates.map(\.rawValue)))
     var state: String?
 
-    @Option(help: ArgumentHelp("Only jobs that have been in their state for at least this long.", valueName: "time"))
+    @Option(help: ArgumentHelp("Only jobs whose SINCE is at least this long ago.", valueName: "time"))
     var olderThan = SpanArgument(.zero)
 
     @Option(help: ArgumentHelp("How many jobs to list, 1 to 10000.", valueName: "count"))
@@ -55,7 +54,9 @@ struct JobList: AsyncParsableCommand {
     func run() async throws {
         let names = try queues.map { try QueueName($0) }
         let jobs = try await connection.withJobsClient { client in
-            try await find(names, JobAdministration(client, keys: .configured()))
+            // One more than the limit shows that there are more.
+            try await JobAdministration(client, keys: .configured()).jobs(
+                in: names, states, olderThan: olderThan.duration, limit: limit + 1)
         }
         if output.json {
             return try Output.standard.json(
@@ -79,24 +80,6 @@ struct JobList: AsyncParsableCommand {
         if jobs.count > limit { try output.remark("there are more: see --limit") }
     }
 
-    /// One more than the limit, if there are more.
-    private func find(
-        _ names: [QueueName], _ administration: JobAdministration
-    ) async throws -> [JobAdministration.ListedJob] {
-        var names = names
-        if names.isEmpty {
-            names = try await JobsOverview.queueNames(administration.client, keys: administration.keys)
-                .compactMap { try? QueueName($0) }
-        }
-        var jobs: [JobAdministration.ListedJob] = []
-        for name in names {
-            for state in states where jobs.count <= limit {
-                jobs += try await administration.jobs(
-                    in: name, state, olderThan: olderThan.duration, limit: limit + 1 - jobs.count)
-            }
-        }
-        return jobs
-    }
 }
 
 extension String {

@@ -91,7 +91,7 @@ struct QueuePause: AsyncParsableCommand {
         }
         let until =
             span.map { " for \($0.duration.brief)" } ?? " until 'holdfast queue resume\(targets.all ? " --all" : "")'"
-        try targets.output.remark("paused\(until)")
+        try targets.output.done("paused\(until)", ["paused": true])
     }
 }
 
@@ -116,7 +116,7 @@ struct QueueResume: AsyncParsableCommand {
             for name in names { if try await administration.resume(name) { wasPaused = true } }
             return wasPaused
         }
-        try targets.output.remark(wasPaused ? "resumed" : "nothing was paused")
+        try targets.output.done(wasPaused ? "resumed" : "nothing was paused", ["resumed": wasPaused])
     }
 }
 

@@ -42,7 +42,7 @@ struct WorkersShutdown: AsyncParsableCommand {
         try await connection.withJobsClient {
             try requireHeard(try await JobAdministration($0, keys: .configured()).shutDown(worker: name), name)
         }
-        try output.remark("told \(name) to shut down")
+        try output.done("told \(name) to shut down", ["told": name])
     }
 }
 
@@ -66,7 +66,7 @@ struct WorkersKill: AsyncParsableCommand {
         try await connection.withJobsClient {
             try requireHeard(try await JobAdministration($0, keys: .configured()).failRunning(ofWorker: name), name)
         }
-        try output.remark("told \(name) to fail its running jobs")
+        try output.done("told \(name) to fail its running jobs", ["told": name])
     }
 }
 

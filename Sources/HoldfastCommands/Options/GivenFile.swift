@@ -24,12 +24,11 @@ enum GivenFile {
         let source = name(path)
         let bytes: Data
         do {
-            if path == "-" {
-                bytes = try FileHandle.standardInput.read(upToCount: maximumBytes + 1) ?? Data()
-            } else {
-                let file = try FileHandle(forReadingFrom: URL(filePath: path))
-                defer { try? file.close() }
-                bytes = try file.read(upToCount: maximumBytes + 1) ?? Data()
+            bytes = try Interruption.reading {
+                let file: FileHandle =
+                    path == "-" ? .standardInput : try FileHandle(forReadingFrom: URL(filePath: path))
+                defer { if path != "-" { try? file.close() } }
+                return try file.read(upToCount: maximumBytes + 1) ?? Data()
             }
         } catch {
             throw CommandFailure("cannot read \(source): \(error.systemReason)", code: .usage)
@@ -50,9 +49,10 @@ enum GivenFile {
             for line in lines.dropLast(lines.last == "" ? 1 : 0) { try await body(String(line)) }
             return
         }
-        for (index, line) in AnyIterator({ readLine() }).enumerated() {
+        for number in 1... {
+            guard let line = try Interruption.reading({ readLine() }) else { return }
             guard !line.unicodeScalars.contains("\u{FFFD}"), !line.utf8.contains(0) else {
-                throw CommandFailure("standard input: line \(index + 1) is not UTF-8; convert it first", code: .usage)
+                throw CommandFailure("standard input: line \(number) is not UTF-8; convert it first", code: .usage)
             }
             try await body(line)
         }

@@ -4,6 +4,7 @@ import Foundation
 enum GivenList {
     static let help = "Also @FILE, or - for standard input, with one a line."
 
+    /// A name that is given twice counts once.
     /// - Throws: `CommandFailure` if a file cannot be read, or if it is no text.
     static func words(_ arguments: [String]) throws -> [String] {
         var words: [String] = []
@@ -15,6 +16,7 @@ enum GivenList {
             words += try GivenFile.text(file).split(whereSeparator: \.isNewline)
                 .map { $0.trimmingCharacters(in: .whitespaces) }.filter { !$0.isEmpty }
         }
-        return words
+        var seen: Set<String> = []
+        return words.filter { seen.insert($0).inserted }
     }
 }

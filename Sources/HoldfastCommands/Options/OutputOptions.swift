@@ -16,6 +16,11 @@ struct OutputOptions: ParsableArguments {
     /// Whether the log tells of events. Otherwise only the command itself does.
     var logsEvents: Bool { quiet || Environment.variable("HOLDFAST_LOG") != nil }
 
+    /// Tells what a command has changed: `text` to people, `facts` with --json.
+    func done(_ text: String, _ facts: some Encodable) throws {
+        if json { try Output.standard.json(facts) } else { try remark(text) }
+    }
+
     /// Prints a remark for people, not a result. With --json and --quiet it prints nothing.
     func remark(_ text: String) throws {
         if !json, !quiet { try Output.standard.line(text.visible) }
