@@ -24,7 +24,8 @@ fi
 rm -rf "$environment"
 mkdir -p "$(dirname "$environment")"
 python3 -m venv "$environment"
-if ! "$environment/bin/pip" --quiet --disable-pip-version-check install "$@"; then
+# Most modules are never imported, so Python compiles them only when they are.
+if ! "$environment/bin/pip" --quiet --disable-pip-version-check install --no-compile "$@"; then
     rm -rf "$environment"
     exit 1
 fi

@@ -4,6 +4,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
+# Tests start Python hundreds of times. It compiles each module once, and keeps the result out of the sources.
+export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=
 
 # The protocol is checked first. Not when a part of the tests is asked for.
 if (($# == 0)); then
@@ -33,8 +35,8 @@ lane() {
 
 # Most tests wait for servers, leases and timers, so three at a time need little longer than one. The last lane runs
 # what no other lane takes, so that no test is forgotten. The lanes are about equally long.
-lanes=('HoldfastCommandsTests|HoldfastChaosTests|HoldfastAgentFilesTests'
-    'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests')
+lanes=('HoldfastCommandsTests|HoldfastChaosTests|HoldfastDocumentsTests'
+    'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|HoldfastAgentFilesTests|ReleasedTests')
 status=0
 if (($# == 0)); then
     jobs=() taken=

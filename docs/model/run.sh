@@ -129,6 +129,7 @@ model() { # name of a variant
 build() { # directory, definitions, further flags of the compiler, model
     local optimise=-O1 # small searches end sooner than a better optimised verifier is compiled
     [[ ! "$2" =~ A=3|N=5|FORGETS=2|AHEAD\ |EXTENDS=2|(EXTENDS|DROPS)=1\ -D(FORGETS|EXTENDS) ]] || optimise=-O2
+    [[ "${which:-}" != short ]] || optimise=-O0
     mkdir -p "$1"
     cp common.pml "$4" "$1"
     # shellcheck disable=SC2086
