@@ -83,7 +83,10 @@ public struct OpenAIEmbeddings: EmbeddingModel {
             if attempt == Self.attempts {
                 throw DocumentError(.service, "the embedding model \(name) gives no answer: \(trouble)")
             }
-            let asked = answer?.headers.retryPause(now: runtime.wallTime).map { min($0, .seconds(60)) }
+            let asked = answer.flatMap {
+                $0.headers.retryPause(now: runtime.wallTime) ?? ReportedError.pause(in: $0.body)
+            }
+            .map { min($0, .seconds(60)) }
             do { try await runtime.sleep(for: (asked ?? pause) + runtime.jitter(upTo: pause)) } catch {
                 throw DocumentError(.cancelled, "cancelled while \(name) was asked")
             }

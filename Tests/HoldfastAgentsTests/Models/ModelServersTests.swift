@@ -117,7 +117,8 @@ import Testing
     /// vLLM does so without a parser for thoughts. The prompts of some models have the opening tag.
     @Test(arguments: [
         ("<think>\nFour?\n</think>\n\n4", "4"), ("Four?\n</think>\n\n4", "4"), (" <think>Four?</think>4", "4"),
-        ("</think>\n4", "4"), ("<think>\nFour?", "<think>\nFour?"), ("<think>4</think>", "<think>4</think>"),
+        ("</think>\n4", "4"), ("<thought>Four?</thought>4", "4"), ("<think>\nFour?", "<think>\nFour?"),
+        ("<think>4</think>", "<think>4</think>"),
         ("Write </think> after it.", "Write </think> after it."),
         ("So:\n<think>\n…\n</think>\nis the form.", "So:\n<think>\n…\n</think>\nis the form."),
     ])
@@ -285,6 +286,32 @@ import Testing
             let model = OpenAIModel(name: "m", baseURL: url, client: client, runtime: runtime)
             let response = try await model.complete(ModelRequest(messages: [.user("go")]))
             #expect(response.text == "4")
+        }
+    }
+
+    @Test func aCallIsOneCallIfItComesTwiceOrChangesItsId() throws {
+        let twice = (0...1).map { Self.call(#""index":\#($0),"id":"a","#, "pay", #"{"n":1}"#) }
+        let renamed = [Self.call(#""id":"a","#, "pay", #""""#), Self.call(#""id":"b","#, "", #"{"n":1}"#)]
+        for deltas in [twice, renamed] { #expect(try assembled(deltas).calls.map(\.arguments) == [#"{"n":1}"#]) }
+    }
+
+    @Test(arguments: [("network_error", "network_error"), ("MAX_TOKENS", "MAX_TOKENS"), ("completed", "stop")])
+    func aProvidersOwnReasonCountsIfItIsBad(_ native: String, _ reason: String) {
+        #expect(OpenAIAnswer.finish(of: ["finish_reason": "stop", "native_finish_reason": .string(native)]) == reason)
+    }
+
+    @Test func refusalsMayAskForThoughtsAndForAPause() async throws {
+        try await PlayedServer.run([
+            PlayedServer.sends(400, #"{"error":"The `reasoning_content` in the thinking mode must be passed back"}"#),
+            PlayedServer.sends(429, #"[{"error":{"message":"later","details":[{},{"retryDelay":"39s"}]}}]"#),
+            PlayedServer.sends(200, #"{"choices":[{"message":{"content":"4"}}]}"#),
+        ]) { url, client, log in
+            let (runtime, waits) = (RecordingRuntime(skipping: .seconds(100)), CallLog())
+            var request = ModelRequest(messages: [.user("a"), .assistant(text: "b", calls: []), .user("c")])
+            request.onRetry = { waits.add("\($0.wait)") }
+            _ = try await OpenAIModel(name: "m", baseURL: url, client: client, runtime: runtime).complete(request)
+            #expect(log.all.map { $0.contains(#""reasoning_content":" ""#) } == [false, true, true])
+            #expect(waits.all == ["39.0 seconds"])
         }
     }
 }

@@ -84,7 +84,7 @@ import Testing
             PlayedServer.sends(400, refusal), PlayedServer.sends(400, thinking), answer,
         ]) { url, client, log in
             var model = OpenAIResponsesModel(name: "gpt", baseURL: url, apiKey: APIKey("k1"), client: client)
-            model.options = ["reasoning": ["effort": "high"]]
+            model.options = ["reasoning": ["effort": "high"], "text": ["verbosity": "low"]]
             let tool = AnyTool(TransferTool(log: CallLog()))
             var request = ModelRequest(
                 messages: [.assistant(text: "Hello.", calls: []), .user("go")], tools: [tool],
@@ -102,7 +102,12 @@ import Testing
                     ]
                 ],
                 "tool_choice": ["type": "function", "name": "transfer"],
-                "text": ["format": ["type": "json_schema", "name": "answer", "schema": JSONSchema.object().json]],
+                "text": [
+                    "verbosity": "low",
+                    "format": [
+                        "type": "json_schema", "strict": false, "name": "answer", "schema": JSONSchema.object().json,
+                    ],
+                ],
             ]
             let first = form.adding(["include": ["reasoning.encrypted_content"], "temperature": 0])
             #expect(try JSONValue(text: log.all[0]) == first)
@@ -182,5 +187,10 @@ import Testing
             _ = try await model.complete(request)
             #expect(retries.all.count == 3 && retries.all[0].hasSuffix("slow down, 20.0 seconds"))
         }
+    }
+
+    @Test func commentaryIsNoPartOfTheFinalAnswer() throws {
+        let answer = Self.answer([Self.said, Self.said.adding(["phase": "final_answer"])])
+        #expect(try ResponsesAnswer(model: "gpt").response(answer.bytes).text == "I move them.")
     }
 }

@@ -63,7 +63,7 @@ public struct AnthropicModel: Model {
         return try await exchange.ask(AnthropicAnswer(model: name), onText: onText) {
             let wire = AnthropicWire(model: name, streams: streams, outputLimit: maxOutputTokens, dialect: dialect)
             return .toModel(
-                baseURL, "/messages", authorized, wire.body(request).adding(options), streams: streams,
+                baseURL, "/messages", authorized, wire.body(request).adding(options: options), streams: streams,
                 silence: timeout)
         } learn: { status, message in
             guard dialect.learn(status: status, refusal: message) else { return false }

@@ -70,7 +70,9 @@ struct ModelExchange: Sendable {
         } catch {
             preconditionFailure("HTTP and the assembler throw typed errors, not \(error)")
         }
-        guard head.isSuccess else { throw refusal(head.status, Self.message(head, whole), attempt, pause) }
+        guard head.isSuccess else {
+            throw refusal(head.status, Self.message(head, whole), attempt, pause ?? ReportedError.pause(in: whole))
+        }
         do { return try Self.response(whole, assembler) } catch { throw inside(error, attempt, pause) }
     }
 
@@ -131,7 +133,8 @@ struct ModelExchange: Sendable {
         let error = ModelError.refused(
             status: status, message: apiKey?.redacted(message) ?? message, attempts: attempt)
         return Failure(
-            error: error, isRetryable: error.isPassing || message.contains(ReportedError.wrongCall), retryAfter: pause)
+            error: error, isRetryable: error.isPassing || ReportedError.wrongAnswers.contains { message.contains($0) },
+            retryAfter: pause)
     }
 }
 

@@ -1,7 +1,7 @@
 /// The `error` member of an answer, as OpenAI's APIs and their imitations write it.
 package struct ReportedError {
-    /// Groq checks the model's calls itself, and refuses the request if one is wrong. Another try may succeed.
-    static let wrongCall: String = "tool_use_failed"
+    /// Groq checks the model's answer itself, and refuses the request if it is wrong. Another try may succeed.
+    static let wrongAnswers: [String] = ["tool_use_failed", "output_parse_failed", "json_validate_failed"]
 
     /// Parts of the codes and types which say that the same request would fail again.
     private static let finalWords: [String] = [
@@ -20,6 +20,15 @@ package struct ReportedError {
         if let error = ReportedError(json) { throw .refused(status: error.status, message: error.message, attempts: 1) }
     }
 
+    /// The pause that Gemini asks for in the body of a refusal, in place of `Retry-After`.
+    package static func pause(in body: [UInt8]) -> Duration? {
+        let whole: JSONValue? = try? JSONValue(bytes: body)
+        let delay: String? = (whole?[0] ?? whole)?["error"]?["details"]?.array?.compactMap { $0["retryDelay"]?.string }
+            .first
+        guard let seconds = delay.flatMap({ Double($0.dropLast()) }), seconds > 0 else { return nil }
+        return .seconds(min(seconds, 86_400))
+    }
+
     /// The HTTP status that stands for it. The server has failed, unless it says that the request is wrong.
     package var status: Int {
         let number: Int64? =
@@ -32,7 +41,7 @@ package struct ReportedError {
 
     var message: String {
         let message: String = json["message"]?.string ?? json.string ?? AnswerText.excerpt(json.bytes)
-        if json["code"]?.string == Self.wrongCall { return "\(message) (\(Self.wrongCall))" }
+        if let code = json["code"]?.string, Self.wrongAnswers.contains(code) { return "\(message) (\(code))" }
         // OpenRouter says "Provider returned error", and adds the provider's own answer.
         guard let raw = json["metadata"]?["raw"], raw != .null else { return message }
         return "\(message): \(AnswerText.errorMessage(Array((raw.string ?? raw.text).utf8)))"

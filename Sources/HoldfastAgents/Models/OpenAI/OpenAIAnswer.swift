@@ -8,7 +8,7 @@ enum OpenAIAnswer {
         try ReportedError.check(choice["error"])
         guard let message = choice["message"], message.object != nil else {
             // Gemini leaves out a message that it has withheld.
-            let reason = try reason(choice["finish_reason"]?.string, hasCalls: false)
+            let reason = try reason(finish(of: choice), hasCalls: false)
             guard reason.isIncomplete else { throw .malformedAnswer("its first choice has no message") }
             return ModelResponse(text: nil, finishReason: reason, usage: usage(root["usage"]))
         }
@@ -16,7 +16,7 @@ enum OpenAIAnswer {
         for call in message["tool_calls"]?.array ?? [] { try calls.add(whole: call) }
         return try response(
             text: text(message["content"]), refusal: message["refusal"]?.string, calls, echo: echo(message),
-            finish: choice["finish_reason"]?.string, usage: usage(root["usage"]))
+            finish: finish(of: choice), usage: usage(root["usage"]))
     }
 
     /// Puts the parts of an answer together, streamed or not.
@@ -47,6 +47,14 @@ enum OpenAIAnswer {
         (message.object ?? [:]).filter {
             ["reasoning_content", "reasoning_details"].contains($0.key) && $0.value != .null
         }
+    }
+
+    /// OpenRouter says `stop` for the reasons of a provider that it does not know, and passes them on beside it.
+    static func finish(of choice: JSONValue) -> String? {
+        guard choice["finish_reason"] == "stop", let native = choice["native_finish_reason"]?.string,
+            (try? reason(native, hasCalls: false))?.isIncomplete != false
+        else { return choice["finish_reason"]?.string }
+        return native
     }
 
     /// Every server has reasons of its own, such as `content_filter: PROHIBITED_CONTENT`, so their parts decide.

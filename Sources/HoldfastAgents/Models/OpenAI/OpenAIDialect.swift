@@ -13,6 +13,8 @@ package struct OpenAIDialect: Sendable {
     private(set) var outputLimit: String
     /// Parameters that the server has refused. An answer can do without them.
     private(set) var unknown: Set<String> = []
+    /// DeepSeek wants thoughts in every earlier answer, although they are kept only with calls.
+    private(set) var needsThoughts: Bool = false
 
     package init(baseURL: String) {
         let host = URLComponents(string: baseURL)?.host?.lowercased() ?? ""
@@ -28,6 +30,10 @@ package struct OpenAIDialect: Sendable {
         if body[outputLimit] != nil, !hasSwitchedLimit, refusal.contains(outputLimit) {
             hasSwitchedLimit = true
             outputLimit = outputLimit == "max_tokens" ? "max_completion_tokens" : "max_tokens"
+            return true
+        }
+        if !needsThoughts, refusal.contains(/reasoning.content.*(passed back|missing)/) {
+            needsThoughts = true
             return true
         }
         let refused = Self.optional.first { body[$0] != nil && refusal.contains($0) }

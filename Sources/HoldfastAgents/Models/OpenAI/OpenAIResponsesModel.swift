@@ -56,7 +56,7 @@ public struct OpenAIResponsesModel: Model {
         return try await exchange.ask(ResponsesAnswer(model: name), onText: onText) {
             let wire = ResponsesWire(model: name, streams: streams, unknown: unknown)
             return .toModel(
-                baseURL, "/responses", authorized, wire.body(request).adding(options), streams: streams,
+                baseURL, "/responses", authorized, wire.body(request).adding(options: options), streams: streams,
                 silence: timeout)
         } learn: { status, message in
             guard let name = ResponsesWire.refused(status, message), unknown.insert(name).inserted else { return false }

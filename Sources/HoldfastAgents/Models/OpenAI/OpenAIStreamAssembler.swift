@@ -30,7 +30,7 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         guard let choice = root["choices"]?[0] else { return false }
         sawChoice = true
         try ReportedError.check(choice["error"])
-        if let reason = choice["finish_reason"]?.string, !reason.isEmpty { finish = reason }
+        if let reason = OpenAIAnswer.finish(of: choice), !reason.isEmpty { finish = reason }
         guard let delta = choice["delta"] else { return false }
         if let piece = OpenAIAnswer.text(delta["content"]) {
             if text == nil { text = piece } else { text?.append(piece) }

@@ -7,7 +7,8 @@ enum OpenAIWire {
             !dialect.unknown.contains("response_format") && (request.tools.isEmpty || dialect.formatsLastAnswerOnly)
         let order = isFormatted ? nil : request.output?.order
         var body: [String: JSONValue] = [
-            "model": .string(model), "messages": .array(conversation(request.messages, order).map(message)),
+            "model": .string(model),
+            "messages": .array(conversation(request.messages, order).map { message($0, dialect) }),
         ]
         if !request.tools.isEmpty {
             body["tools"] = .array(request.tools.map(tool))
@@ -47,7 +48,7 @@ enum OpenAIWire {
         return turns
     }
 
-    private static func message(_ message: Message) -> JSONValue {
+    private static func message(_ message: Message, _ dialect: OpenAIDialect) -> JSONValue {
         switch message {
         case .system(let text): return ["role": "system", "content": .string(text)]
         case .user(let text): return ["role": "user", "content": .string(text)]
@@ -58,6 +59,10 @@ enum OpenAIWire {
             var members: [String: JSONValue] = ["role": "assistant", "content": .string(text ?? "")]
             if !calls.isEmpty { members["tool_calls"] = .array(calls.map(call)) }
             for (name, value) in calls.first?.echo?["message"]?.object ?? [:] { members[name] = value }
+            // Empty thoughts count as none.
+            if dialect.needsThoughts, members["reasoning_content"]?.string?.isEmpty != false {
+                members["reasoning_content"] = " "
+            }
             return .object(members)
         }
     }

@@ -55,7 +55,10 @@ struct ResponsesAnswer: AnswerAssembler {
         let usage = TokenUsage(
             input: TokenUsage.count(root["usage"]?["input_tokens"]),
             output: TokenUsage.count(root["usage"]?["output_tokens"]))
-        let parts = items.filter { $0["type"] == "message" }.flatMap { $0["content"]?.array ?? [] }
+        let messages: [JSONValue] = items.filter { $0["type"] == "message" }
+        // Commentary before the final answer often says the same.
+        let final: [JSONValue] = messages.filter { $0["phase"] == "final_answer" }
+        let parts = (final.isEmpty ? messages : final).flatMap { $0["content"]?.array ?? [] }
         let refusals = parts.compactMap { $0["refusal"]?.string }
         if !refusals.isEmpty {
             return ModelResponse(text: refusals.joined(), finishReason: .contentFilter, usage: usage)

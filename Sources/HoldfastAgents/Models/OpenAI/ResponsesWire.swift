@@ -19,7 +19,8 @@ struct ResponsesWire {
         if let temperature = request.temperature { body["temperature"] = .number(temperature) }
         if let limit = request.maxOutputTokens { body["max_output_tokens"] = .integer(Int64(limit)) }
         if let output = request.output {
-            let format: JSONValue = ["type": "json_schema", "name": "answer", "schema": output.json]
+            // A strict schema may have no optional member.
+            let format: JSONValue = ["type": "json_schema", "strict": false, "name": "answer", "schema": output.json]
             body["text"] = ["format": format]
         }
         if streams { body["stream"] = true }

@@ -47,8 +47,12 @@ struct StreamedCalls {
 
     /// Whether the piece is the first one of another call, although it has the same index.
     private func begins(_ piece: JSONValue, after call: Call) -> Bool {
-        if let id = piece["id"]?.string, !id.isEmpty, !call.id.isEmpty { return id != call.id }
-        guard let name = piece["function"]?["name"]?.string, !name.isEmpty else { return false }
+        let name: String = piece["function"]?["name"]?.string ?? ""
+        if let id = piece["id"]?.string, !id.isEmpty, !call.id.isEmpty {
+            // Some servers make a new id for each piece.
+            return id != call.id && (!name.isEmpty || call.isComplete && piece["function"]?["arguments"] != "")
+        }
+        if name.isEmpty { return false }
         return !call.name.isEmpty && (name != call.name || call.isComplete)
     }
 
@@ -80,9 +84,16 @@ struct StreamedCalls {
         var complete: [ToolCall] = []
         for (place, call) in sorted.map(\.element).enumerated() {
             guard !call.name.isEmpty else { throw .malformedAnswer("tool call \(place) names no function") }
+            // LocalAI sends a call a second time, under the next index.
+            let arguments: String = call.arguments.isEmpty ? "{}" : call.arguments
+            if ids.contains(call.id),
+                complete.contains(where: { $0.id == call.id && $0.tool == call.name && $0.arguments == arguments })
+            {
+                continue
+            }
             // A result refers to its call by the id, so two calls must not share one.
             let id = call.id.isEmpty || !ids.insert(call.id).inserted ? "call_\(place)" : call.id
-            var made = ToolCall(id: id, tool: call.name, arguments: call.arguments.isEmpty ? "{}" : call.arguments)
+            var made = ToolCall(id: id, tool: call.name, arguments: arguments)
             var members: [String: JSONValue] = [:]
             members["extra_content"] = call.extraContent
             if place == 0, !echo.isEmpty { members["message"] = .object(echo) }

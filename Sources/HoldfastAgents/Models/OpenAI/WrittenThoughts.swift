@@ -1,13 +1,14 @@
 import Foundation
 
-/// Thoughts that a server leaves in the answer, before the answer itself: `<think>…</think>`.
+/// Thoughts that a server leaves in the answer, before the answer itself: `<think>…</think>`, or `<thought>` for Gemma.
 ///
 /// Servers do so if nobody has told them how their model thinks. The opening tag is missing if it was in the prompt.
 enum WrittenThoughts {
-    private static let (opening, closing) = ("<think>", "</think>")
-
     /// The answer without them. A text that mentions the tags stays as it is, and so does one that has nothing else.
     static func removed(from response: ModelResponse) -> ModelResponse {
+        let tag: String =
+            response.text?.drop(while: \.isWhitespace).hasPrefix("<thought>") == true ? "thought" : "think"
+        let (opening, closing) = ("<\(tag)>", "</\(tag)>")
         guard response.calls.isEmpty, let text = response.text, let end = text.firstRange(of: closing) else {
             return response
         }
