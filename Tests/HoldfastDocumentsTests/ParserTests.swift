@@ -266,4 +266,50 @@ import Testing
     func lookalikesAreReadAsWhatTheyAre(_ name: String, _ bytes: [UInt8], _ text: String) async throws {
         #expect(try await parse(bytes, name).0.map(\.text) == [text])
     }
+
+    private static func multipart(_ kind: String, _ parts: String...) -> String {
+        "Content-Type: multipart/\(kind); boundary=\(kind)\n\n" + parts.map { "--\(kind)\n\($0)\n" }.joined()
+    }
+
+    @Test func attachmentsOfAppleMailAreReadInTheirOwnEncoding() async throws {
+        let file = """
+            Content-Type: text/plain; charset=iso-8859-2
+            Content-Disposition: attachment; filename*=iso-8859-1''K%FCndigung.txt
+            Content-Transfer-Encoding: quoted-printable
+
+            =A3=F3d=BC
+            """
+        let forms = Self.multipart(
+            "alternative", "\nHello", Self.multipart("mixed", "Content-Type: text/html\n\nHello", file))
+        let (blocks, _) = try await parse(Array("Subject: =?windows-1255?Q?=E0=FA?=\n\(forms)".utf8), "a.eml")
+        #expect(blocks.map(\.text) == ["\u{5D0}\u{5EA}", "Hello", "Attachment Kündigung.txt", "Łódź"])
+    }
+
+    @Test func aDigestHasMailsAndMayBeSavedAsUTF16() async throws {
+        let mail = "Subject: A\n" + Self.multipart("digest", "\nSubject: B\nContent-Transfer-Encoding: base64\n\nSGk=")
+        let (blocks, _) = try await parse(Self.bytes(mail, .utf16LittleEndian, mark: [0xFF, 0xFE]), "a.eml")
+        #expect(blocks.map(\.text) == ["A", "Attachment mail.eml", "B", "Hi"])
+    }
+
+    @Test(arguments: [7, 1024, 100_000]) func aSentenceWithFromBeginsNoMail(pieceSize: Int) {
+        let mails = (0..<60).map { "Subject: \($0)\n\nFrom now on\nwe walk.\n" }
+        let bytes = Array(mails.map { "From a\n" + $0 }.joined().utf8)
+        var mailbox = MailboxSplitter()
+        var found = stride(from: 0, to: bytes.count, by: pieceSize).flatMap {
+            mailbox.add(Array(bytes[$0...].prefix(pieceSize)))
+        }
+        found += mailbox.add([], isLast: true)
+        #expect(found.map { String(decoding: $0, as: UTF8.self) } == mails)
+    }
+
+    @Test func theMarkOfAFootnoteIsNoPartOfItsWord() async throws {
+        let page = #"Ulm<a epub:type="noteref">1</a> Basel<sup>2</sup> 3 km<sup>2</sup>"#
+        #expect(try await parse(Array(page.utf8), "a.html").0.map(\.text) == ["Ulm 1 Basel 2 3 km2"])
+    }
+
+    @Test func anArchiveIsNotTakenForADocumentWithinIt() async throws {
+        let archive = SampleFiles.archive([("password/a.pdf", "%PDF-1.4 endobj")])
+        let error = await #expect(throws: DocumentError.self) { try await parse(archive, "a.zip") }
+        #expect(error?.message.contains("unpack it") == true)
+    }
 }

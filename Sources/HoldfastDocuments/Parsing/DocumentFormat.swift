@@ -21,17 +21,18 @@ enum DocumentFormat: Sendable, Hashable {
     /// - Parameters:
     ///   - head: The first 64 KiB or the whole file.
     ///   - text: The same as text, if it is text.
-    init(head: [UInt8], text: String?, name: String) {
+    ///   - files: The names in it, if it is a ZIP archive that can be read.
+    init(head: [UInt8], text: String?, name: String, files: [String] = []) {
         let suffix = name.split(separator: "/").last?.split(separator: ".").dropFirst().last?.lowercased() ?? ""
         func begins(_ bytes: UInt8...) -> Bool { head.starts(with: bytes) }
         if head.isEmpty {
             self = .empty
-        } else if Self.isPDF(head, suffix) {
+        } else if files.isEmpty, Self.isPDF(head, suffix) {
             self = .pdf
         } else if head.starts(with: Array("{\\rtf".utf8)) {
             self = .richText
         } else if begins(0x50, 0x4B, 3, 4) {
-            self = Self.archive(head, suffix)
+            self = Self.archive(files.isEmpty || files.contains(where: Self.documentFiles.contains) ? head : [], suffix)
         } else if begins(0xD0, 0xCF, 0x11, 0xE0) {
             self = suffix == "msg" ? .refused("it is a mail of Outlook: save it as .eml, and add that file") : .office
         } else if begins(0xFF, 0x57, 0x50, 0x43) {
@@ -57,6 +58,11 @@ enum DocumentFormat: Sendable, Hashable {
         guard let mark = head.prefix(1024).firstRange(of: Array("%PDF-".utf8)) else { return false }
         return mark.lowerBound == 0 || suffix == "pdf" || head.contains(Array("endobj".utf8))
     }
+
+    /// The bytes of an archive without one of these may be those of documents within it.
+    private static let documentFiles: Set<String> = [
+        "[Content_Types].xml", "_rels/.rels", "mimetype", "word/document.xml", "content.xml", "META-INF/container.xml",
+    ]
 
     private static func archive(_ head: [UInt8], _ suffix: String) -> DocumentFormat {
         // EPUB and OpenDocument begin with a file that names their type; Office files have a folder of their own.

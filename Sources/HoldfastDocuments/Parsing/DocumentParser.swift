@@ -29,14 +29,17 @@ struct DocumentParser: Sendable {
         try await parse(path, name: name, depth: 0, take)
     }
 
-    private func parse(_ path: String, name: String, depth: Int, _ take: @escaping Take) async throws -> Summary {
+    private func parse(_ path: String, name: String, depth: Int, declared: TextEncoding? = nil, _ take: @escaping Take)
+        async throws -> Summary
+    {
         let head = try ByteSource.head(of: path)
-        let encoding = try await encoding(of: head)
+        let encoding = try await encoding(of: head, declared: declared)
         let text = try encoding.map { encoding throws(DocumentError) in
             String(decoding: try TextDecoder(encoding).decode(head), as: UTF8.self)
         }
         let source = { () throws(DocumentError) in try ByteSource.file(path) }
-        switch DocumentFormat(head: head, text: text, name: name) {
+        let files: [String] = head.starts(with: "PK".utf8) ? (try? ZipArchive(path))?.names ?? [] : []
+        switch DocumentFormat(head: head, text: text, name: name, files: files) {
         case .empty: return Summary(remark: "the file is empty")
         case .refused(let reason): throw DocumentError(.unreadable, reason)
         case .text: return try await read(try source(), encoding, TextReader(.plain), take)
@@ -53,15 +56,19 @@ struct DocumentParser: Sendable {
         case .office:
             return try await programs.pdf(ofOffice: path, name, runtime) { try await readPDF($0, take) }
         case .mail:
-            return try await readMail(try await whole(try source(), "mail")[...], depth, take)
+            let bytes: [UInt8] = try await whole(try source(), "mail")
+            return try await readMail(
+                (try Self.mailDecoder(head)?.decode(bytes, isLast: true) ?? bytes)[...], depth, take)
         case .mailbox:
-            return try await readMailbox(try source(), depth, take)
+            return try await readMailbox(try source(), try Self.mailDecoder(head), depth, take)
         }
     }
 
     /// - Returns: nil if the bytes are no text.
-    private func encoding(of head: [UInt8]) async throws -> TextEncoding? {
+    private func encoding(of head: [UInt8], declared: TextEncoding? = nil) async throws -> TextEncoding? {
         if let marked = TextEncoding(markOf: head) { return marked }
+        // Mail programs declare ASCII or UTF-8 for files that they have not looked at.
+        if let declared, declared != .utf8 { return declared }
         if head.contains(0) {
             // Logs have zeros where a machine has crashed, and exports where fields have a fixed width.
             let isText = !head.contains { (0x01...0x08).contains($0) || (0x0E...0x1A).contains($0) }
@@ -142,7 +149,7 @@ struct DocumentParser: Sendable {
                     "\(pages) no text, and may be scanned: recognise the text first, for example with ocrmypdf")
             }
             if !reader.emptyPages.isEmpty {
-                let pages = reader.emptyPages.prefix(20).map(String.init).joined(separator: ", ")
+                let pages = Self.list(reader.emptyPages.map(String.init), most: 20, separator: ", ")
                 summary.remark = "no text on these pages, which may be scanned: \(pages)"
             }
             return summary
@@ -161,33 +168,34 @@ struct DocumentParser: Sendable {
         return whole
     }
 
-    private func readMailbox(_ source: ByteSource, _ depth: Int, _ take: @escaping Take) async throws -> Summary {
-        let mark = Array("\nFrom ".utf8)
-        var rest: [UInt8] = []
+    private static func list(_ items: [String], most: Int, separator: String) -> String {
+        items.prefix(most).joined(separator: separator)
+            + (items.count > most ? "\(separator)and \(items.count - most) more" : "")
+    }
+
+    /// The parts of a mail have their own encodings, unless an editor has saved the whole file with a mark.
+    private static func mailDecoder(_ head: [UInt8]) throws -> TextDecoder? {
+        try TextEncoding(markOf: head).map { try TextDecoder($0) }
+    }
+
+    private func readMailbox(_ source: ByteSource, _ decoder: TextDecoder?, _ depth: Int, _ take: @escaping Take)
+        async throws -> Summary
+    {
+        var mailbox: MailboxSplitter = MailboxSplitter()
         var remarks: [String] = []
-        func read(_ mail: ArraySlice<UInt8>) async throws {
-            // The first line is the mailbox's own.
-            let mail = mail.drop { $0 != 0x0A }.dropFirst()
-            if mail.isEmpty { return }
-            if let remark = try await readMail(mail, depth, take).remark { remarks.append(remark) }
+        func read(_ mails: [ArraySlice<UInt8>]) async throws {
+            for mail in mails {
+                if let remark = try await readMail(mail, depth, take).remark { remarks.append(remark) }
+            }
         }
         while let piece = try await source.next() {
-            let old = max(0, rest.count - mark.count)
-            rest += piece
-            var start = 0
-            var from = old
-            while let next = rest[from...].firstRange(of: mark) {
-                try await read(rest[start..<next.lowerBound + 1])
-                start = next.lowerBound + 1
-                from = start
-            }
-            rest.removeFirst(start)
-            if rest.count > Self.largestMail {
+            try await read(mailbox.add(decoder?.decode(piece) ?? piece))
+            if mailbox.rest.count > Self.largestMail {
                 throw DocumentError(.unreadable, "a mail in it is larger than \(Self.largestMail >> 20) MiB")
             }
         }
-        try await read(rest[...])
-        return Summary(remark: remarks.isEmpty ? nil : remarks.prefix(10).joined(separator: "; "))
+        try await read(mailbox.add([], isLast: true))
+        return Summary(remark: remarks.isEmpty ? nil : Self.list(remarks, most: 10, separator: "; "))
     }
 
     private func readMail(_ bytes: ArraySlice<UInt8>, _ depth: Int, _ take: @escaping Take) async throws -> Summary {
@@ -204,21 +212,24 @@ struct DocumentParser: Sendable {
     }
 
     /// - Returns: Which attachments could not be read, and why.
-    private func readPart(_ part: MailPart, _ depth: Int, _ take: @escaping Take) async throws -> [String] {
+    private func readPart(_ part: MailPart, _ depth: Int, onlyFiles: Bool = false, _ take: @escaping Take) async throws
+        -> [String]
+    {
         guard depth < Self.deepest else { return ["mails lie deeper than \(Self.deepest) within each other"] }
         if part.type.hasPrefix("multipart/") {
             let parts = part.parts
             // The same text in several forms, the plainest first. Some senders leave that one blank.
-            if part.type == "multipart/alternative",
-                let first = parts.first(where: { $0.type == "text/plain" && $0.content.contains { $0 > 0x20 } })
-                    ?? parts.last
-            {
-                return try await readPart(first, depth + 1, take)
-            }
+            let plainest: Int? =
+                parts.firstIndex { $0.type == "text/plain" && $0.content.contains { $0 > 0x20 } } ?? parts.indices.last
             var remarks: [String] = []
-            for part in parts { remarks += try await readPart(part, depth + 1, take) }
+            for (index, inner) in parts.enumerated() {
+                // Apple Mail puts the attachments into the form with HTML.
+                let isOtherForm: Bool = part.type == "multipart/alternative" && index != plainest
+                remarks += try await readPart(inner, depth + 1, onlyFiles: onlyFiles || isOtherForm, take)
+            }
             return remarks
         }
+        if onlyFiles, part.fileName == nil, !part.isAttachment { return [] }
         let isText = part.type == "text/plain" || part.type == "text/html"
         if isText, !part.isAttachment {
             let content = part.content
@@ -246,7 +257,9 @@ struct DocumentParser: Sendable {
             try Data(part.content).write(to: URL(filePath: path))
             var heading = [Block(level: 2, text: "Attachment \(name.isEmpty ? part.type : name)")]
             try await take(&heading)
-            let summary = try await parse(path, name: name, depth: depth + 1) { blocks in
+            let summary = try await parse(
+                path, name: name, depth: depth + 1, declared: part.type.hasPrefix("text/") ? part.encoding : nil
+            ) { blocks in
                 // The headings of the attachment stand below its own.
                 for index in blocks.indices { blocks[index].level = blocks[index].level.map { $0 + 2 } }
                 try await take(&blocks)

@@ -153,6 +153,10 @@ struct HTMLReader: BlockReader {
             if !isEnd, !isWhole, Self.raw.contains(name) { (state, buffer) = (.raw(name), []) }
             return
         }
+        // The mark of a footnote is no part of the word before it. A short word may be a unit, as in km².
+        if !isEnd, name == "a" && buffer.contains("noteref".utf8) || name == "sup" && endsWithLongWord {
+            add(0x20, into: &blocks)
+        }
         if Self.inline.contains(name) || name.isEmpty { return }
         // Chapters of e-books are XML, where `<script src="…"/>` is a whole element without an end tag.
         if isWhole, Self.raw.contains(name) || Self.open.contains(name) { return }
@@ -167,6 +171,8 @@ struct HTMLReader: BlockReader {
         }
         readElement(name, isEnd: isEnd, into: &blocks)
     }
+
+    private var endsWithLongWord: Bool { text.suffix(4).count { $0.isASCIILetter || $0 >= 0x80 } == 4 }
 
     private mutating func readElement(_ name: String, isEnd: Bool, into blocks: inout [Block]) {
         switch name {

@@ -5,8 +5,10 @@ struct MailPart {
     /// In their order; names in lower case, continued lines joined.
     private let headers: [(name: String, value: String)]
     let body: ArraySlice<UInt8>
+    private let isInDigest: Bool
 
-    init(_ bytes: ArraySlice<UInt8>) {
+    init(_ bytes: ArraySlice<UInt8>, isInDigest: Bool = false) {
+        self.isInDigest = isInDigest
         var headers: [(name: String, value: String)] = []
         var rest = bytes
         while !rest.isEmpty {
@@ -32,7 +34,7 @@ struct MailPart {
     /// The type in lower case, such as `text/plain`.
     var type: String {
         let type = headers.first { $0.name == "content-type" }?.value.prefix { $0 != ";" }.trimmed.lowercased()
-        return type.flatMap { $0.isEmpty ? nil : $0 } ?? "text/plain"
+        return type.flatMap { $0.isEmpty ? nil : $0 } ?? (isInDigest ? "message/rfc822" : "text/plain")
     }
 
     var fileName: String? {
@@ -65,6 +67,7 @@ struct MailPart {
         guard let boundary = parameter("boundary", of: "content-type"), !boundary.isEmpty else { return [] }
         let mark = Array("--\(boundary)".utf8)
         var parts: [MailPart] = []
+        let isDigest: Bool = type == "multipart/digest"
         var start: Int?
         var place = body.startIndex
         while place < body.endIndex {
@@ -73,33 +76,44 @@ struct MailPart {
             let end =
                 line.starts(with: mark) ? String(decoding: line.dropFirst(mark.count), as: UTF8.self).trimmed : nil
             if end == "" || end == "--" {
-                if let start { parts.append(MailPart(body[start..<max(start, place - 1)])) }
+                if let start { parts.append(MailPart(body[start..<max(start, place - 1)], isInDigest: isDigest)) }
                 start = min(line.endIndex + 1, body.endIndex)
                 if end == "--" { return parts }
             }
             place = line.endIndex + 1
         }
         // A mail that was cut off has no last boundary.
-        if let start { parts.append(MailPart(body[start...])) }
+        if let start { parts.append(MailPart(body[start...], isInDigest: isDigest)) }
         return parts
     }
 
     /// A value behind a header's first semicolon. Long ones are numbered, and may name their encoding (RFC 2231).
     private func parameter(_ wanted: String, of header: String) -> String? {
         guard let value = headers.first(where: { $0.name == header })?.value else { return nil }
-        var whole = ""
+        var whole: [UInt8] = []
+        var charset: String = "utf-8"
         for match in value.matches(of: /;\s*([A-Za-z0-9\-]+)(\*[0-9]*\*?)?\s*=\s*("(?:[^"\\]|\\.)*"|[^;\s]*)/) {
             guard match.output.1.lowercased() == wanted else { continue }
             var text = String(match.output.3)
             if text.first == "\"" { text = String(text.dropFirst().dropLast()).replacing(/\\(.)/) { $0.output.1 } }
             guard let star = match.output.2 else { return Self.decodingWords(of: text) }
-            if star.last == "*", text.contains("%") {
-                let quoted = text.split(separator: "'", maxSplits: 2, omittingEmptySubsequences: false).last ?? ""
-                text = quoted.removingPercentEncoding ?? String(quoted)
+            guard star.last == "*" else {
+                whole += text.utf8
+                continue
             }
-            whole += text
+            let pieces = text.split(separator: "'", maxSplits: 2, omittingEmptySubsequences: false)
+            if whole.isEmpty, pieces.count == 3 { (charset, text) = (String(pieces[0]), String(pieces[2])) }
+            whole += Self.unquoted(
+                ArraySlice(text.replacing("=", with: "%3D").replacing("%", with: "=").utf8), underscoreIsSpace: false)
         }
-        return whole.isEmpty ? nil : whole
+        return whole.isEmpty ? nil : Self.text(whole, in: charset)
+    }
+
+    private static func text(_ bytes: [UInt8], in charset: String) -> String {
+        guard !charset.isEmpty, let decoder = try? TextDecoder(TextEncoding(declared: charset)) else {
+            return UTF8Repair.text(bytes)
+        }
+        return String(decoding: decoder.decode(bytes, isLast: true), as: UTF8.self)
     }
 
     private static func decodingWords(of text: String) -> String {
@@ -113,11 +127,7 @@ struct MailPart {
                     isBase64
                     ? Data(base64Encoded: Data(coded), options: .ignoreUnknownCharacters).map { Array($0) } ?? coded
                     : unquoted(coded[...], underscoreIsSpace: true)
-                let name = String(match.output.1.prefix { $0 != "*" })
-                guard let decoder = try? TextDecoder(TextEncoding(declared: name)) else {
-                    return UTF8Repair.text(bytes)
-                }
-                return String(decoding: decoder.decode(bytes, isLast: true), as: UTF8.self)
+                return Self.text(bytes, in: String(match.output.1.prefix { $0 != "*" }))
             }
     }
 

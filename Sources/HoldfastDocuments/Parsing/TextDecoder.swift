@@ -31,6 +31,7 @@ final class TextDecoder {
         var text: [UInt8]
         if let converter {
             text = convert(bytes, converter)
+            if isLast { text += flush(converter) }
             if isLast, !kept.isEmpty { text += "\u{FFFD}".utf8 }
         } else {
             let rest = isLast ? 0 : UTF8Repair.cutOff(bytes)
@@ -43,6 +44,16 @@ final class TextDecoder {
             if text.starts(with: [0xEF, 0xBB, 0xBF]) { text.removeFirst(3) }
         }
         return text
+    }
+
+    /// Converters of Hebrew and Vietnamese hold a letter back, in case an accent follows.
+    private func flush(_ converter: iconv_t) -> [UInt8] {
+        [UInt8](unsafeUninitializedCapacity: 32) { output, count in
+            var to = UnsafeMutableRawPointer(output.baseAddress)?.assumingMemoryBound(to: CChar.self)
+            var room: Int = output.count
+            _ = iconv(converter, nil, nil, &to, &room)
+            count = output.count - room
+        }
     }
 
     private func convert(_ bytes: [UInt8], _ converter: iconv_t) -> [UInt8] {

@@ -40,6 +40,8 @@ struct ZipArchive {
         }
     }
 
+    var names: [String] { Array(entries.keys) }
+
     /// - Returns: nil if there is no such file.
     /// - Throws: ``DocumentError`` with `unreadable`.
     func content(of name: String) throws -> [UInt8]? {
