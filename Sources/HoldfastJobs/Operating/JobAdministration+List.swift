@@ -43,7 +43,7 @@ extension JobAdministration {
         let latest = now.microseconds - age.nanoseconds / 1000
         let wanted: Set<QueueName> = Set(queues)
         var jobs: [ListedJob] = []
-        for source in try await sources(queues, states) {
+        func collect(_ source: Source) async throws(JobsError) {
             var first = 0
             while jobs.count < limit {
                 let entries = try await entries(source, from: first)
@@ -54,6 +54,12 @@ extension JobAdministration {
                     if age == .zero || (job.since.map { $0.microseconds <= latest } ?? true) { jobs.append(job) }
                 }
             }
+        }
+        for source in try await sources(queues, states) { try await collect(source) }
+        guard jobs.count < limit, states.contains(.rateLimited) else { return jobs }
+        for use in try await limits() where use.waiting > 0 {
+            try await collect(
+                Source(key: "\(keys.prefix):rl:\(use.limit.key):rate_limited", state: .rateLimited, queue: nil))
         }
         return jobs
     }
@@ -71,19 +77,13 @@ extension JobAdministration {
         if queues.isEmpty {
             queues = try await JobsOverview.queueNames(client, keys: keys).compactMap { try? QueueName($0) }
         }
-        let sources: [Source] = queues.flatMap { queue in
+        return queues.flatMap { queue in
             states.filter { $0 != .rateLimited }.map { state in
                 let registry = RQKeys.Registry(rawValue: state == .started ? "wip" : state.rawValue) ?? .failed
                 let key: String = state == .queued ? keys.queue(queue) : keys.registry(registry, of: queue)
                 return Source(key: key, state: state, queue: queue)
             }
         }
-        guard states.contains(.rateLimited) else { return sources }
-        let full: [LimitUse] = try await limits().filter { $0.waiting > 0 }
-        return sources
-            + full.map {
-                Source(key: "\(keys.prefix):rl:\($0.limit.key):rate_limited", state: .rateLimited, queue: nil)
-            }
     }
 
     /// One page of ids, with their times if they are scheduled.

@@ -6,24 +6,45 @@ extension Worker {
     /// Repairs expired executions, moves scheduled jobs that are due into their queues, and cleans up. Any number of
     /// workers may do this at the same time.
     func maintain() async {
+        // A round over thousands of limits takes long, and must not delay repairs and scheduled jobs.
+        async let limits: Void = keepRefilling()
         // A burst has begun with a pass of its own.
-        if !configuration.burst { await maintainOnce() }
-        while !Task.isCancelled {
-            do { try await client.runtime.sleep(for: configuration.maintenanceInterval) } catch { return }
+        if !configuration.burst { await maintainQueues() }
+        while await pauseMaintenance() {
             state.withLock { $0.machine.returnStalled(client.runtime.now) }
             // Nothing else wakes the loop for paused queues, and for those beyond the watched ones.
             checkQueues()
-            await maintainOnce()
+            await maintainQueues()
         }
+        await limits
     }
 
     func maintainOnce() async {
+        await maintainQueues()
+        await maintainLimits()
+    }
+
+    private func keepRefilling() async {
+        if !configuration.burst { await maintainLimits() }
+        while await pauseMaintenance() { await maintainLimits() }
+    }
+
+    /// - Returns: false if the worker ends.
+    private func pauseMaintenance() async -> Bool {
+        try? await client.runtime.sleep(for: configuration.maintenanceInterval)
+        return !Task.isCancelled
+    }
+
+    private func maintainLimits() async {
+        do { try await refill() } catch { emit(.troubled(error)) }
+    }
+
+    private func maintainQueues() async {
         // A failure of one step must not skip the others.
         do { try await repair() } catch { emit(.troubled(error)) }
         do { try await promote() } catch { emit(.troubled(error)) }
         do { try await wakeDependents() } catch { emit(.troubled(error)) }
         do { try await settleBatches() } catch { emit(.troubled(error)) }
-        do { try await refill() } catch { emit(.troubled(error)) }
         do { try await sweep() } catch { emit(.troubled(error)) }
         do { try await returnLostTakes() } catch { emit(.troubled(error)) }
     }
