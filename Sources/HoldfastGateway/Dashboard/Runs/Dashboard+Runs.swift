@@ -39,14 +39,15 @@ extension Dashboard {
         for approval in open { cards.append(try await card(approval, call.caller)) }
 
         let timeline = RunTimeline(entries)
-        let steps = timeline.steps(of: run)
+        let newest: RunEntry? =
+            entries.count < Self.mostEntries ? entries.last : try await services.runs.newestEntry(of: id)
+        let isCut: Bool = newest?.number != entries.last?.number
+        // The end of a step may lie beyond the entries that were read.
+        let steps = timeline.steps(of: run).filter { !isCut || $0.ended != nil }
         let pages = max(1, (steps.count + Self.stepsOnPage - 1) / Self.stepsOnPage)
         let number = min(call.integer("page") ?? pages, pages)
         let shown = steps.dropFirst((number - 1) * Self.stepsOnPage).prefix(Self.stepsOnPage)
         let now = services.runtime.wallTime
-        let newest: RunEntry? =
-            entries.count < Self.mostEntries ? entries.last : try await services.runs.newestEntry(of: id)
-        let isCut: Bool = newest?.number != entries.last?.number
         let end: RunEnd? = isCut ? try await services.runs.end(of: id) : timeline.end
         let last = run.status.isOver ? newest?.at ?? run.updated : max(now, newest?.at ?? now)
         let view = StepView(run: id, start: run.created, end: last)
@@ -56,7 +57,7 @@ extension Dashboard {
         }
         return Page(
             .runs, open.isEmpty ? run.status.tone : .wait,
-            Self.headline(run, isCut ? nil : steps.last { $0.ended == nil }, questions: open.count, end),
+            Self.headline(run, steps.last { $0.ended == nil }, questions: open.count, end),
             refresh: run.status.isOver ? 10 : 1,
             """
             \(Self.facts(run, view, task: entries))
