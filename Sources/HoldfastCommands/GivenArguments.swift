@@ -31,7 +31,7 @@ enum GivenArguments {
     static func prepared(_ arguments: [String]) throws(CommandFailure) -> [String] {
         let end = arguments.firstIndex(of: "--") ?? arguments.count
         let own = try arguments[..<end].map { argument throws(CommandFailure) in try meant(argument) }
-        if own.first == LockCommand.configuration.commandName { try refuseCommand(in: own) }
+        try refuseCommand(in: own)
         var arguments = EnqueueCommand.marking(own + arguments[end...])
         if arguments.first == LockCommand.configuration.commandName, let end = arguments.firstIndex(of: "--") {
             arguments = Array(arguments.prefix(end + 2))
@@ -44,13 +44,22 @@ enum GivenArguments {
         return arguments
     }
 
+    /// The commands that run another one, with their options that take no value.
+    private static let switches: [String: [String]] = [
+        "lock": ["--shared"], "enqueue": ["--wait", "--adopt", "--or-failed", "--at-front", "--json", "--quiet"],
+    ]
+
     /// In `holdfast lock disk df -h` the parser would see a request for help, and end with success.
     private static func refuseCommand(in words: [String]) throws(CommandFailure) {
-        guard let flag = words.firstIndex(where: ["-h", "-help", "--help", "--version"].contains) else { return }
+        guard let switches = switches[words.first ?? ""],
+            let flag = words.firstIndex(where: ["-h", "--version"].contains)
+        else { return }
         let names: [String] = zip(words, words[1..<flag]).filter { before, word in
-            !word.hasPrefix("-") && (!before.hasPrefix("--") || before.contains("=") || before == "--shared")
+            !word.hasPrefix("-") && (!before.hasPrefix("--") || before.contains("=") || switches.contains(before))
         }.map(\.1)
-        if names.count > 1 { throw CommandFailure("put -- in front of the command '\(names[1])'", code: .usage) }
+        if names.count > 1 {
+            throw CommandFailure("put -- in front of the command '\(names[1])', or see --help", code: .usage)
+        }
     }
 
     /// An argument of this program as its user means it.

@@ -188,6 +188,7 @@ import Testing
 
     @Test(arguments: [
         "lock b rsync -avh a b", "lock b --wait 1s df -h", "lock --shared b git --version", "verify -html x",
+        "enqueue q --wait df -h",
     ])
     func aMisplacedWordIsNotTakenForAWishForHelp(_ line: String) throws {
         #expect(throws: CommandFailure.self) { try GivenArguments.prepared(line.components(separatedBy: " ")) }
