@@ -291,6 +291,10 @@ import Testing
 
     @Test func aCallIsOneCallIfItComesTwiceOrChangesItsId() throws {
         let twice = (0...1).map { Self.call(#""index":\#($0),"id":"a","#, "pay", #"{"n":1}"#) }
+        let pairs = [#"{\"n\":1}"#, #"{\"n\":2}"#, #"{\"n\": 1}"#, #"{\"n\": 2}"#].enumerated().map {
+            Self.call(#""index":\#($0),"id":"a","#, "pay", "\"\($1)\"")
+        }
+        #expect(try assembled(pairs).calls.map(\.arguments) == [#"{"n":1}"#, #"{"n":2}"#])
         let renamed = [Self.call(#""id":"a","#, "pay", #""""#), Self.call(#""id":"b","#, "", #"{"n":1}"#)]
         for deltas in [twice, renamed] { #expect(try assembled(deltas).calls.map(\.arguments) == [#"{"n":1}"#]) }
     }

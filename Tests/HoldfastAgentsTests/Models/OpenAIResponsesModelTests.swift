@@ -190,7 +190,10 @@ import Testing
     }
 
     @Test func commentaryIsNoPartOfTheFinalAnswer() throws {
-        let answer = Self.answer([Self.said, Self.said.adding(["phase": "final_answer"])])
-        #expect(try ResponsesAnswer(model: "gpt").response(answer.bytes).text == "I move them.")
+        let final = Self.said.adding(["phase": "final_answer", "content": [["text": "Paid."]]])
+        let blank = final.adding(["content": [["text": ""]]])
+        for (items, text) in [([Self.said, final, final], "Paid."), ([Self.said, blank], "I move them.")] {
+            #expect(try ResponsesAnswer(model: "gpt").response(Self.answer(items).bytes).text == text)
+        }
     }
 }

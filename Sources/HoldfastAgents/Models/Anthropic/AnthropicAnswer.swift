@@ -92,8 +92,8 @@ struct AnthropicAnswer: AnswerAssembler {
     ) throws(ModelError) -> ModelResponse {
         func tokens(_ name: String) -> Int { TokenUsage.count(usage[name]) }
         let texts = content.filter { $0["type"] == "text" }.compactMap { $0["text"]?.string }
-        // The API sends blank texts, and refuses to get them back.
-        let kept = content.filter { $0["type"] != "text" || $0["text"]?.string?.allSatisfy(\.isWhitespace) == false }
+        // The API sends empty texts, and refuses to get them back. White space between signed thoughts must stay.
+        let kept = content.filter { $0["type"] != "text" || $0["text"]?.string?.isEmpty == false }
         let calls = try AnswerItems(api: Self.api, model: model).calls(in: kept, Self.call)
         let reason = try Self.reason(stop["stop_reason"]?.string, hasCalls: !calls.isEmpty)
         var text = texts.isEmpty ? nil : texts.joined()

@@ -72,9 +72,9 @@ struct AnthropicWire {
         }
     }
 
-    /// The API refuses empty texts.
+    /// The API refuses blank texts.
     private static func text(_ text: String) -> JSONValue? {
-        if text.isEmpty { return nil }
+        if text.allSatisfy(\.isWhitespace) { return nil }
         return ["type": "text", "text": .string(text)]
     }
 

@@ -55,10 +55,7 @@ struct ResponsesAnswer: AnswerAssembler {
         let usage = TokenUsage(
             input: TokenUsage.count(root["usage"]?["input_tokens"]),
             output: TokenUsage.count(root["usage"]?["output_tokens"]))
-        let messages: [JSONValue] = items.filter { $0["type"] == "message" }
-        // Commentary before the final answer often says the same.
-        let final: [JSONValue] = messages.filter { $0["phase"] == "final_answer" }
-        let parts = (final.isEmpty ? messages : final).flatMap { $0["content"]?.array ?? [] }
+        let parts = Self.parts(ofMessagesIn: items)
         let refusals = parts.compactMap { $0["refusal"]?.string }
         if !refusals.isEmpty {
             return ModelResponse(text: refusals.joined(), finishReason: .contentFilter, usage: usage)
@@ -73,6 +70,18 @@ struct ResponsesAnswer: AnswerAssembler {
         return ModelResponse(
             text: texts.isEmpty ? nil : texts.joined(), calls: calls,
             finishReason: try Self.reason(root, hasCalls: !calls.isEmpty), usage: usage)
+    }
+
+    /// Models may say the same twice, or as commentary and then as the final answer, which may also be blank.
+    private static func parts(ofMessagesIn items: [JSONValue]) -> [JSONValue] {
+        let messages: [JSONValue] = items.filter { $0["type"] == "message" }
+        let final: [JSONValue] = messages.filter { message in
+            let texts: [String] =
+                message["content"]?.array?.compactMap { $0["text"]?.string ?? $0["refusal"]?.string } ?? []
+            return message["phase"] == "final_answer" && !texts.joined().allSatisfy(\.isWhitespace)
+        }
+        let contents: [[JSONValue]] = (final.isEmpty ? messages : final).map { $0["content"]?.array ?? [] }
+        return zip(contents, [[]] + contents).flatMap { content, before in content == before ? [] : content }
     }
 
     private static func call(_ item: JSONValue) throws(ModelError) -> ToolCall? {
@@ -96,5 +105,4 @@ struct ResponsesAnswer: AnswerAssembler {
         default: throw .malformedAnswer("the model stopped before the end of its answer (\(reason))")
         }
     }
-
 }

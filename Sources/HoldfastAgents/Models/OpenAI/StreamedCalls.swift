@@ -81,16 +81,16 @@ struct StreamedCalls {
             ($0.element.index ?? 0, $0.offset) < ($1.element.index ?? 0, $1.offset)
         }
         var ids: Set<String> = []
+        var seen: Set<JSONValue> = []
         var complete: [ToolCall] = []
         for (place, call) in sorted.map(\.element).enumerated() {
             guard !call.name.isEmpty else { throw .malformedAnswer("tool call \(place) names no function") }
             // LocalAI sends a call a second time, under the next index.
             let arguments: String = call.arguments.isEmpty ? "{}" : call.arguments
-            if ids.contains(call.id),
-                complete.contains(where: { $0.id == call.id && $0.tool == call.name && $0.arguments == arguments })
-            {
-                continue
-            }
+            let whole: JSONValue = [
+                .string(call.id), .string(call.name), (try? JSONValue(text: arguments)) ?? .string(arguments),
+            ]
+            guard call.id.isEmpty || seen.insert(whole).inserted else { continue }
             // A result refers to its call by the id, so two calls must not share one.
             let id = call.id.isEmpty || !ids.insert(call.id).inserted ? "call_\(place)" : call.id
             var made = ToolCall(id: id, tool: call.name, arguments: arguments)
