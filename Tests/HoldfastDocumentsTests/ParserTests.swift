@@ -292,7 +292,7 @@ import Testing
     }
 
     @Test(arguments: [7, 1024, 100_000]) func aSentenceWithFromBeginsNoMail(pieceSize: Int) {
-        let mails = (0..<60).map { "Subject: \($0)\n\nFrom now on\nwe walk.\n" }
+        let mails = (0..<60).map { "Subject: \($0)\n\nFrom now on\nhttp://a.example/ counts.\n" }
         let bytes = Array(mails.map { "From a\n" + $0 }.joined().utf8)
         var mailbox = MailboxSplitter()
         var found = stride(from: 0, to: bytes.count, by: pieceSize).flatMap {
@@ -303,13 +303,23 @@ import Testing
     }
 
     @Test func theMarkOfAFootnoteIsNoPartOfItsWord() async throws {
-        let page = #"Ulm<a epub:type="noteref">1</a> Basel<sup>2</sup> 3 km<sup>2</sup>"#
-        #expect(try await parse(Array(page.utf8), "a.html").0.map(\.text) == ["Ulm 1 Basel 2 3 km2"])
+        let page = #"Ulm<a epub:type="noteref">1</a> Basel<sup>2</sup> 3 km<sup>2</sup> км<sup>2</sup>"#
+        #expect(try await parse(Array(page.utf8), "a.html").0.map(\.text) == ["Ulm 1 Basel 2 3 km2 км2"])
     }
 
     @Test func anArchiveIsNotTakenForADocumentWithinIt() async throws {
         let archive = SampleFiles.archive([("password/a.pdf", "%PDF-1.4 endobj")])
         let error = await #expect(throws: DocumentError.self) { try await parse(archive, "a.zip") }
         #expect(error?.message.contains("unpack it") == true)
+    }
+
+    @Test(arguments: [
+        (multipart("alternative", "Content-Type: text/html\n\nLunch", "Content-Type: text/calendar\n\nBEGIN"), "Lunch"),
+        ("Content-Type: text/plain; charset=iso-8859-2\n\nŁódź", "Łódź"),
+        ("Content-Type: text/plain; charset=iso-8859-15\nContent-Disposition: attachment\n\nMärz", "März"),
+        ("Content-Type: text/plain; format=flowed; delsp=yes\n\n会 \r\n議 a  \nb", "会議 a b"),
+    ])
+    func theTextOfAMailIsFound(_ mail: String, _ text: String) async throws {
+        #expect(try await parse(Array(mail.utf8), "a.eml").0.last?.text == text)
     }
 }

@@ -37,6 +37,15 @@ extension Parser {
             return nil
         },
         Parser("mail", [mail], mail),
+        Parser(
+            "mailbox",
+            ["From a\nTo: b\n\nFrom now on\n\nFrom - Mon Jan  5 10:00:00 2026\n" + String(repeating: "x\n", count: 520)]
+        ) { bytes in
+            differs(bytes) { pieces in
+                var mailbox = MailboxSplitter()
+                return pieces.flatMap { mailbox.add(Array($0)) } + mailbox.add([], isLast: true)
+            }
+        },
     ]
 
     /// Passages are what is found, so each must fit, and none may be empty.
@@ -96,7 +105,7 @@ extension Parser {
             if depth < 8, part.type.hasPrefix("multipart/") {
                 for part in part.parts { read(part, depth: depth + 1) }
             } else {
-                _ = part.content
+                _ = part.unwrappedContent
             }
         }
         read(MailPart(bytes[...]), depth: 0)

@@ -68,7 +68,7 @@ struct DocumentParser: Sendable {
     private func encoding(of head: [UInt8], declared: TextEncoding? = nil) async throws -> TextEncoding? {
         if let marked = TextEncoding(markOf: head) { return marked }
         // Mail programs declare ASCII or UTF-8 for files that they have not looked at.
-        if let declared, declared != .utf8 { return declared }
+        if let declared, declared != .utf8 { return declared.corrected(for: head) }
         if head.contains(0) {
             // Logs have zeros where a machine has crashed, and exports where fields have a fixed width.
             let isText = !head.contains { (0x01...0x08).contains($0) || (0x0E...0x1A).contains($0) }
@@ -220,7 +220,9 @@ struct DocumentParser: Sendable {
             let parts = part.parts
             // The same text in several forms, the plainest first. Some senders leave that one blank.
             let plainest: Int? =
-                parts.firstIndex { $0.type == "text/plain" && $0.content.contains { $0 > 0x20 } } ?? parts.indices.last
+                parts.firstIndex { $0.type == "text/plain" && $0.content.contains { $0 > 0x20 } } ?? parts.lastIndex {
+                    $0.type == "text/html" || $0.type.hasPrefix("multipart/")
+                } ?? parts.indices.last
             var remarks: [String] = []
             for (index, inner) in parts.enumerated() {
                 // Apple Mail puts the attachments into the form with HTML.
@@ -232,8 +234,8 @@ struct DocumentParser: Sendable {
         if onlyFiles, part.fileName == nil, !part.isAttachment { return [] }
         let isText = part.type == "text/plain" || part.type == "text/html"
         if isText, !part.isAttachment {
-            let content = part.content
-            var encoding = part.encoding
+            let content = part.unwrappedContent
+            var encoding = part.encoding?.corrected(for: content)
             if encoding == nil { encoding = try await self.encoding(of: content) }
             let source = ByteSource.bytes(content)
             _ =

@@ -172,7 +172,9 @@ struct HTMLReader: BlockReader {
         readElement(name, isEnd: isEnd, into: &blocks)
     }
 
-    private var endsWithLongWord: Bool { text.suffix(4).count { $0.isASCIILetter || $0 >= 0x80 } == 4 }
+    private var endsWithLongWord: Bool {
+        String(decoding: text.suffix(16), as: UTF8.self).suffix(3).count { $0.isLetter || $0.isNumber } == 3
+    }
 
     private mutating func readElement(_ name: String, isEnd: Bool, into blocks: inout [Block]) {
         switch name {

@@ -62,6 +62,12 @@ struct MailPart {
         }
     }
 
+    /// The content without the line ends that a sender has put within words (RFC 3676).
+    var unwrappedContent: [UInt8] {
+        guard parameter("delsp", of: "content-type")?.lowercased() == "yes" else { return content }
+        return content.replacing(" \r\n".utf8, with: []).replacing(" \n".utf8, with: [])
+    }
+
     /// The parts of a body whose type begins with `multipart/`.
     var parts: [MailPart] {
         guard let boundary = parameter("boundary", of: "content-type"), !boundary.isEmpty else { return [] }

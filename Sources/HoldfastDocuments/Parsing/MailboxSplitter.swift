@@ -1,7 +1,7 @@
 /// Finds the mails in the pieces of a mailbox. Each follows a line that begins with `From `.
 struct MailboxSplitter {
     private static let mark: [UInt8] = Array("\nFrom ".utf8)
-    /// Enough bytes for such a line and the name of a header.
+    /// Enough bytes for such a line and the first headers.
     private static let lookAhead: Int = 1024
 
     /// The bytes of the mail that has not ended yet.
@@ -13,7 +13,9 @@ struct MailboxSplitter {
         rest += piece
         let end: Int = isLast ? rest.count : max(searched, rest.count - Self.lookAhead)
         var starts: [Int] = [0]
-        while let next = rest[searched...].firstRange(of: Self.mark)?.lowerBound, next < end {
+        while let next = rest[searched..<min(rest.count, end + Self.mark.count)].firstRange(of: Self.mark)?.lowerBound,
+            next < end
+        {
             searched = next + 1
             if Self.beginsMail(rest[searched...].prefix(Self.lookAhead)) { starts.append(searched) }
         }
@@ -25,12 +27,17 @@ struct MailboxSplitter {
         return mails.filter { !$0.isEmpty }
     }
 
-    /// Not all programs escape a sentence that begins with "From", so a header must follow.
+    /// Not all programs escape a sentence that begins with "From", so a mail needs a usual header, or a
+    /// full date in that line.
     private static func beginsMail(_ bytes: ArraySlice<UInt8>) -> Bool {
-        let line: ArraySlice<UInt8> = afterFirstLine(bytes)
-        let name: ArraySlice<UInt8> = line.prefix { $0.isASCIIWord || "-_".utf8.contains($0) }
-        return !name.isEmpty && line.dropFirst(name.count).first == UInt8(ascii: ":")
-            || line.starts(with: ">From ".utf8)
+        let line: String = String(decoding: bytes.prefix { $0 != 0x0A }, as: UTF8.self)
+        if line.contains(/[A-Z][a-z]{2} +\d\d? \d\d:\d\d.* \d{4}/) { return true }
+        let next: Int = bytes.firstRange(of: mark)?.lowerBound ?? bytes.endIndex
+        let mail: MailPart = MailPart(afterFirstLine(bytes[..<next]))
+        return [
+            "from", "to", "subject", "date", "received", "return-path", "delivered-to", "message-id",
+            "x-mozilla-status",
+        ].contains { mail.header($0) != nil }
     }
 
     private static func afterFirstLine(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {

@@ -19,6 +19,11 @@ enum TextEncoding: Sendable, Hashable {
         }
     }
 
+    /// A declaration may be wrong, but other encodings hardly ever look like characters of UTF-8 beyond ASCII.
+    func corrected(for bytes: [UInt8]) -> TextEncoding {
+        bytes.dropLast(UTF8Repair.cutOff(bytes)).contains { $0 >= 0x80 } && Self.isUTF8(bytes) ? .utf8 : self
+    }
+
     /// Whether this machine can read it.
     var isKnown: Bool { (try? TextDecoder(self)) != nil }
 
