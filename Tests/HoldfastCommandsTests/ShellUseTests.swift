@@ -205,8 +205,13 @@ import Testing
         #expect(try await command.end().status == .exited(130))
     }
 
-    @Test func nobodyWaitsForAResultThatIsNotKept() async throws {
-        let outcome = try await holdfast(["enqueue", "q", "f", "--wait", "--result-ttl", "0"])
-        #expect(outcome.status == .exited(2) && outcome.error.contains("--result-ttl 0"))
+    @Test func aResultIsKeptLongEnoughForItsWaiter() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let outcome = try await shell(
+                """
+                "$HF" worker q --max-jobs 1 --quiet & "$HF" enqueue q holdfast.echo 7 --wait --result-ttl 0; wait
+                """, cluster)
+            #expect(outcome.output == "7\n", "\(outcome)")
+        }
     }
 }

@@ -33,6 +33,7 @@ enum Points {
 
     /// Those to which a program comes, and no worker.
     static let ofPrograms = [programBegun, programEffected]
+
     static func reached(by workload: Workload.Kind) -> [String] {
         let ofLocks: [String] = [asking, confirming, granted]
         return switch workload {

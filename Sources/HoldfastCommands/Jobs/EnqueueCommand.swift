@@ -44,7 +44,7 @@ struct EnqueueCommand: AsyncParsableCommand {
     @OptionGroup var enqueue: EnqueueOptions
     @OptionGroup var limits: LimitOptions
 
-    @Flag(help: "Wait for the result and print it.")
+    @Flag(help: "Wait for the result and print it. With --result-ttl 0, the result is kept for 10 s.")
     var wait = false
 
     @Option(help: ArgumentHelp("How long --wait waits.", valueName: "time"))
@@ -90,9 +90,6 @@ struct EnqueueCommand: AsyncParsableCommand {
         if function == nil, wordsBehind.isEmpty {
             throw ValidationError("Give a function, or a command after --.")
         }
-        if wait, enqueue.resultTtl?.duration == .zero {
-            throw ValidationError("--wait needs the result, which --result-ttl 0 does not keep: give a longer time.")
-        }
     }
 
     private func payload() throws -> JobPayload {
@@ -112,6 +109,8 @@ struct EnqueueCommand: AsyncParsableCommand {
         let payload = try payload()
         var options = try enqueue.options()
         options.limit = limits.value
+        // Without a record, a success would look like a job that does not exist.
+        if wait, enqueue.resultTtl?.duration == .zero { options.resultTTL = .span(.seconds(10)) }
         let job = NewJob(payload, options: options)
         let name = try QueueName(queue)
         try await connection.withJobsClient { client in

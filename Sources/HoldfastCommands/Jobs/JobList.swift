@@ -79,7 +79,6 @@ struct JobList: AsyncParsableCommand {
         for line in table.lines(Palette(for: .standard)) { try Output.standard.line(line) }
         if jobs.count > limit { try output.remark("there are more: see --limit") }
     }
-
 }
 
 extension String {
