@@ -23,6 +23,7 @@ import Testing
             let link = try await FaultyLink.start(server.port, on: group, runtime: LiveRuntime())
             var configuration = try RedisConfiguration(url: "redis://127.0.0.1:\(link.port)")
             configuration.commandTimeout = .milliseconds(500)
+            configuration.connectTimeout = .seconds(1)
             let direct = RedisClient(try RedisConfiguration(url: "redis://127.0.0.1:\(server.port)"))
             let bench = Bench(link: link, client: RedisClient(configuration), direct: direct)
             func close() async throws {
@@ -150,6 +151,8 @@ import Testing
             let thief = ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
                 .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             try await bench.link.set(LinkFault(kind: .refuse))
+            // It would reconnect to the thief, and that connection would keep the port in use.
+            await bench.client.close()
             await #expect(throws: IOError.self) {
                 try await thief.bind(host: "127.0.0.1", port: bench.link.port).get().close()
             }

@@ -164,10 +164,10 @@ import Testing
         try await withInjector(FaultSpec(.refuse, on: .majority, .at([.zero]))) { bench in
             let link = bench.links.link(FaultPlan.Link(worker: 0, node: 0))
             async let run: Void = bench.injector.run()
-            try await eventually { await link.isRefusing() }
             link.reserve.release()
             var thief: (any Channel)?
-            // The port is in use until the last of the link's connections has ended.
+            // The port is in use until the link refuses. A connection that probes for that moment can hang for a
+            // second, which is longer than the fault.
             try await eventually {
                 thief = try? await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
                     .bind(host: "127.0.0.1", port: link.port).get()
