@@ -45,10 +45,9 @@ chaos-long: setup ## the same over many seeds, for hours
 	@scripts/chaos.sh long
 
 test: setup ## build and run every test; says at the end how many ran
-	@$(MAKE) --no-print-directory --jobs=2 test-programs test-packages
 	@scripts/test.sh
 
-# Side by side, because each leaves a processor idle at times.
+# scripts/test.sh makes these side by side, because each leaves a processor idle at times.
 .PHONY: test-programs test-packages
 test-programs:
 	$(SWIFT) build --build-tests

@@ -19,9 +19,11 @@ short+='|HoldfastLocksTests\.(LockNodeTests|ForgetIdleTests|SharedLockTests|Sema
 short+='|HoldfastJobsTests\.(ScriptTests|CompletionTests|TakeTests|LimitTests|UniqueTests|GroupTests|QueueTests)'
 short+='|HoldfastCommandsTests\.ShellUseTests/theDocumentedRightsAreEnough\(\)'
 short+='|HoldfastAgentsTests\.RunStoreTests|HoldfastChaosTests\.InjectorTests/aCutTakesTheNewestWritesOfANode\(\))/'
+# Most tests wait for servers, so two versions at a time take little longer than one. The short battery runs beside other
+# tests, and leaves the processors to them.
 case "$battery" in
-    short) filter="$short" ;;
-    all) filter='^Holdfast(Redis|RedisTLS|Locks|Resources|Jobs|Agents)Tests\.' ;;
+    short) filter="$short" together=1 ;;
+    all) filter='^Holdfast(Redis|RedisTLS|Locks|Resources|Jobs|Agents)Tests\.' together=2 ;;
     *)
         echo "other-servers.sh: short or all, not $battery" >&2
         exit 2
@@ -68,12 +70,11 @@ judge() { # server program: prints one line, and after a failure what went wrong
     fi
 }
 
-# Most tests wait for servers: two versions at a time take little longer than one.
 status=0 running=()
 for program in "${programs[@]}"; do
     judge "$program" &
     running+=($!)
-    if ((${#running[@]} == 2)); then
+    if ((${#running[@]} == together)); then
         wait "${running[0]}" || status=1
         running=("${running[@]:1}")
     fi

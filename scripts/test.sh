@@ -7,17 +7,13 @@ swift="${SWIFT:-swift}"
 # Tests start Python hundreds of times. It compiles each module once, and keeps the result out of the sources.
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=
 
-# The protocol is checked first. Not when a part of the tests is asked for.
+# The model and the chaos battery run before the tests, unless a part of the tests is asked for.
 if (($# == 0)); then
+    make --no-print-directory --jobs=2 test-programs test-packages
     docs/model/run.sh --short
-fi
-
-"$swift" build --build-tests
-
-# The battery before the tests, whose summary is the last that is said.
-if (($# == 0)); then
     scripts/chaos.sh smoke --quiet
-    scripts/other-servers.sh short
+else
+    "$swift" build --build-tests
 fi
 
 output="$(mktemp -d)"
@@ -29,7 +25,7 @@ tests="$("$swift" build --show-bin-path)/holdfastPackageTests.xctest"
 lane() {
     local name="$1" status=0
     shift
-    "$tests" --testing-library swift-testing --no-parallel "$@" 2>&1 | tee "$output/$name" || status=$?
+    "$tests" --testing-library swift-testing --no-parallel "$@" 2>&1 | tee "$output/lane-$name" || status=$?
     return "$status"
 }
 
@@ -50,8 +46,13 @@ if (($# == 0)); then
         jobs+=($!)
         taken+="$modules|"
     done
+    set -m
+    scripts/other-servers.sh short >"$output/servers" 2>&1 &
+    set +m
+    jobs+=($!)
     lane "${#jobs[@]}" --skip "^(${taken%|})\." || status=$?
     for job in "${jobs[@]}"; do wait "$job" || status=$?; done
+    cat "$output/servers"
 else
     lane 0 "$@" || status=$?
 fi
@@ -60,7 +61,7 @@ fi
 awk '
     / recorded an issue /   { lines = 12; if (!found++) print "\nFailures:" }
     / recorded an issue / || lines > 0 && !/(Test|Suite) .*(started|passed|failed)/ { print; lines--; next }
-    { lines = 0 }' "$output"/*
+    { lines = 0 }' "$output"/lane-*
 
 # "Test run with 12 tests in 3 suites passed after 4.5 seconds": one line of all lanes' numbers.
 awk -v status="$status" '
@@ -88,4 +89,4 @@ awk -v status="$status" '
             status == 0 ? "passed" : "failed", seconds
         print issues ? " with " issues " issues." : "."
         exit status
-    }' "$output"/*
+    }' "$output"/lane-*
