@@ -6,6 +6,8 @@ public struct ServerSentEventDecoder: Sendable {
         public var description: String { "a server-sent event is longer than \(limit) bytes" }
     }
 
+    /// Whether `error: TEXT` is read as an event named `error`. Older versions of llama.cpp send that field.
+    package var readsErrorField: Bool = false
     private let limit: Int
     private var line: [UInt8] = []
     private var endedWithCarriageReturn = false
@@ -53,6 +55,7 @@ public struct ServerSentEventDecoder: Sendable {
         switch text[..<colon] {
         case "event": event = String(Substring(value))
         case "data": data.append(String(Substring(value)))
+        case "error" where readsErrorField: (event, data) = ("error", [String(Substring(value))])
         case "id" where !value.contains(0): id = String(Substring(value))
         default: size -= text.utf8.count  // comments, `retry` and unknown fields are not kept
         }

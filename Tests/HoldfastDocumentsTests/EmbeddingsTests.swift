@@ -71,4 +71,18 @@ import Testing
             #expect(vectors == [[1, 1], [0, 1], [0, 1], [1, 1]] && requests.all.count == 4)
         }
     }
+
+    @Test func repeatedIndicesKeepTheOrder() async throws {
+        try await LocalHTTPServer.run { _, responder in
+            let items = (0..<3).map { #"{"index": \#($0 % 2), "embedding": [\#($0)]}"# }
+            try await responder.answer(200, [], #"{"data": [\#(items.joined(separator: ","))]}"#)
+        } _: { server in
+            let client = HTTPClient()
+            let vectors = try await OpenAIEmbeddings(name: "m", baseURL: server.url, client: client).vectors(for: [
+                "a", "b", "c",
+            ])
+            #expect(vectors == [[0], [1], [2]])
+            await client.close()
+        }
+    }
 }

@@ -55,11 +55,10 @@ public struct OpenAIEmbeddings: EmbeddingModel {
 
     /// - Returns: nil if one of the texts is too long for the model, or they are too many for its server.
     private func answer(for texts: [String]) async throws(DocumentError) -> [[Float]]? {
-        var request = HTTPRequest.toModel(
+        let request = HTTPRequest.toModel(
             baseURL, "/embeddings", OpenAIDialect(baseURL: baseURL).authorize([:], key),
             ["model": .string(name), "input": .array(texts.map(JSONValue.string))], streams: false,
             silence: .seconds(600))
-        request.bodyLimit = 256 << 20
         var pause = Duration.milliseconds(250)
         for attempt in 1... {
             var trouble = ""
@@ -108,7 +107,9 @@ public struct OpenAIEmbeddings: EmbeddingModel {
             throw DocumentError(
                 .service, "the answer of the embedding model \(name) cannot be read: \(key?.redacted(text) ?? text)")
         }
-        let vectors = answer.data.sorted { $0.index ?? 0 < $1.index ?? 0 }.map(\.embedding)
+        // LiteLLM keeps the order but repeats indices when a part of the answer comes from its cache.
+        let isNumbered: Bool = Set(answer.data.map { $0.index ?? 0 }).count == answer.data.count
+        let vectors = (isNumbered ? answer.data.sorted { $0.index ?? 0 < $1.index ?? 0 } : answer.data).map(\.embedding)
         guard vectors.count == count, let length = vectors.first?.count, length > 0,
             vectors.allSatisfy({ $0.count == length })
         else {

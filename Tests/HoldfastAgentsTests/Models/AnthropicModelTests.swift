@@ -231,4 +231,16 @@ import Testing
             }
         }
     }
+
+    @Test func thoughtsOfAnotherConversationAreLeftOutOnce() async throws {
+        let refusal = PlayedServer.sends(400, #"{"error":{"message":"Invalid `signature` in `thinking` block."}}"#)
+        try await PlayedServer.run([PlayedServer.streams(Self.stream), refusal, refusal]) { url, client, log in
+            let model = AnthropicModel(name: "claude", baseURL: url, client: client)
+            let messages = try await model.complete(ModelRequest(messages: Self.question)).continued(
+                Self.question, ["a", "b"])
+            await #expect(throws: ModelError.self) { try await model.complete(ModelRequest(messages: messages)) }
+            #expect(log.all.map { $0.contains("c2ln") } == [false, true, false])
+            #expect(log.all.last?.contains("I move them.") == true)
+        }
+    }
 }

@@ -140,12 +140,12 @@ import Testing
         #expect(responses["input"]?[0]?["arguments"] == .string(sent))
     }
 
-    /// Ollama, LM Studio and OpenAI refuse null, and a thread with an empty answer could never go on.
+    /// Ollama, LM Studio and OpenAI refuse null. Mistral and Kimi refuse an answer with neither a text nor a call.
     @Test func anAnswerWithoutTextGoesBackWithAnEmptyOne() {
         let call = ToolCall(id: "a", tool: "move", arguments: "{}")
         let request = ModelRequest(messages: [.assistant(text: nil, calls: [call]), .assistant(text: nil, calls: [])])
         let body = OpenAIWire.body(request, model: "m", streams: false, OpenAIDialect(baseURL: "http://h/v1"))
-        #expect(body["messages"]?.array?.map { $0["content"] } == ["", ""])
+        #expect(body["messages"]?.array?.map { $0["content"] } == [""])
     }
 
     /// Ollama, vLLM and llama-server would let the model write nothing but the last answer, and Gemini refuses both.
@@ -209,6 +209,8 @@ import Testing
         "prompt is too long: 213462 tokens > 200000 maximum",
         "The input token count (1196265) exceeds the maximum number of tokens allowed (1048575).",
         "This model's maximum prompt length is 131072 but the request contains 537812 tokens",
+        "The decoder prompt (length 5951) is longer than the maximum model length of 4096.",
+        "Limit 6000, Requested 14810, please reduce your message size and try again.",
         "Input is too long for requested model.", "Please reduce the length of the messages or completion.",
     ])
     func aConversationThatIsTooLongIsNotSentAgain(_ message: String) {
@@ -317,5 +319,20 @@ import Testing
             #expect(log.all.map { $0.contains(#""reasoning_content":" ""#) } == [false, true, true])
             #expect(waits.all == ["39.0 seconds"])
         }
+    }
+
+    @Test(arguments: [["{}", "{", #""n":1}"#], [#"{"n""#, ":1}", #"{"n": 1}"#], [#"{"n":1}"#, "{}"]])
+    func placeholdersAndRepetitionsAreNoArguments(_ pieces: [String]) throws {
+        let deltas = pieces.map { Self.call(#""index":0,"id":"a","#, "move", JSONValue.string($0).text) }
+        let response = try assembled(deltas + [Self.call(#""index":0,"#, "move", #""""#)])
+        #expect(response.calls.map(\.arguments) == [#"{"n":1}"#])
+    }
+
+    @Test(arguments: ["", "Let me"]) func liteLLMsThoughtsAreJoined(_ repeated: String) throws {
+        let deltas = [("Let", ""), (" me", ""), (repeated, "S")].map {
+            #"{"thinking_blocks":[{"type":"thinking","thinking":"\#($0)","signature":"\#($1)"}]}"#
+        }
+        let echo = try assembled(deltas + [Self.call("", "move", "{}")]).calls.first?.echo
+        #expect(echo?["message"]?["thinking_blocks"] == [["type": "thinking", "thinking": "Let me", "signature": "S"]])
     }
 }

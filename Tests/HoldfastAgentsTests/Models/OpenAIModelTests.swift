@@ -353,4 +353,37 @@ import Testing
             #expect(log.all.count == 1)
         }
     }
+
+    @Test(arguments: [
+        #"error: {"code":500,"message":"down"}"#, #"data: {"error_message":"down"}"#,
+        #"data: {"x_groq":{"error":"over_capacity"}}"#,
+        #"data: {"choices":[{"finish_reason":"stop","provider_specific_fields":{"native_finish_reason":"error"}}]}"#,
+    ])
+    func aFailureAfterSomeTextIsTriedAgain(_ event: String) async throws {
+        let stream = #"data: {"choices":[{"delta":{"content":"The total is"}}]}"# + "\n\n\(event)\n\ndata: [DONE]\n\n"
+        try await play([Self.sends(200, stream, [("content-type", "text/event-stream")]), Self.sends(200, Self.answer)])
+        { model, _ in
+            let response = try await model.complete(request)
+            #expect(response.text == "hi")
+        }
+    }
+
+    @Test(arguments: [(" ", "no text"), ("<function=transfer></function></tool_call>", "a call of transfer")])
+    func aUselessAnswerCompletesNoRun(_ text: String, _ reason: String) async throws {
+        let useless = Self.sends(200, Self.answer.replacing("\"hi\"", with: "\"\(text)\""))
+        try await play(Array(repeating: useless, count: 6) + [Self.sends(200, Self.answer)]) { model, _ in
+            let request = ModelRequest(messages: [.user("go")], tools: [AnyTool(TransferTool(log: CallLog()))])
+            let error = await #expect(throws: ModelError.self) { try await model.complete(request) }
+            #expect(error?.description.contains(reason) == true)
+            let response = try await model.complete(request)
+            #expect(response.text == "hi" && response.usage == TokenUsage(input: 24, output: 6))
+        }
+    }
+
+    @Test func aModelMayBeSilentAfterItsResults() async throws {
+        try await play([Self.sends(200, Self.answer.replacing("\"hi\"", with: "null"))]) { model, _ in
+            let response = try await model.complete(ModelRequest(messages: [.tool(callID: "a", content: "done")]))
+            #expect(response.text == nil && response.finishReason == .stop)
+        }
+    }
 }

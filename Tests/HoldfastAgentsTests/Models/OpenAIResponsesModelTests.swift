@@ -76,12 +76,12 @@ import Testing
     @Test func aRequestHasTheFormOfTheAPI() async throws {
         let answer: PlayedServer.Answer = { request, responder in
             #expect(request.path == "/v1/responses" && request["authorization"] == "Bearer k1")
-            try await responder.answer(200, [], Self.answer([]).text)
+            try await responder.answer(200, [], Self.answer([Self.said]).text)
         }
         let refusal = #"{"error":{"message":"Encrypted content is not supported with this model."}}"#
         let thinking = #"{"error":{"message":"'temperature' is not supported with this model."}}"#
         try await PlayedServer.run([
-            PlayedServer.sends(400, refusal), PlayedServer.sends(400, thinking), answer,
+            PlayedServer.sends(400, refusal), PlayedServer.sends(400, thinking), answer, answer, answer,
         ]) { url, client, log in
             var model = OpenAIResponsesModel(name: "gpt", baseURL: url, apiKey: APIKey("k1"), client: client)
             model.options = ["reasoning": ["effort": "high"], "text": ["verbosity": "low"]]
@@ -89,12 +89,13 @@ import Testing
             var request = ModelRequest(
                 messages: [.assistant(text: "Hello.", calls: []), .user("go")], tools: [tool],
                 toolChoice: .tool(named: "transfer"), temperature: 0, maxOutputTokens: 9)
-            request.output = .object()
             _ = try await model.complete(request)
             let form: JSONValue = [
                 "model": "gpt", "store": false, "stream": true, "max_output_tokens": 9,
                 "reasoning": ["effort": "high"],
-                "input": [["role": "assistant", "content": "Hello."], ["role": "user", "content": "go"]],
+                "input": [
+                    ["type": "message", "role": "assistant", "content": "Hello."], ["role": "user", "content": "go"],
+                ],
                 "tools": [
                     [
                         "type": "function", "name": "transfer", "description": "Moves credits", "strict": false,
@@ -102,16 +103,21 @@ import Testing
                     ]
                 ],
                 "tool_choice": ["type": "function", "name": "transfer"],
-                "text": [
-                    "verbosity": "low",
-                    "format": [
-                        "type": "json_schema", "strict": false, "name": "answer", "schema": JSONSchema.object().json,
-                    ],
-                ],
+                "text": ["verbosity": "low"],
             ]
             let first = form.adding(["include": ["reasoning.encrypted_content"], "temperature": 0])
             #expect(try JSONValue(text: log.all[0]) == first)
             #expect(try JSONValue(text: log.all[2]) == form)
+            // Ollama would call no tool if it had the format.
+            request.output = .object()
+            _ = try await model.complete(request)
+            #expect(!log.all[3].contains("json_schema") && log.all[3].contains(#""role":"system""#))
+            request.tools = []
+            _ = try await model.complete(request)
+            let format: JSONValue = [
+                "type": "json_schema", "strict": false, "name": "answer", "schema": JSONSchema.object().json,
+            ]
+            #expect(try JSONValue(text: log.all[4])["text"] == ["verbosity": "low", "format": format])
         }
     }
 
@@ -194,6 +200,41 @@ import Testing
         let blank = final.adding(["content": [["text": ""]]])
         for (items, text) in [([Self.said, final, final], "Paid."), ([Self.said, blank], "I move them.")] {
             #expect(try ResponsesAnswer(model: "gpt").response(Self.answer(items).bytes).text == text)
+        }
+    }
+
+    @Test func thePartsOfAStreamFillEachOthersGaps() throws {
+        func read(_ deltas: [String] = [], done: [JSONValue], last: [JSONValue] = []) throws -> ModelResponse {
+            var answer = ResponsesAnswer(model: "gpt")
+            let items = done.map { Self.event("response.output_item.done", ["output_index": 2, "item": $0]) }
+            for event in deltas + items + [Self.event("response.completed", ["response": Self.answer(last)])] {
+                _ = try answer.feed(event)
+            }
+            return try answer.response()
+        }
+        let (other, bare) = (Self.move.adding(["call_id": "call_2"]), Self.move.adding(["arguments": ""]))
+        #expect(try read(done: [Self.move, other, other]).calls.map(\.id) == ["call_1", "call_2"])
+        #expect(try read(Array(Self.stream[3...4]), done: [Self.said.adding(["content": []])]).text == "I move them.")
+        for response in [
+            try read([Self.stream[6]], done: [bare]), try read(done: [bare], last: [Self.move]),
+            try read(done: [Self.said], last: [Self.said, Self.move]), try read(done: [Self.move], last: [other]),
+        ] {
+            #expect(response.calls.map(\.arguments) == [#"{"amount":5}"#])
+        }
+        let signed = try read(done: [["type": "reasoning", "id": "rs_1"], Self.move], last: [Self.reasoning])
+        #expect(signed.calls.first?.echo?["openai-responses"]?["before"] == [Self.reasoning])
+    }
+
+    @Test func refusedThoughtsAreLeftOutOfThatRequestOnly() async throws {
+        let refusal = PlayedServer.sends(400, #"{"error":"The encrypted content gAAA could not be verified."}"#)
+        let answer = PlayedServer.streams(Self.stream)
+        try await PlayedServer.run([answer, refusal, answer, answer]) { url, client, log in
+            let model = OpenAIResponsesModel(name: "gpt", baseURL: url, client: client)
+            let messages = try await model.complete(ModelRequest(messages: Self.question)).continued(
+                Self.question, ["moved"])
+            for _ in 1...2 { _ = try await model.complete(ModelRequest(messages: messages)) }
+            #expect(log.all.map { $0.contains("gAAA") || $0.contains("fc_1") } == [false, true, false, true])
+            #expect(log.all.allSatisfy { $0.contains("reasoning.encrypted_content") })
         }
     }
 }

@@ -60,7 +60,7 @@ public struct AnthropicModel: Model {
         let authorized = headers
         let place = "\(baseURL) \(name)"
         var dialect = dialects[place] ?? AnthropicDialect()
-        return try await exchange.ask(AnthropicAnswer(model: name), onText: onText) {
+        return try await exchange.ask(request, AnthropicAnswer(model: name), onText: onText) { request in
             let wire = AnthropicWire(model: name, streams: streams, outputLimit: maxOutputTokens, dialect: dialect)
             return .toModel(
                 baseURL, "/messages", authorized, wire.body(request).adding(options: options), streams: streams,

@@ -24,6 +24,9 @@ extension AnswerAssembler {
     mutating func feed(_ event: ServerSentEvent) throws(ModelError) -> Bool {
         let data = event.data.trimmingCharacters(in: .whitespacesAndNewlines)
         if data.isEmpty || data.hasPrefix(":") || event.event == "ping" { return false }
-        return try feed(data)
+        let isLast: Bool = try feed(data)
+        // Its form was unknown to the assembler.
+        if event.event == "error" { try ReportedError.check(try AnswerText.json(data)) }
+        return isLast
     }
 }

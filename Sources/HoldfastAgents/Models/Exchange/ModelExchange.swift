@@ -7,7 +7,8 @@ import Logging
 /// A request has no effect but its cost, so it is repeated: after the statuses 408, 409, 429 and 5xx, when the
 /// connection fails, when an answer takes too long or is cut off, and after failures that the server reports inside an
 /// answer. The wait is what the server's `Retry-After` asks for, up to a limit, or else an exponential back-off with
-/// jitter. An answer that cannot be used is final, because another one would cost the same and seldom help.
+/// jitter. A ``UselessAnswer`` is asked for again too. An answer that breaks the protocol is final, because another one
+/// would cost the same and seldom help.
 struct ModelExchange: Sendable {
     let client: HTTPClient
     let runtime: any Runtime
@@ -18,17 +19,32 @@ struct ModelExchange: Sendable {
     let onRetry: (@Sendable (ModelRetry) -> Void)?
 
     /// - Parameters:
-    ///   - request: Makes the request of each try.
+    ///   - reading: Finds what a server has left in the text of an answer.
+    ///   - write: Makes the HTTP request of each try.
     ///   - learn: Gets a refusal. Returns whether the next request differs, so that it may be accepted.
     func ask(
-        _ assembler: some AnswerAssembler, onText: (String) -> Void, request: () -> HTTPRequest,
+        _ request: ModelRequest, _ assembler: some AnswerAssembler, onText: (String) -> Void,
+        reading: (ModelResponse) -> ModelResponse = { $0 }, write: (ModelRequest) -> HTTPRequest,
         learn: (_ status: Int, _ message: String) -> Bool
     ) async throws(ModelError) -> ModelResponse {
         var attempt = 1
+        var request: ModelRequest = request
+        var usage: TokenUsage = TokenUsage()
         while true {
             let failure: Failure
-            do { return try await once(request(), assembler, attempt, onText) } catch { failure = error }
-            if case .refused(let status, let message, _) = failure.error, learn(status, message) { continue }
+            do {
+                var response: ModelResponse = reading(try await once(write(request), assembler, attempt, onText))
+                // Useless answers are billed too.
+                usage += response.usage
+                response.usage = usage
+                guard let reason = UselessAnswer.reason(response, to: request) else { return response }
+                failure = Failure(error: .malformedAnswer(reason), isRetryable: true)
+            } catch { failure = error }
+            if case .refused(let status, let message, _) = failure.error,
+                request.dropThoughts(after: message) || learn(status, message)
+            {
+                continue
+            }
             guard failure.isRetryable, attempt < retry.attempts else { throw failure.error }
             let pause = failure.retryAfter.map { min($0, retry.longestRetryAfter) }
             let wait = pause ?? retry.pause(after: attempt, runtime: runtime)
@@ -76,6 +92,13 @@ struct ModelExchange: Sendable {
         do { return try Self.response(whole, assembler) } catch { throw inside(error, attempt, pause) }
     }
 
+    /// The last event of the Responses API repeats the whole answer and the tools.
+    private static var decoder: ServerSentEventDecoder {
+        var decoder: ServerSentEventDecoder = ServerSentEventDecoder(limit: 16 << 20)
+        decoder.readsErrorField = true
+        return decoder
+    }
+
     /// Reads an answer that has arrived as a whole. Some gateways stream events and call them JSON.
     private static func response(
         _ whole: [UInt8], _ fresh: some AnswerAssembler
@@ -83,7 +106,7 @@ struct ModelExchange: Sendable {
         guard ["data:", "event:", ":"].contains(where: { whole.starts(with: $0.utf8) }) else {
             return try fresh.response(whole)
         }
-        var (decoder, assembler) = (ServerSentEventDecoder(limit: whole.count), fresh)
+        var (decoder, assembler) = (Self.decoder, fresh)
         let events = (try? decoder.feed(whole)) ?? []
         for event in events { if try assembler.feed(event) { break } }
         return try assembler.response()
@@ -92,7 +115,7 @@ struct ModelExchange: Sendable {
     private func read(
         _ body: HTTPBody, _ fresh: some AnswerAssembler, _ onText: (String) -> Void
     ) async throws -> ModelResponse {
-        var decoder = ServerSentEventDecoder()
+        var decoder = Self.decoder
         var assembler = fresh
         do {
             for try await bytes in body {

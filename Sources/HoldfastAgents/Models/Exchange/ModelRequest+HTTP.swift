@@ -18,6 +18,8 @@ extension HTTPRequest {
             .post, url(base, operation), headers: headers, body: body.bytes, isRepeatable: true,
             timeout: silence * 6)
         request.stallTimeout = silence
+        // A stream takes some 300 bytes for each token.
+        request.bodyLimit = 256 << 20
         return request
     }
 

@@ -4,7 +4,8 @@ package enum TokenLimit {
         "context length", "context size", "context window", "prompt is too long", "input is too long",
         "maximum prompt length", "maximum input length", "maximum number of tokens", "reduce the length",
         "too large to process", "must have less than", "context limit", "model token limit", "range of input length",
-        "exceeds max length", "`inputs` tokens +", "maximum allowed input length",
+        "exceeds max length", "`inputs` tokens +", "maximum allowed input length", "maximum model length",
+        "reduce your message size",
     ]
 
     /// Whether a server refused a request with this message because it is too long for the model.

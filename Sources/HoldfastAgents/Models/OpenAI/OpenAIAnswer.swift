@@ -42,16 +42,18 @@ enum OpenAIAnswer {
     }
 
     /// The members of an assistant's message that the server must be sent again with its calls. DeepSeek refuses the
-    /// next request without the first, and some models behind OpenRouter without the second.
+    /// next request without the first, and some models behind OpenRouter and LiteLLM without the others.
     static func echo(_ message: JSONValue) -> [String: JSONValue] {
         (message.object ?? [:]).filter {
-            ["reasoning_content", "reasoning_details"].contains($0.key) && $0.value != .null
+            ["reasoning_content", "reasoning_details", "thinking_blocks"].contains($0.key) && $0.value != .null
         }
     }
 
-    /// OpenRouter says `stop` for the reasons of a provider that it does not know, and passes them on beside it.
+    /// OpenRouter and LiteLLM say `stop` for some reasons of a provider, and pass them on beside it.
     static func finish(of choice: JSONValue) -> String? {
-        guard choice["finish_reason"] == "stop", let native = choice["native_finish_reason"]?.string,
+        guard choice["finish_reason"] == "stop",
+            let native = choice["native_finish_reason"]?.string
+                ?? choice["provider_specific_fields"]?["native_finish_reason"]?.string,
             (try? reason(native, hasCalls: false))?.isIncomplete != false
         else { return choice["finish_reason"]?.string }
         return native

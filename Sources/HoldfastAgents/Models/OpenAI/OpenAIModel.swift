@@ -7,8 +7,8 @@ public import Logging
 /// A request has no effect but its cost, so it is retried: after the statuses 408, 409, 429 and 5xx, when the
 /// connection fails, and when an answer takes too long. ``retry`` says how often. The wait is what the server's
 /// `Retry-After` asks for, up to a limit, or else an exponential back-off with jitter. So are answers that are cut off,
-/// and failures that the server reports inside an answer. Other 4xx statuses are not retried. An answer that cannot be
-/// used is not retried either, because another one would cost the same and seldom help.
+/// and failures that the server reports inside an answer. Other 4xx statuses are not retried. An answer that breaks the
+/// protocol is not retried either, because another one would cost the same and seldom help.
 public struct OpenAIModel: Model {
     /// The model's name, for example `gpt-4.1-mini`.
     public var name: String
@@ -62,7 +62,9 @@ public struct OpenAIModel: Model {
             client: client, runtime: runtime, logger: logger, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
         var dialect = dialects[baseURL] ?? OpenAIDialect(baseURL: baseURL)
         var body = JSONValue.null
-        let response = try await exchange.ask(OpenAIStreamAssembler(), onText: onText) {
+        return try await exchange.ask(request, OpenAIStreamAssembler(), onText: onText) { response in
+            WrittenCalls.found(in: WrittenThoughts.removed(from: response), request)
+        } write: { request in
             body = OpenAIWire.body(request, model: name, streams: streams, dialect).adding(options)
             return .toModel(
                 baseURL, "/chat/completions", dialect.authorize(headers, apiKey), body, streams: streams,
@@ -72,6 +74,5 @@ public struct OpenAIModel: Model {
             dialects[baseURL] = dialect
             return true
         }
-        return WrittenCalls.found(in: WrittenThoughts.removed(from: response), request)
     }
 }

@@ -51,10 +51,12 @@ public struct OpenAIResponsesModel: Model {
     ) async throws(ModelError) -> ModelResponse {
         let exchange = ModelExchange(
             client: client, runtime: runtime, logger: logger, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
-        let authorized = OpenAIDialect(baseURL: baseURL).authorize(headers, apiKey)
+        let dialect: OpenAIDialect = OpenAIDialect(baseURL: baseURL)
+        let authorized = dialect.authorize(headers, apiKey)
         var unknown = learned[baseURL] ?? []
-        return try await exchange.ask(ResponsesAnswer(model: name), onText: onText) {
-            let wire = ResponsesWire(model: name, streams: streams, unknown: unknown)
+        return try await exchange.ask(request, ResponsesAnswer(model: name), onText: onText) { request in
+            let wire = ResponsesWire(
+                model: name, streams: streams, unknown: unknown, formatsLastAnswerOnly: dialect.formatsLastAnswerOnly)
             return .toModel(
                 baseURL, "/responses", authorized, wire.body(request).adding(options: options), streams: streams,
                 silence: timeout)

@@ -24,7 +24,10 @@ struct OpenAIStreamAssembler: AnswerAssembler {
             return true
         }
         let root = try AnswerText.json(data)
-        try ReportedError.check(root["error"])
+        // Venice and Groq have places of their own.
+        for error in [root["error"], root["error_message"], root["x_groq"]?["error"]] where error != "" {
+            try ReportedError.check(error)
+        }
         if let counts = root["usage"], counts != .null { usage = OpenAIAnswer.usage(counts) }
         // The last event before [DONE] has the token usage and no choice.
         guard let choice = root["choices"]?[0] else { return false }
@@ -47,8 +50,8 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         guard isDone || finish != nil else { throw .endedEarly }
         guard sawChoice else { throw .emptyAnswer }
         var echo: [String: JSONValue] = echo.joined
-        if let fragments = echo["reasoning_details"]?.array {
-            echo["reasoning_details"] = .array(ReasoningDetails.joined(fragments))
+        for name in ["reasoning_details", "thinking_blocks"] {
+            if let fragments = echo[name]?.array { echo[name] = .array(ReasoningDetails.joined(fragments)) }
         }
         return try OpenAIAnswer.response(text: text, refusal: refusal, calls, echo: echo, finish: finish, usage: usage)
     }

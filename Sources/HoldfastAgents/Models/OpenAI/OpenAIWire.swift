@@ -33,13 +33,16 @@ enum OpenAIWire {
     /// turn. Mistral and the templates of many open models, such as Qwen and Gemma, refuse any other.
     ///
     /// - Parameter order: More for the system message.
-    private static func conversation(_ messages: [Message], _ order: String?) -> [Message] {
+    static func conversation(_ messages: [Message], _ order: String?) -> [Message] {
         var system = messages.compactMap { if case .system(let text) = $0, !text.isEmpty { text } else { nil } }
         if let order { system.append(order) }
         var turns: [Message] = system.isEmpty ? [] : [.system(system.joined(separator: "\n\n"))]
         for message in messages {
             switch (turns.last, message) {
             case (_, .system): break
+            // Mistral and Kimi refuse an empty answer.
+            case (_, .assistant(let text, let calls)) where calls.isEmpty && (text ?? "").allSatisfy(\.isWhitespace):
+                break
             case (.user(let earlier)?, .user(let text)): turns[turns.count - 1] = .user("\(earlier)\n\n\(text)")
             case (.tool?, .user): turns += [.assistant(text: "I have the results.", calls: []), message]
             default: turns.append(message)
@@ -55,7 +58,7 @@ enum OpenAIWire {
         case .tool(let id, let content):
             return ["role": "tool", "tool_call_id": .string(id), "content": .string(content)]
         case .assistant(let text, let calls):
-            // Servers accept an empty text. Some refuse null, with calls or without.
+            // Servers accept an empty text. Some refuse null.
             var members: [String: JSONValue] = ["role": "assistant", "content": .string(text ?? "")]
             if !calls.isEmpty { members["tool_calls"] = .array(calls.map(call)) }
             for (name, value) in calls.first?.echo?["message"]?.object ?? [:] { members[name] = value }

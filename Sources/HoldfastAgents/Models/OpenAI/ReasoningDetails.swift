@@ -1,4 +1,5 @@
-/// OpenRouter's `reasoning_details`. A stream has each thought in fragments, but its signature fits only the whole.
+/// OpenRouter's `reasoning_details` and LiteLLM's `thinking_blocks`. A stream has each thought in fragments, but its
+/// signature fits only the whole.
 enum ReasoningDetails {
     static func joined(_ fragments: [JSONValue]) -> [JSONValue] {
         var thoughts: [[JSONValue]] = []
@@ -13,14 +14,20 @@ enum ReasoningDetails {
     }
 
     private static func continues(_ fragment: JSONValue, _ last: JSONValue) -> Bool {
-        ["reasoning.text", "reasoning.summary"].contains(last["type"]?.string) && fragment["type"] == last["type"]
+        ["reasoning.text", "reasoning.summary", "thinking"].contains(last["type"]?.string)
+            && fragment["type"] == last["type"]
             && fragment["index"] == last["index"] && last["signature"]?.string?.isEmpty != false
     }
 
     private static func whole(_ fragments: [JSONValue]) -> JSONValue {
+        // Some versions of LiteLLM repeat the whole thought with its signature.
+        let earlier: String = fragments.dropLast().compactMap { $0["thinking"]?.string }.joined()
+        if let last = fragments.last, last["signature"]?.string?.isEmpty == false, last["thinking"]?.string == earlier {
+            return last
+        }
         var members: StreamedMembers = StreamedMembers()
         for (name, value) in fragments.flatMap({ $0.object ?? [:] }) where value != .null {
-            if name == "text" || name == "summary" {
+            if ["text", "summary", "thinking"].contains(name) {
                 members.append(value, to: name)
             } else {
                 members.replace(name, with: value)

@@ -4,8 +4,9 @@ struct ResponsesAnswer: AnswerAssembler {
 
     /// The model that is asked.
     let model: String
-    /// The finished items of a stream, by their index. What the last event repeats of them may be incomplete.
-    private var items: [Int64: JSONValue] = [:]
+    private var items: StreamedItems = StreamedItems()
+    /// The text in the deltas, for servers whose items lack it.
+    private var said: String = ""
     private var last: JSONValue?
     private var fresh = ""
 
@@ -20,10 +21,15 @@ struct ResponsesAnswer: AnswerAssembler {
         // Some servers close the stream as that of chat completions.
         if data == "[DONE]" { return true }
         let event = try AnswerText.json(data)
+        let index: Int64? = event["output_index"]?.integer
+        let delta: String = event["delta"]?.string ?? ""
         switch event["type"]?.string {
-        case "response.output_text.delta", "response.refusal.delta": fresh += event["delta"]?.string ?? ""
-        case "response.output_item.done":
-            if let index = event["output_index"]?.integer { items[index] = event["item"] }
+        case "response.output_text.delta":
+            said += delta
+            fresh += delta
+        case "response.refusal.delta": fresh += delta
+        case "response.function_call_arguments.delta": if let index { items.add(arguments: delta, at: index) }
+        case "response.output_item.done": if let index, let item = event["item"] { items.finish(item, at: index) }
         case "response.completed", "response.incomplete", "response.failed":
             last = event["response"]
             // Azure sends the cause of a failure in the next event.
@@ -38,8 +44,9 @@ struct ResponsesAnswer: AnswerAssembler {
 
     func response() throws(ModelError) -> ModelResponse {
         guard let last else { throw .endedEarly }
-        let streamed = items.sorted { $0.key < $1.key }.map(\.value)
-        return try response(last, items: streamed.isEmpty ? nil : streamed)
+        var response: ModelResponse = try response(last, items: items.completed(by: last["output"]?.array))
+        if response.text?.isEmpty != false, !said.isEmpty { response.text = said }
+        return response
     }
 
     func response(_ whole: [UInt8]) throws(ModelError) -> ModelResponse {

@@ -4,11 +4,18 @@ struct ResponsesWire {
     let streams: Bool
     /// Members that the server has refused. An answer can do without them.
     let unknown: Set<String>
+    /// See ``OpenAIDialect/formatsLastAnswerOnly``.
+    var formatsLastAnswerOnly: Bool = true
 
     /// The server keeps nothing: the journal has the whole conversation. So it must hand out its thoughts, encrypted.
     func body(_ request: ModelRequest) -> JSONValue {
+        let isFormatted: Bool = request.tools.isEmpty || formatsLastAnswerOnly
+        // Other servers put the input into the templates of their chat completions.
+        let messages: [Message] =
+            formatsLastAnswerOnly
+            ? request.messages : OpenAIWire.conversation(request.messages, isFormatted ? nil : request.output?.order)
         var body: [String: JSONValue] = [
-            "model": .string(model), "input": .array(request.messages.flatMap(items)), "store": false,
+            "model": .string(model), "input": .array(messages.flatMap(items)), "store": false,
             "include": ["reasoning.encrypted_content"],
         ]
         if !request.tools.isEmpty {
@@ -18,7 +25,7 @@ struct ResponsesWire {
         }
         if let temperature = request.temperature { body["temperature"] = .number(temperature) }
         if let limit = request.maxOutputTokens { body["max_output_tokens"] = .integer(Int64(limit)) }
-        if let output = request.output {
+        if isFormatted, let output = request.output {
             // A strict schema may have no optional member.
             let format: JSONValue = ["type": "json_schema", "strict": false, "name": "answer", "schema": output.json]
             body["text"] = ["format": format]
@@ -44,7 +51,8 @@ struct ResponsesWire {
             return [["type": "function_call_output", "call_id": .string(id), "output": .string(content)]]
         case .assistant(let text, let calls):
             var said: JSONValue?
-            if let text, !text.isEmpty { said = ["role": "assistant", "content": .string(text)] }
+            // llama.cpp needs the type.
+            if let text, !text.isEmpty { said = ["type": "message", "role": "assistant", "content": .string(text)] }
             return AnswerItems(api: ResponsesAnswer.api, model: model).items(said, calls) { call, original in
                 (original ?? [:]).adding([
                     "type": "function_call", "call_id": .string(call.id), "name": .string(call.tool),

@@ -19,6 +19,16 @@ struct StreamedCalls {
             !name.isEmpty && arguments.last(where: { !$0.isWhitespace }) == "}"
                 && (try? JSONValue(text: arguments)) != nil
         }
+
+        /// Gateways send `{}` before or after the arguments, or all arguments once more.
+        mutating func append(_ text: String) {
+            if text.first == "{", isComplete {
+                let piece: JSONValue? = try? JSONValue(text: text)
+                if piece == [:] || piece == (try? JSONValue(text: arguments)) { return }
+                if arguments == "{}" { arguments = "" }
+            }
+            arguments += text
+        }
     }
 
     private var calls: [Call] = []
@@ -53,6 +63,10 @@ struct StreamedCalls {
             return id != call.id && (!name.isEmpty || call.isComplete && piece["function"]?["arguments"] != "")
         }
         if name.isEmpty { return false }
+        // A server that gives ids would give one to a new call.
+        let isBlank: Bool =
+            [.null, "", "{}"].contains(piece["function"]?["arguments"] ?? .null) || call.arguments == "{}"
+        if !call.id.isEmpty, name == call.name, isBlank { return false }
         return !call.name.isEmpty && (name != call.name || call.isComplete)
     }
 
@@ -67,7 +81,7 @@ struct StreamedCalls {
         if let id = piece["id"]?.string, !id.isEmpty { calls[place].id = id }
         if let name = piece["function"]?["name"]?.string, !name.isEmpty { calls[place].name = name }
         switch piece["function"]?["arguments"] {
-        case .string(let text): calls[place].arguments += text
+        case .string(let text): calls[place].append(text)
         case .null, nil: break
         case .some(let value): calls[place].arguments = value.text
         }
