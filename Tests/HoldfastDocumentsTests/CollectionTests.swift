@@ -258,4 +258,15 @@ import Testing
             #expect(plan?.contains("INDEX") == true)
         }
     }
+
+    @Test func aMailIsReadAgainIfAProgramWasMissing() async throws {
+        try await withCollection { manuals in
+            _ = try await manuals.add(Array("Oil it.".utf8), as: "a")
+            try await manuals.file.write { db in
+                try db.execute(sql: "UPDATE document SET remark = ?", arguments: ["soffice \(ReadingPrograms.absence)"])
+            }
+            let again = try await manuals.add(Array("Oil it.".utf8), as: "a")
+            #expect(again.remark == nil)
+        }
+    }
 }

@@ -1,5 +1,3 @@
-import Foundation
-import HoldfastRuntime
 import TestWorld
 import Testing
 
@@ -8,19 +6,6 @@ import Testing
 /// No text gets lost, wherever in the document its author has put it.
 @Suite("Office files", .timeLimit(.minutes(1))) struct OfficeFileTests {
     private func texts(_ bytes: [UInt8]) async throws -> [String] { try await parse(bytes).0.map(\.text) }
-
-    private func parse(_ bytes: [UInt8]) async throws -> ([Block], DocumentParser.Summary) {
-        try await withTemporaryDirectory { directory in
-            let path = directory + "/file"
-            try Data(bytes).write(to: URL(filePath: path))
-            var found: [Block] = []
-            let summary = try await DocumentParser(runtime: LiveRuntime()).parse(path, name: "file") { blocks in
-                found += blocks
-                blocks = []
-            }
-            return (found, summary)
-        }
-    }
 
     private func openDocument(_ text: String, manifest: String = "") -> [UInt8] {
         SampleFiles.archive([
@@ -124,6 +109,8 @@ import Testing
         (#"a{\shp{\*\shpinst\shpright40{\sp{\sn x}{\sv 202}}{\shptxt 12 kg\par}}}b"#, ["ab", "12 kg"]),
         (#"{\info{\title x}}{\header x\par}{\pict 0102}a{\pntext 1.\tab}b\bin3 {}}c"#, ["abc"]),
         (#"a\bin9223372036854775807 b"#, ["a"]),
+        (#"10{\super 6} or 10\super 3\nosupersub  l"#, ["10^6 or 10^3 l"]),
+        (#"\deff1{\fonttbl{\f1\fcharset204 A;}{\f2\fcharset0 B;}}\'cf{\f2\'e4}\'f0\f2\plain\'e8"#, ["Пäри"]),
     ])
     func richText(_ text: String, _ expected: [String]) async throws {
         #expect(try await texts(Array(#"{\rtf1\ansi\ansicpg1252 \#(text)}"#.utf8)) == expected)
@@ -145,5 +132,32 @@ import Testing
         let (blocks, summary) = try await parse(book)
         #expect(blocks.map(\.text) == ["First", "Second"])
         #expect(summary.title == "Pumps & valves")
+    }
+
+    @Test(arguments: ["docx", "odt", "rtf"]) func exponentsStayApart(_ format: String) async throws {
+        let bytes = try await withTemporaryDirectory {
+            try await SampleFiles.office("10^6^ litres", format: format, in: $0)
+        }
+        #expect(try await texts(bytes).last == "10^6 litres")
+    }
+
+    @Test func equationsKeepTheirParts() async throws {
+        let bytes = try await withTemporaryDirectory {
+            try await SampleFiles.office(#"$\frac{1}{2} + \sqrt{x^3}$"#, format: "docx", in: $0)
+        }
+        #expect(try await texts(bytes).last == "(1)/(2)+√(x^(3))")
+    }
+
+    @Test func textInAShapeEndsNoParagraph() async throws {
+        let shape = "<draw:custom-shape><text:p>12 kg</text:p></draw:custom-shape>"
+        #expect(try await texts(openDocument("<text:p>See \(shape)it.</text:p>")) == ["See it.", "12 kg"])
+    }
+
+    @Test func anInsertedFileIsNamed() async throws {
+        let file = SampleFiles.archive([
+            ("word/document.xml", "<w:document><w:p><w:t>Report</w:t></w:p><w:altChunk/></w:document>"),
+            ("word/_rels/document.xml.rels", #"<R><Relationship Target="a.html" Type="x/aFChunk"/></R>"#),
+        ])
+        #expect(try await parse(file).1.remark?.contains("altChunk") == true)
     }
 }

@@ -1,5 +1,4 @@
 import Foundation
-import HoldfastProcess
 import HoldfastRuntime
 import TestWorld
 import Testing
@@ -8,19 +7,6 @@ import Testing
 
 /// Files as people save them.
 @Suite("Parsing documents", .timeLimit(.minutes(1))) struct ParserTests {
-    private func parse(_ bytes: [UInt8], _ name: String = "file") async throws -> ([Block], DocumentParser.Summary) {
-        try await withTemporaryDirectory { directory in
-            let path = directory + "/file"
-            try Data(bytes).write(to: URL(filePath: path))
-            var found: [Block] = []
-            let summary = try await DocumentParser(runtime: LiveRuntime()).parse(path, name: name) { blocks in
-                found += blocks
-                blocks = []
-            }
-            return (found, summary)
-        }
-    }
-
     private static let german = "Die Prüfgröße „Dichte“ kostet 5 €.\nZweite Zeile: déjà vu, naïve."
 
     private static func bytes(_ text: String, _ encoding: String.Encoding, mark: [UInt8] = []) -> [UInt8] {
@@ -35,6 +21,8 @@ import Testing
         ("UTF-16 without a mark", bytes(german, .utf16LittleEndian)),
         ("Windows-1252", bytes(german, .windowsCP1252)),
         ("UTF-32", bytes(german, .utf32LittleEndian, mark: [0xFF, 0xFE, 0, 0])),
+        ("UTF-32 without a mark", bytes(german, .utf32LittleEndian)),
+        ("UTF-32 without a mark, high byte first", bytes(german, .utf32BigEndian)),
     ]
 
     @Test(arguments: encodings)
@@ -130,59 +118,6 @@ import Testing
         #expect(try await parse(Array(text.utf8), name).0.last?.text == "Prüfgröße")
     }
 
-    @Test(arguments: ["mail.eml", "no-suffix"]) func mail(_ name: String) async throws {
-        let (blocks, summary) = try await parse(Array(SampleFiles.mail.replacing("\n", with: "\r\n").utf8), name)
-        #expect(summary.title == "Angebot für Pumpen")
-        #expect(
-            blocks.map(\.text) == [
-                "Angebot für Pumpen",
-                "From: Ann Müller <ann@example.com>\nTo: bob@example.com\nDate: Tue, 3 Mar 2026 10:00:00 +0100",
-                "Der Preis beträgt 120 Euro, und die Lieferung dauert vier Wochen.", "Attachment preise.csv",
-                "Dichtung,5\nVentil,12", "Attachment bilder.zip",
-            ])
-        #expect(summary.remark?.contains("bilder.zip was left out: it is an archive") == true)
-    }
-
-    @Test func aBoundaryMayBeginLikeAnother() async throws {
-        func part(_ type: String, _ body: String) -> String { "Content-Type: \(type)\n\n\(body)\n" }
-        let inner = "--p1\n\(part("text/plain", "One"))--p1\n\(part("text/plain", "Two"))--p1--"
-        let mail = part(
-            "multipart/mixed; boundary=p",
-            "--p\n\(part("multipart/mixed; boundary=p1", inner))--p \n\(part("text/plain", "Three"))--p--\nEnd")
-        let (blocks, _) = try await parse(Array(mail.utf8), "a.eml")
-        #expect(blocks.map(\.text) == ["A mail without a subject", "One", "Two", "Three"])
-    }
-
-    @Test(arguments: ["", "\r", " \r\n"]) func theOtherFormOfAMailCountsIfThePlainOneIsBlank(_ blank: String)
-        async throws
-    {
-        let mail = """
-            From: ann@example.com\r
-            Subject: Pumps\r
-            Date: Tue, 3 Mar 2026 10:00:00 +0100\r
-            Content-Type: multipart/alternative; boundary=b\r
-            \r
-            --b\r
-            Content-Type: text/plain\r
-            \r
-            \(blank)\r
-            --b\r
-            Content-Type: text/html\r
-            \r
-            <p>Open the valve.</p>\r
-            --b--\r
-
-            """
-        #expect(try await parse(Array(mail.utf8), "mail.eml").0.last?.text == "Open the valve.")
-    }
-
-    @Test func mailbox() async throws {
-        let mails = (1...3).map { "From a@b Tue Mar  3\nFrom: a@b\nSubject: Mail \($0)\nTo: c@d\n\nText \($0)\n\n" }
-        let (blocks, _) = try await parse(Array(mails.joined().utf8), "archive.mbox")
-        #expect(blocks.filter { $0.level == 1 }.map(\.text) == ["Mail 1", "Mail 2", "Mail 3"])
-        #expect(blocks.map(\.text).filter { $0.hasPrefix("Text") } == ["Text 1", "Text 2", "Text 3"])
-    }
-
     @Test func pagesOfAPDF() async throws {
         let (blocks, summary) = try await parse(SampleFiles.pdf(pages: ["First page", "", "Third page"]))
         #expect(blocks.map(\.text) == ["First page", "Third page"])
@@ -198,23 +133,6 @@ import Testing
         let texts = blocks.map(\.text)
         for text in ["Pump", "It is red.", "Care", "Oil it."] { #expect(texts.contains(text), "\(texts)") }
         #expect(blocks.first { $0.text == "Care" }?.level != nil)
-    }
-
-    @Test(.enabled(if: (try? Executable.find("soffice")) != nil)) func oldWordFiles() async throws {
-        let bytes = try await withTemporaryDirectory { directory in
-            try #"{\rtf1\ansi 12 kg\par}"#.write(toFile: directory + "/old.rtf", atomically: true, encoding: .utf8)
-            var command = Command(
-                "soffice",
-                [
-                    "-env:UserInstallation=file://\(directory)/profile", "--headless", "--convert-to", "doc",
-                    "--outdir",
-                    directory, directory + "/old.rtf",
-                ])
-            (command.output, command.error) = (.null, .null)
-            #expect(await (try ChildProcess.start(command)).wait() == .exited(0))
-            return Array(try Data(contentsOf: URL(filePath: directory + "/old.doc")))
-        }
-        #expect(try await parse(bytes).0.map(\.text) == ["12 kg"])
     }
 
     private static let unreadable: [(bytes: [UInt8], reason: String)] = [
@@ -262,44 +180,15 @@ import Testing
             ("a.html", Array("<meta charset=iso-8859-15>5 ".utf8) + [0xA4], "5 €"),
             ("a.html", Array("<style-guide>Be brief.</style-guide>".utf8), "Be brief."),
             ("a.md", Array("It begins with %PDF-1.7".utf8), "It begins with %PDF-1.7"),
+            ("a.xls", Array("<table><tr><td>Seal<td>5</table>".utf8), "Seal | 5"),
+            ("a.txt", Array("From: Ann\nTo: all\nSubject: Keys".utf8), "From: Ann\nTo: all\nSubject: Keys"),
+            ("a.txt", bytes("Pump 一 runs.", .utf16LittleEndian), "Pump 一 runs."),
+            ("a.log", Array("\u{1B}[1;31mERROR\u{1B}[0m in pump".utf8), "ERROR in pump"),
+            ("a.html", Array("10<sup>6</sup> 2<sup>&minus;1</sup> 1<sup>st</sup>".utf8), "10^6 2^−1 1st"),
+            ("a.html", Array("<ruby>東<rp>(<rt>とう<rp>)</ruby><ruby>京<rt>きょう</rt></ruby>都".utf8), "東京都"),
         ] as [(String, [UInt8], String)])
     func lookalikesAreReadAsWhatTheyAre(_ name: String, _ bytes: [UInt8], _ text: String) async throws {
         #expect(try await parse(bytes, name).0.map(\.text) == [text])
-    }
-
-    private static func multipart(_ kind: String, _ parts: String...) -> String {
-        "Content-Type: multipart/\(kind); boundary=\(kind)\n\n" + parts.map { "--\(kind)\n\($0)\n" }.joined()
-    }
-
-    @Test func attachmentsOfAppleMailAreReadInTheirOwnEncoding() async throws {
-        let file = """
-            Content-Type: text/plain; charset=iso-8859-2
-            Content-Disposition: attachment; filename*=iso-8859-1''K%FCndigung.txt
-            Content-Transfer-Encoding: quoted-printable
-
-            =A3=F3d=BC
-            """
-        let forms = Self.multipart(
-            "alternative", "\nHello", Self.multipart("mixed", "Content-Type: text/html\n\nHello", file))
-        let (blocks, _) = try await parse(Array("Subject: =?windows-1255?Q?=E0=FA?=\n\(forms)".utf8), "a.eml")
-        #expect(blocks.map(\.text) == ["\u{5D0}\u{5EA}", "Hello", "Attachment Kündigung.txt", "Łódź"])
-    }
-
-    @Test func aDigestHasMailsAndMayBeSavedAsUTF16() async throws {
-        let mail = "Subject: A\n" + Self.multipart("digest", "\nSubject: B\nContent-Transfer-Encoding: base64\n\nSGk=")
-        let (blocks, _) = try await parse(Self.bytes(mail, .utf16LittleEndian, mark: [0xFF, 0xFE]), "a.eml")
-        #expect(blocks.map(\.text) == ["A", "Attachment mail.eml", "B", "Hi"])
-    }
-
-    @Test(arguments: [7, 1024, 100_000]) func aSentenceWithFromBeginsNoMail(pieceSize: Int) {
-        let mails = (0..<60).map { "Subject: \($0)\n\nFrom now on\nhttp://a.example/ counts.\n" }
-        let bytes = Array(mails.map { "From a\n" + $0 }.joined().utf8)
-        var mailbox = MailboxSplitter()
-        var found = stride(from: 0, to: bytes.count, by: pieceSize).flatMap {
-            mailbox.add(Array(bytes[$0...].prefix(pieceSize)))
-        }
-        found += mailbox.add([], isLast: true)
-        #expect(found.map { String(decoding: $0, as: UTF8.self) } == mails)
     }
 
     @Test func theMarkOfAFootnoteIsNoPartOfItsWord() async throws {
@@ -311,15 +200,5 @@ import Testing
         let archive = SampleFiles.archive([("password/a.pdf", "%PDF-1.4 endobj")])
         let error = await #expect(throws: DocumentError.self) { try await parse(archive, "a.zip") }
         #expect(error?.message.contains("unpack it") == true)
-    }
-
-    @Test(arguments: [
-        (multipart("alternative", "Content-Type: text/html\n\nLunch", "Content-Type: text/calendar\n\nBEGIN"), "Lunch"),
-        ("Content-Type: text/plain; charset=iso-8859-2\n\nŁódź", "Łódź"),
-        ("Content-Type: text/plain; charset=iso-8859-15\nContent-Disposition: attachment\n\nMärz", "März"),
-        ("Content-Type: text/plain; format=flowed; delsp=yes\n\n会 \r\n議 a  \nb", "会議 a b"),
-    ])
-    func theTextOfAMailIsFound(_ mail: String, _ text: String) async throws {
-        #expect(try await parse(Array(mail.utf8), "a.eml").0.last?.text == text)
     }
 }

@@ -94,7 +94,7 @@ enum SampleFiles {
         --inner
         Content-Type: text/html
 
-        <p>HTML version</p>
+        <p>Der <b>Preis</b> betr&auml;gt 120 Euro, und die Lieferung dauert vier Wochen.</p>
         --inner--
         --outer
         Content-Type: text/csv; name="preise.csv"

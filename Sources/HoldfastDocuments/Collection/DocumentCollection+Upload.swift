@@ -51,7 +51,9 @@ extension DocumentCollection {
         let now = runtime.wallTime.microseconds
         return try await file.write { db in
             let old = try Row.fetchOne(db, sql: "SELECT * FROM document WHERE name = ?", arguments: [name])
-            if let old, old["digest"] as Data == digest, old["problem"] as String? == nil {
+            // The program that an attachment needed may be installed by now.
+            let lackedProgram: Bool = (old?["remark"] as String?)?.contains(ReadingPrograms.absence) == true
+            if let old, old["digest"] as Data == digest, old["problem"] as String? == nil, !lackedProgram {
                 let upload = DocumentUpload(
                     number: old["upload"], document: name, isIndexed: old["indexed"] as Int64? == old["upload"])
                 // Nobody may have finished the first one, so its file may be needed again.
@@ -86,12 +88,12 @@ extension DocumentCollection {
     }
 
     /// - Returns: The digest of the content and of all that decides what becomes of it. So a document is indexed anew
-    ///   when the embedding model changes.
+    ///   when the embedding model changes. Raise the number in it when the readers find other text than before.
     private func copy(
         _ next: () async throws -> [UInt8]?, to path: String
     ) async throws(DocumentError) -> (Data, Int64) {
         var digest = SHA256()
-        digest.update(Array("parts 1\n\(embeddings?.name ?? "")\n".utf8))
+        digest.update(Array("parts 2\n\(embeddings?.name ?? "")\n".utf8))
         var size: Int64 = 0
         do {
             guard FileManager.default.createFile(atPath: path, contents: nil),

@@ -27,7 +27,9 @@ enum DocumentFormat: Sendable, Hashable {
         func begins(_ bytes: UInt8...) -> Bool { head.starts(with: bytes) }
         if head.isEmpty {
             self = .empty
-        } else if files.isEmpty, Self.isPDF(head, suffix) {
+        } else if files.isEmpty, Self.isPDF(head, suffix),
+            ![.mail, .mailbox].contains(Self.ofText(UTF8Repair.text(head.prefix(1024)), suffix))
+        {
             self = .pdf
         } else if head.starts(with: Array("{\\rtf".utf8)) {
             self = .richText
@@ -49,7 +51,11 @@ enum DocumentFormat: Sendable, Hashable {
         } else if let text {
             self = Self.ofText(text, suffix)
         } else {
-            self = .refused("it is neither text nor in a format that is known here")
+            // The parts of a mail may be binary.
+            let format: DocumentFormat = Self.ofText(UTF8Repair.text(head), "")
+            self =
+                [.mail, .mailbox].contains(format)
+                ? format : .refused("it is neither text nor in a format that is known here")
         }
     }
 
@@ -79,23 +85,30 @@ enum DocumentFormat: Sendable, Hashable {
         switch suffix {
         case "md", "markdown", "mkd", "mdown": return .markdown
         case "html", "htm", "xhtml": return .html
-        case "eml", "mht", "mhtml": return .mail
+        case "eml", "emlx", "mht", "mhtml": return .mail
         case "mbox": return .mailbox
+        case "fodt", "fods", "fodp": return .office
         default: break
         }
         let start = text.drop(while: \.isWhitespace)
         if start.first == "<" {
             let front = start.prefix(2000).lowercased()
-            if front.contains("<!doctype html") || front.contains("<html") { return .html }
+            if front.contains("<!doctype html") || front.contains("<html") || front.hasPrefix("<table") { return .html }
+            if front.contains("<?mso-application") { return .office }
         }
-        // Two of the headers that mails have, among nothing but headers.
-        let headers = start.split(maxSplits: 60, omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        let headers = start.split(maxSplits: 1000, omittingEmptySubsequences: false, whereSeparator: \.isNewline)
             .prefix { !$0.isEmpty }
         let names = headers.filter { $0.first?.isWhitespace == false }.map { $0.prefix { $0 != ":" }.lowercased() }
         let known: Set = ["from", "to", "subject", "date", "message-id", "received", "mime-version", "return-path"]
         let isMailbox = names.first?.hasPrefix("from ") == true
         let found = Set(names).intersection(known)
-        guard found.count >= 3, found.contains("from") || found.contains("received") else { return .text }
-        return isMailbox ? .mailbox : .mail
+        // Memos have a sender and a subject too, but nothing that only a program writes.
+        let isMIME: Bool = found.contains("mime-version") && names.contains("content-type")
+        let isSent: Bool =
+            !found.isDisjoint(with: ["message-id", "received", "return-path"]) || names.contains("content-type")
+        if isMailbox { return found.count >= 3 ? .mailbox : .text }
+        // Other lines would be lost as headers.
+        let isHead: Bool = names.allSatisfy { !$0.contains(where: \.isWhitespace) }
+        return isHead && (isMIME || isSent && found.count >= 3) ? .mail : .text
     }
 }

@@ -15,8 +15,6 @@ struct DocumentParser: Sendable {
 
     /// A larger mail or RTF file is not read: unlike other text, they must be in memory as a whole.
     static let largestMail = 64 << 20
-    /// How deep mails and attachments lie within each other.
-    private static let deepest = 8
 
     let runtime: any Runtime
     var programs = ReadingPrograms()
@@ -29,7 +27,7 @@ struct DocumentParser: Sendable {
         try await parse(path, name: name, depth: 0, take)
     }
 
-    private func parse(_ path: String, name: String, depth: Int, declared: TextEncoding? = nil, _ take: @escaping Take)
+    func parse(_ path: String, name: String, depth: Int, declared: TextEncoding? = nil, _ take: @escaping Take)
         async throws -> Summary
     {
         let head = try ByteSource.head(of: path)
@@ -46,26 +44,34 @@ struct DocumentParser: Sendable {
         case .markdown: return try await read(try source(), encoding, TextReader(.markdown), take)
         case .html: return try await read(try source(), encoding, HTMLReader(), take)
         case .pdf: return try await readPDF(path, take)
-        case .word: return try await readOffice(path, name, take) { try WordText.html(try ZipArchive(path)) }
+        case .word:
+            var summary: Summary = try await readOffice(path, take) { try WordText.html(try ZipArchive(path)) }
+            if (try? WordText.hasChunks(ZipArchive(path))) == true {
+                summary.remark = "an inserted file (altChunk) may be missing: open the document in Word, and save it"
+            }
+            return summary
         case .openDocument:
-            return try await readOffice(path, name, take) { try OpenDocumentText.html(try ZipArchive(path)) }
+            return try await readOffice(path, take) { try OpenDocumentText.html(try ZipArchive(path)) }
         case .richText:
-            return try await readOffice(path, name, take) { try RichText.html(try await whole(try source(), "file")) }
+            return try await readOffice(path, take) { try RichText.html(try await whole(try source(), "file")) }
         case .book:
             return try await read(.bytes(try BookText.html(try ZipArchive(path))), .utf8, HTMLReader(), take)
         case .office:
-            return try await programs.pdf(ofOffice: path, name, runtime) { try await readPDF($0, take) }
+            if try OfficeFile.isWorkbook(path, name: name, head: head, files: files) {
+                return try await readSheets(path, take)
+            }
+            return try await programs.pdf(ofOffice: path, runtime) { try await readPDF($0, take) }
         case .mail:
             let bytes: [UInt8] = try await whole(try source(), "mail")
             return try await readMail(
-                (try Self.mailDecoder(head)?.decode(bytes, isLast: true) ?? bytes)[...], depth, take)
+                Self.unwrapped(try Self.mailDecoder(head)?.decode(bytes, isLast: true) ?? bytes), depth, take)
         case .mailbox:
             return try await readMailbox(try source(), try Self.mailDecoder(head), depth, take)
         }
     }
 
     /// - Returns: nil if the bytes are no text.
-    private func encoding(of head: [UInt8], declared: TextEncoding? = nil) async throws -> TextEncoding? {
+    func encoding(of head: [UInt8], declared: TextEncoding? = nil) async throws -> TextEncoding? {
         if let marked = TextEncoding(markOf: head) { return marked }
         // Mail programs declare ASCII or UTF-8 for files that they have not looked at.
         if let declared, declared != .utf8 { return declared.corrected(for: head) }
@@ -93,7 +99,7 @@ struct DocumentParser: Sendable {
             .missingProgram, "its text is not UTF-8: install uchardet, which recognises encodings, or save it as UTF-8")
     }
 
-    private func read(
+    func read(
         _ source: ByteSource, _ encoding: TextEncoding?, _ reader: some BlockReader, _ take: @escaping Take
     ) async throws -> Summary {
         var reader = reader
@@ -121,7 +127,7 @@ struct DocumentParser: Sendable {
 
     /// LibreOffice reads what is missing in the HTML, such as a text that is part of a drawing.
     private func readOffice(
-        _ path: String, _ name: String, _ take: @escaping Take, html: () async throws -> [UInt8]
+        _ path: String, _ take: @escaping Take, html: () async throws -> [UInt8]
     ) async throws -> Summary {
         var isEmpty = true
         let result: Result<Summary, DocumentError>
@@ -133,9 +139,16 @@ struct DocumentParser: Sendable {
             result = .success(summary)
         } catch let error as DocumentError where error.isOfReader { result = .failure(error) }
         guard isEmpty else { return try result.get() }
-        do { return try await programs.pdf(ofOffice: path, name, runtime) { try await readPDF($0, take) } } catch let
+        do { return try await programs.pdf(ofOffice: path, runtime) { try await readPDF($0, take) } } catch let
             error as DocumentError where error.isOfReader
         { return try result.get() }
+    }
+
+    private func readSheets(_ path: String, _ take: @escaping Take) async throws -> Summary {
+        try await programs.sheets(of: path, runtime) { name, csv in
+            _ = try await read(try .file(csv), .utf8, SheetReader(name: name), take)
+        }
+        return Summary()
     }
 
     private func readPDF(_ path: String, _ take: @escaping Take) async throws -> Summary {
@@ -168,112 +181,13 @@ struct DocumentParser: Sendable {
         return whole
     }
 
-    private static func list(_ items: [String], most: Int, separator: String) -> String {
+    static func list(_ items: [String], most: Int, separator: String) -> String {
         items.prefix(most).joined(separator: separator)
             + (items.count > most ? "\(separator)and \(items.count - most) more" : "")
-    }
-
-    /// The parts of a mail have their own encodings, unless an editor has saved the whole file with a mark.
-    private static func mailDecoder(_ head: [UInt8]) throws -> TextDecoder? {
-        try TextEncoding(markOf: head).map { try TextDecoder($0) }
-    }
-
-    private func readMailbox(_ source: ByteSource, _ decoder: TextDecoder?, _ depth: Int, _ take: @escaping Take)
-        async throws -> Summary
-    {
-        var mailbox: MailboxSplitter = MailboxSplitter()
-        var remarks: [String] = []
-        func read(_ mails: [ArraySlice<UInt8>]) async throws {
-            for mail in mails {
-                if let remark = try await readMail(mail, depth, take).remark { remarks.append(remark) }
-            }
-        }
-        while let piece = try await source.next() {
-            try await read(mailbox.add(decoder?.decode(piece) ?? piece))
-            if mailbox.rest.count > Self.largestMail {
-                throw DocumentError(.unreadable, "a mail in it is larger than \(Self.largestMail >> 20) MiB")
-            }
-        }
-        try await read(mailbox.add([], isLast: true))
-        return Summary(remark: remarks.isEmpty ? nil : Self.list(remarks, most: 10, separator: "; "))
-    }
-
-    private func readMail(_ bytes: ArraySlice<UInt8>, _ depth: Int, _ take: @escaping Take) async throws -> Summary {
-        let mail = MailPart(bytes)
-        let subject = mail.header("subject").flatMap { $0.isEmpty ? nil : $0 }
-        let people = ["from", "to", "cc", "date"].compactMap { name in
-            mail.header(name).map { "\(name.capitalized): \($0)" }
-        }
-        var blocks = [Block(level: 1, text: subject ?? "A mail without a subject")]
-        if !people.isEmpty { blocks.append(Block(text: people.joined(separator: "\n"))) }
-        try await take(&blocks)
-        let remarks = try await readPart(mail, depth, take)
-        return Summary(title: subject, remark: remarks.isEmpty ? nil : remarks.joined(separator: "; "))
-    }
-
-    /// - Returns: Which attachments could not be read, and why.
-    private func readPart(_ part: MailPart, _ depth: Int, onlyFiles: Bool = false, _ take: @escaping Take) async throws
-        -> [String]
-    {
-        guard depth < Self.deepest else { return ["mails lie deeper than \(Self.deepest) within each other"] }
-        if part.type.hasPrefix("multipart/") {
-            let parts = part.parts
-            // The same text in several forms, the plainest first. Some senders leave that one blank.
-            let plainest: Int? =
-                parts.firstIndex { $0.type == "text/plain" && $0.content.contains { $0 > 0x20 } } ?? parts.lastIndex {
-                    $0.type == "text/html" || $0.type.hasPrefix("multipart/")
-                } ?? parts.indices.last
-            var remarks: [String] = []
-            for (index, inner) in parts.enumerated() {
-                // Apple Mail puts the attachments into the form with HTML.
-                let isOtherForm: Bool = part.type == "multipart/alternative" && index != plainest
-                remarks += try await readPart(inner, depth + 1, onlyFiles: onlyFiles || isOtherForm, take)
-            }
-            return remarks
-        }
-        if onlyFiles, part.fileName == nil, !part.isAttachment { return [] }
-        let isText = part.type == "text/plain" || part.type == "text/html"
-        if isText, !part.isAttachment {
-            let content = part.unwrappedContent
-            var encoding = part.encoding?.corrected(for: content)
-            if encoding == nil { encoding = try await self.encoding(of: content) }
-            let source = ByteSource.bytes(content)
-            _ =
-                part.type == "text/html"
-                ? try await read(source, encoding, HTMLReader(), take)
-                : try await read(source, encoding, TextReader(.plain), take)
-            return []
-        }
-        return try await readAttachment(part, depth, take)
-    }
-
-    private func readAttachment(_ part: MailPart, _ depth: Int, _ take: @escaping Take) async throws -> [String] {
-        let name = part.fileName ?? (part.type == "message/rfc822" ? "mail.eml" : "")
-        // Signatures, and the pictures in them, are no news.
-        if part.type.hasSuffix("-signature") || part.type.hasPrefix("image/") && !part.isAttachment { return [] }
-        let folder = FileManager.default.temporaryDirectory.appending(path: "holdfast-\(runtime.randomHex(bytes: 8))")
-        defer { try? FileManager.default.removeItem(at: folder) }
-        do {
-            try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false)
-            let path = folder.appending(path: "attachment").path
-            try Data(part.content).write(to: URL(filePath: path))
-            var heading = [Block(level: 2, text: "Attachment \(name.isEmpty ? part.type : name)")]
-            try await take(&heading)
-            let summary = try await parse(
-                path, name: name, depth: depth + 1, declared: part.type.hasPrefix("text/") ? part.encoding : nil
-            ) { blocks in
-                // The headings of the attachment stand below its own.
-                for index in blocks.indices { blocks[index].level = blocks[index].level.map { $0 + 2 } }
-                try await take(&blocks)
-            }
-            return summary.remark.map { ["\(name): \($0)"] } ?? []
-        } catch let error as DocumentError where error.isOfReader {
-            return ["the attachment \(name) was left out: \(error.message)"]
-        }
     }
 }
 
 extension DocumentError {
     /// Whether a program cannot read the file, or is missing.
-    fileprivate var isOfReader: Bool { code == .unreadable || code == .missingProgram }
+    var isOfReader: Bool { code == .unreadable || code == .missingProgram }
 }

@@ -26,7 +26,8 @@ struct HTMLReader: BlockReader {
         "ins",
         "kbd", "label", "mark", "nobr", "q", "rp", "rt", "ruby", "s", "samp", "small", "span", "strike", "strong",
         "sub",
-        "sup", "time", "tt", "u", "var", "wbr", "img", "input", "button", "meta", "link", "source", "picture", "html",
+        "rb", "sup", "time", "tt", "u", "var", "wbr", "img", "input", "button", "meta", "link", "source", "picture",
+        "html",
     ]
 
     private(set) var title: String?
@@ -40,6 +41,10 @@ struct HTMLReader: BlockReader {
     /// The hidden element that the reader is in, and how deep.
     private var hiddenBy: (name: String, depth: Int)?
     private var isCell = false
+    /// Whether a superscript has just begun behind a digit.
+    private var mayBeExponent: Bool = false
+    /// Within the reading that stands above Japanese characters. Its end tag is optional.
+    private var isReading: Bool = false
 
     mutating func read(_ text: [UInt8], into blocks: inout [Block]) {
         for byte in text { read(byte, into: &blocks) }
@@ -104,9 +109,10 @@ struct HTMLReader: BlockReader {
 
     private mutating func endEntity(isComplete: Bool) {
         state = .text
-        if hiddenBy != nil { return }
+        if hiddenBy != nil || isReading { return }
         let name = String(decoding: buffer, as: UTF8.self)
         if let text = HTMLEntity.text(name) {
+            markExponent(before: text.utf8.first ?? 0)
             self.text += text.utf8
         } else {
             text += "&\(name)\(isComplete ? ";" : "")".utf8
@@ -114,7 +120,8 @@ struct HTMLReader: BlockReader {
     }
 
     private mutating func add(_ byte: UInt8, into blocks: inout [Block]) {
-        if hiddenBy != nil { return }
+        if hiddenBy != nil || isReading { return }
+        if mayBeExponent { markExponent(before: byte) }
         let isSpace = byte == 0x20 || (0x09...0x0D).contains(byte)
         if isSpace, preformatted == 0 {
             if let last = text.last, last != 0x20, last != 0x0A { text.append(0x20) }
@@ -122,6 +129,12 @@ struct HTMLReader: BlockReader {
         }
         text.append(byte)
         if text.count > Self.longestParagraph, isSpace || byte < 0x80 { endBlock(into: &blocks, keepingLevel: true) }
+    }
+
+    /// 10⁶ is not 106, but 1ˢᵗ is 1st.
+    private mutating func markExponent(before byte: UInt8) {
+        if mayBeExponent, "0123456789+-−".utf8.contains(byte) { text.append(UInt8(ascii: "^")) }
+        mayBeExponent = false
     }
 
     private mutating func endBlock(into blocks: inout [Block], keepingLevel: Bool = false) {
@@ -153,8 +166,15 @@ struct HTMLReader: BlockReader {
             if !isEnd, !isWhole, Self.raw.contains(name) { (state, buffer) = (.raw(name), []) }
             return
         }
+        if name == "rt" || name == "rp" {
+            isReading = !isEnd && !isWhole
+        } else if name == "ruby" || name == "rb" || !Self.inline.contains(name) {
+            isReading = false
+        }
+        if name == "sup" { mayBeExponent = !isEnd && (0x30...0x39).contains(text.last ?? 0) }
         // The mark of a footnote is no part of the word before it. A short word may be a unit, as in km².
-        if !isEnd, name == "a" && buffer.contains("noteref".utf8) || name == "sup" && endsWithLongWord {
+        if !isEnd, name == "a" && buffer.contains("noteref".utf8) || name == "sup" && !mayBeExponent && endsWithLongWord
+        {
             add(0x20, into: &blocks)
         }
         if Self.inline.contains(name) || name.isEmpty { return }

@@ -6,9 +6,12 @@ struct HTMLWriter {
         var element: String?
         var paragraph: [UInt8] = []
         var asides: [UInt8] = []
+        var isRaised: Bool = false
     }
 
     private var flows = [Flow()]
+    /// Whether the next text is a superscript.
+    var isRaised: Bool = false
 
     /// Everything that is written. Closes what is still open.
     var html: [UInt8] {
@@ -58,7 +61,11 @@ struct HTMLWriter {
 
     /// Adds to the open paragraph; text between paragraphs is none.
     mutating func add(_ markup: some Sequence<UInt8>) {
-        if element != nil { flows[flows.count - 1].paragraph += markup }
+        if element == nil { return }
+        let last: Int = flows.count - 1
+        if flows[last].isRaised != isRaised { flows[last].paragraph += (isRaised ? "<sup>" : "</sup>").utf8 }
+        flows[last].isRaised = isRaised
+        flows[last].paragraph += markup
     }
 
     mutating func add(_ markup: String) { add(markup.utf8) }

@@ -31,6 +31,14 @@ struct MailPart {
         headers.first { $0.name == name }.map { Self.decodingWords(of: $0.value) }
     }
 
+    /// The same for a header that may occur several times.
+    func headers(_ name: String) -> [String] {
+        headers.filter { $0.name == name }.map { Self.decodingWords(of: $0.value) }
+    }
+
+    /// Thunderbird keeps a deleted mail in its mailbox until it compacts that.
+    var isDeleted: Bool { (header("x-mozilla-status").flatMap { Int($0, radix: 16) } ?? 0) & 8 != 0 }
+
     /// The type in lower case, such as `text/plain`.
     var type: String {
         let type = headers.first { $0.name == "content-type" }?.value.prefix { $0 != ";" }.trimmed.lowercased()
@@ -55,8 +63,7 @@ struct MailPart {
     var content: [UInt8] {
         switch headers.first(where: { $0.name == "content-transfer-encoding" })?.value.lowercased() {
         case "base64":
-            let data = Data(base64Encoded: Data(body), options: .ignoreUnknownCharacters)
-            return data.map { Array($0) } ?? Array(body)
+            return Self.base64(body)
         case "quoted-printable": return Self.unquoted(body, underscoreIsSpace: false)
         default: return Array(body)
         }
@@ -124,17 +131,33 @@ struct MailPart {
 
     private static func decodingWords(of text: String) -> String {
         guard text.contains("=?") else { return text }
-        // White space between two encoded words is not a part of the text.
-        return text.replacing(/(\?=)\s+(=\?)/) { "\($0.output.1)\($0.output.2)" }
-            .replacing(/=\?([^?\s]+)\?([BbQq])\?([^?]*)\?=/) { match in
-                let coded = Array(match.output.3.utf8)
-                let isBase64 = match.output.2.lowercased() == "b"
-                let bytes =
-                    isBase64
-                    ? Data(base64Encoded: Data(coded), options: .ignoreUnknownCharacters).map { Array($0) } ?? coded
-                    : unquoted(coded[...], underscoreIsSpace: true)
-                return Self.text(bytes, in: String(match.output.1.prefix { $0 != "*" }))
+        var (decoded, end): (String, String.Index) = ("", text.startIndex)
+        // Neighbouring words are decoded together, because some programs divide a character between them.
+        var (bytes, charset): ([UInt8], String) = ([], "")
+        for match in text.matches(of: /=\?([^?\s]+)\?([BbQq])\?([^?]*)\?=/) {
+            let gap: Substring = text[end..<match.range.lowerBound]
+            let name: String = match.output.1.prefix { $0 != "*" }.lowercased()
+            // White space between two encoded words is not a part of the text.
+            let isNeighbour: Bool = gap.allSatisfy(\.isWhitespace)
+            if !isNeighbour || name != charset {
+                decoded += Self.text(bytes, in: charset) + (isNeighbour ? "" : gap)
+                (bytes, charset) = ([], name)
             }
+            let coded: ArraySlice<UInt8> = ArraySlice(match.output.3.utf8)
+            bytes += match.output.2.lowercased() == "b" ? base64(coded) : unquoted(coded, underscoreIsSpace: true)
+            end = match.range.upperBound
+        }
+        return decoded + Self.text(bytes, in: charset) + text[end...]
+    }
+
+    /// Some scripts leave out the padding.
+    private static func base64(_ coded: ArraySlice<UInt8>) -> [UInt8] {
+        for padding in ["", "=", "=="] {
+            if let data = Data(base64Encoded: Data(coded) + padding.utf8, options: .ignoreUnknownCharacters) {
+                return Array(data)
+            }
+        }
+        return Array(coded)
     }
 
     private static func unquoted(_ bytes: ArraySlice<UInt8>, underscoreIsSpace: Bool) -> [UInt8] {

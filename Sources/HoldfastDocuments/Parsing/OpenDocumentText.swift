@@ -5,6 +5,11 @@ enum OpenDocumentText {
         "tracked-changes", "annotation", "note-citation", "table-of-content", "title", "desc", "ruby-text",
     ]
 
+    /// Elements within a paragraph that have paragraphs of their own.
+    private static let asides: Set<String> = [
+        "note-body", "text-box", "image", "custom-shape", "rect", "line", "polyline", "polygon", "regular-polygon",
+        "path", "circle", "ellipse", "connector", "caption", "measure",
+    ]
     /// The HTML elements of those that stand around paragraphs.
     private static let elements = [
         "list-item": "li", "list-header": "li", "table": "table", "table-row": "tr", "table-cell": "td",
@@ -23,10 +28,20 @@ enum OpenDocumentText {
     static func html(_ content: [UInt8]) throws(DocumentError) -> [UInt8] {
         var markup = try XMLMarkup(content)
         var writer = HTMLWriter()
+        var style: String?
+        var raised: Set<String?> = []
+        var outer: [Bool] = []
         while let part = markup.next() {
             switch part {
             case .text(let text): writer.add(text)
             case .start(let tag) where hidden.contains(tag.name): markup.skip(tag.name)
+            case .start(let tag) where tag.name == "style": style = tag["name"]
+            case .start(let tag) where tag.name == "text-properties":
+                if tag["text-position"]?.starts(with: /super|[1-9]/) == true { raised.insert(style) }
+            case .start(let tag) where tag.name == "span":
+                outer.append(writer.isRaised)
+                if raised.contains(tag["style-name"]) { writer.isRaised = true }
+            case .end("span"): writer.isRaised = outer.popLast() ?? false
             case .start(let tag): begin(tag, &writer)
             case .end(let name): end(name, &writer)
             }
@@ -40,7 +55,7 @@ enum OpenDocumentText {
         case "h": writer.beginParagraph(HTMLWriter.heading(tag["outline-level"].flatMap { Int($0) } ?? 1))
         case "s", "tab": writer.add(" ")
         case "line-break": writer.add("<br>")
-        case "note-body", "text-box": writer.beginAside()
+        case let name where asides.contains(name): writer.beginAside()
         default: if let element = elements[tag.name] { writer.tag(element) }
         }
     }
@@ -48,7 +63,7 @@ enum OpenDocumentText {
     private static func end(_ name: String, _ writer: inout HTMLWriter) {
         switch name {
         case "p", "h": writer.endParagraph()
-        case "note-body", "text-box": writer.endAside()
+        case let name where asides.contains(name): writer.endAside()
         default: if let element = elements[name] { writer.tag("/\(element)") }
         }
     }

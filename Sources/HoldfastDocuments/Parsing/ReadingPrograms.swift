@@ -4,6 +4,13 @@ import HoldfastRuntime
 
 /// The programs that read what is no text: each does so better than we could.
 struct ReadingPrograms: Sendable {
+    /// The words by which a stored remark tells that a program was missing.
+    static let absence: String = "reads such files and is not here"
+
+    var libreOffice: String = "soffice"
+    /// LibreOffice hangs on some files.
+    var conversionLimit: Duration = .seconds(600)
+
     /// Runs `body` with the text of a PDF file. A form feed ends each page.
     func pdfText<Value: Sendable>(
         _ path: String, _ runtime: any Runtime, _ body: @escaping (ByteSource) async throws -> Value
@@ -11,9 +18,35 @@ struct ReadingPrograms: Sendable {
         try await run("pdftotext", ["-enc", "UTF-8", path, "-"], package: "poppler-utils", runtime, body)
     }
 
-    /// Runs `body` with a PDF file that LibreOffice has made, in which slides and sheets have page numbers.
-    func pdf<Value: Sendable>(
-        ofOffice path: String, _ name: String, _ runtime: any Runtime, _ body: (String) async throws -> Value
+    /// Runs `body` with a PDF file that LibreOffice has made, in which the number of a slide is that of its page.
+    func pdf<Value: Sendable>(ofOffice path: String, _ runtime: any Runtime, _ body: (String) async throws -> Value)
+        async throws -> Value
+    {
+        let format: String = #"pdf:impress_pdf_Export:{"ExportHiddenSlides":{"type":"boolean","value":"true"}}"#
+        return try await convert(path, to: format, runtime) { try await body($0[0].path) }
+    }
+
+    /// Runs `body` with the name and a CSV file of each sheet. A printed sheet would lack what does not fit its cells.
+    func sheets(of path: String, _ runtime: any Runtime, _ body: (_ name: String, _ csv: String) async throws -> Void)
+        async throws
+    {
+        // Commas, double quotes, UTF-8, values as they are shown, all sheets.
+        let format: String = "csv:Text - txt - csv (StarCalc):44,34,76,1,,0,false,true,true,false,false,-1"
+        let stem: String = URL(filePath: path).deletingPathExtension().lastPathComponent
+        try await convert(path, to: format, runtime) { files in
+            for file in files {
+                let name: String = file.deletingPathExtension().lastPathComponent
+                if name == stem {
+                    throw DocumentError(.missingProgram, "this LibreOffice saves only one sheet: install 7.2 or later")
+                }
+                try await body(String(name.trimmingPrefix(stem + "-")), file.path)
+            }
+        }
+    }
+
+    /// Runs `body` with the files that LibreOffice has made, at least one, in the order in which it names them.
+    private func convert<Value: Sendable>(
+        _ path: String, to format: String, _ runtime: any Runtime, _ body: ([URL]) async throws -> Value
     ) async throws -> Value {
         let folder = FileManager.default.temporaryDirectory.appending(path: "holdfast-\(runtime.randomHex(bytes: 8))")
         defer { try? FileManager.default.removeItem(at: folder) }
@@ -22,17 +55,27 @@ struct ReadingPrograms: Sendable {
         }
         // A profile of its own: two processes cannot share one.
         let arguments = [
-            "-env:UserInstallation=file://\(folder.path)/profile", "--headless", "--convert-to", "pdf", "--outdir",
-            folder.path, path,
+            "-env:UserInstallation=\(folder.appending(path: "profile").absoluteString)", "--headless", "--convert-to",
+            format, "--outdir", folder.path, path,
         ]
-        _ = try await run("soffice", arguments, package: "libreoffice", runtime) { output in
-            while try await output.next() != nil {}
+        let report: [UInt8] = try await run(
+            libreOffice, arguments, package: "libreoffice", limit: conversionLimit, runtime
+        ) { output in
+            var report: [UInt8] = []
+            while let piece = try await output.next() { report += piece }
+            return report
         }
-        let files = try? FileManager.default.contentsOfDirectory(atPath: folder.path)
-        guard let made = files?.first(where: { $0.hasSuffix(".pdf") }) else {
-            throw DocumentError(.unreadable, "LibreOffice cannot read it")
+        let files: [String] = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
+        let made: [(Int, String)] = files.filter { $0.hasSuffix(".\(format.prefix(3))") }.map {
+            (report.firstRange(of: $0.utf8)?.lowerBound ?? .max, $0)
         }
-        return try await body(folder.appending(path: made).path)
+        if made.isEmpty {
+            throw DocumentError(
+                .unreadable,
+                "LibreOffice cannot read it: it is damaged or has a password, or a part of libreoffice is not installed"
+            )
+        }
+        return try await body(made.sorted(by: <).map { folder.appending(path: $0.1) })
     }
 
     /// What uchardet recognises; nil if it is not installed, or does not know either.
@@ -50,27 +93,35 @@ struct ReadingPrograms: Sendable {
     }
 
     private func run<Value: Sendable>(
-        _ program: String, _ arguments: [String], package: String, _ runtime: any Runtime,
+        _ program: String, _ arguments: [String], package: String, limit: Duration? = nil, _ runtime: any Runtime,
         _ body: (ByteSource) async throws -> Value
     ) async throws -> Value {
         var command = Command(program, arguments)
         (command.output, command.error) = (.pipe, .pipe)
+        // LibreOffice works in a child of its own.
+        command.grouping = .ownGroup
         let child: ChildProcess
         do { child = try await ChildProcess.start(command) } catch {
             guard case .executableNotFound = error else { throw error }
-            throw DocumentError(.missingProgram, "\(program) reads such files and is not here: install \(package)")
+            throw DocumentError(.missingProgram, "\(program) \(Self.absence): install \(package)")
         }
+        let deadline: Instant? = limit.map { runtime.now.advanced(by: $0) }
+        async let _: Void = Self.kill(child, at: deadline, runtime)
         let outcome = try await withThrowingTaskGroup(of: String.self) { group in
             // Read to its end, so that the program never waits for us.
             group.addTask { await Self.tail(child.error) }
             let source = ByteSource { try await child.output?.read() }
             let result = await Self.result { try await body(source) }
             child.output?.close()
-            if case .failure = result { await child.terminate(grace: .zero, runtime: runtime) }
+            if case .failure = result { child.killGroup(.kill) }
             return (result, await child.wait(), try await group.next() ?? "")
         }
         let value = try outcome.0.get()
         guard outcome.1.isSuccess else {
+            if let limit, let deadline, runtime.now >= deadline {
+                throw DocumentError(
+                    .unreadable, "\(program) has not read it within \(limit): save it in another format")
+            }
             if outcome.2.contains("Incorrect password") {
                 throw DocumentError.protected
             }
@@ -78,6 +129,10 @@ struct ReadingPrograms: Sendable {
             throw DocumentError(.unreadable, "\(program) cannot read it: \(line.prefix(300))")
         }
         return value
+    }
+
+    private static func kill(_ child: ChildProcess, at deadline: Instant?, _ runtime: any Runtime) async {
+        if let deadline, (try? await runtime.sleep(until: deadline)) != nil { child.killGroup(.kill) }
     }
 
     private static func result<Value>(_ body: () async throws -> Value) async -> Result<Value, any Error> {

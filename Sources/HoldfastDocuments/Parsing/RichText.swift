@@ -6,8 +6,9 @@ struct RichText {
         var isHidden = false
         /// Whether the author has hidden or deleted the text.
         var isInvisible = false
+        var isRaised: Bool = false
         var isStyles = false
-        var encoding = TextEncoding.utf8
+        var font: Int = -1
         /// How many characters after `\u` are there for programs that do not know it.
         var substitutes = 1
         /// The element that paragraphs become.
@@ -43,7 +44,7 @@ struct RichText {
 
     private var standard = TextEncoding.utf8
     private var fonts: [Int: TextEncoding] = [:]
-    private var font = 0
+    private var standardFont: Int = -1
     /// The levels of the styles that are for headings.
     private var levels: [Int: Int] = [:]
     private var style = 0
@@ -146,7 +147,7 @@ struct RichText {
     /// Adds the bytes that were collected.
     private mutating func flush() throws(DocumentError) {
         if bytes.isEmpty { return }
-        let text = try TextDecoder(group.encoding).decode(bytes, isLast: true)
+        let text = try TextDecoder(fonts[group.font] ?? standard).decode(bytes, isLast: true)
         bytes = []
         add(String(decoding: text, as: UTF8.self))
     }
@@ -158,6 +159,7 @@ struct RichText {
     private mutating func add(markup: String) {
         if !isVisible { return }
         if writer.element == nil { writer.beginParagraph(group.element) }
+        writer.isRaised = group.isRaised
         writer.add(markup)
     }
 
@@ -185,6 +187,7 @@ struct RichText {
             if isRow { writer.tag("/tr") }
             isRow = false
         case "v", "deleted": group.isInvisible = number != 0
+        case "super", "sub", "nosupersub": group.isRaised = word == "super" && number != 0
         case "uc": group.substitutes = max(0, number ?? 1)
         case "bin": place += min(rtf.count - place, max(0, number ?? 0))
         default: readFont(word, number)
@@ -215,12 +218,12 @@ struct RichText {
         case ("mac", _): standard = Self.known("MACINTOSH")
         case ("pc", _): standard = Self.known("CP437")
         case ("pca", _): standard = Self.known("CP850")
-        case ("f", let number?): font = number
-        case ("fcharset", let set?): fonts[font] = Self.encodings[set].map(Self.known)
-        case ("plain", _): (font, group.isInvisible) = (-1, false)
-        default: return
+        case ("f", let number?): group.font = number
+        case ("fcharset", let set?): fonts[group.font] = Self.encodings[set].map(Self.known)
+        case ("deff", let number?): (standardFont, group.font) = (number, number)
+        case ("plain", _): (group.font, group.isInvisible, group.isRaised) = (standardFont, false, false)
+        default: break
         }
-        group.encoding = fonts[font] ?? standard
     }
 
     private static func known(_ name: String) -> TextEncoding {

@@ -6,9 +6,11 @@ final class TextDecoder {
     /// The beginning of a character whose rest is in the next piece.
     private var kept: [UInt8] = []
     private var isFirst = true
+    private let isJapanese: Bool
 
     /// - Throws: ``DocumentError`` with `unreadable` for an encoding that this machine does not know.
     init(_ encoding: TextEncoding) throws(DocumentError) {
+        isJapanese = encoding == .japanese
         guard case .named(let name) = encoding else {
             converter = nil
             return
@@ -30,7 +32,8 @@ final class TextDecoder {
         kept = []
         var text: [UInt8]
         if let converter {
-            text = convert(bytes, converter)
+            // JIS X 0213 has Outlook's additions to JIS X 0208.
+            text = convert(isJapanese ? bytes.replacing("\u{1B}$B".utf8, with: "\u{1B}$(Q".utf8) : bytes, converter)
             if isLast { text += flush(converter) }
             if isLast, !kept.isEmpty { text += "\u{FFFD}".utf8 }
         } else {

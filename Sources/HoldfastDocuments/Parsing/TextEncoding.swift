@@ -6,6 +6,9 @@ enum TextEncoding: Sendable, Hashable {
     /// Any other encoding that iconv(3) knows, by its name.
     case named(String)
 
+    /// ISO-2022-JP with the half-width kana and the signs, such as ①, that Outlook writes in it.
+    static let japanese: TextEncoding = .named("ISO-2022-JP-3")
+
     /// What a declaration such as `charset=iso-8859-1` means. Programs say so where they mean Windows-1252.
     init(declared name: String) {
         switch name.lowercased() {
@@ -14,6 +17,9 @@ enum TextEncoding: Sendable, Hashable {
         case "gb2312", "gbk", "x-gbk": self = .named("GB18030")
         case "shift_jis", "x-sjis", "sjis": self = .named("CP932")
         case "ks_c_5601-1987", "euc-kr": self = .named("CP949")
+        case "iso-8859-8-i": self = .named("ISO-8859-8")
+        case "unicode-1-1-utf-7": self = .named("UTF-7")
+        case "iso-2022-jp": self = .japanese
         case "utf-16": self = .named("UTF-16LE")
         default: self = .named(name)
         }
@@ -44,15 +50,36 @@ enum TextEncoding: Sendable, Hashable {
                 if head[2 * pair] == 0 { zeros.0 += 1 }
                 if head[2 * pair + 1] == 0 { zeros.1 += 1 }
             }
-            // Each text has some spaces or line ends, and no text has U+0000.
-            if zeros.0 == 0, zeros.1 * 20 > pairs {
+            // Each text has some spaces or line ends. Few characters, such as 一, have a zero in the other byte.
+            if Self.isUTF32(head, highest: 3, next: 2) {
+                self = .named("UTF-32LE")
+            } else if Self.isUTF32(head, highest: 0, next: 1) {
+                self = .named("UTF-32BE")
+            } else if Self.hasNUL(head) {
+                return nil
+            } else if zeros.0 * 2 < zeros.1, zeros.1 * 20 > pairs {
                 self = .named("UTF-16LE")
-            } else if zeros.1 == 0, zeros.0 * 20 > pairs {
+            } else if zeros.1 * 2 < zeros.0, zeros.0 * 20 > pairs {
                 self = .named("UTF-16BE")
             } else {
                 return nil
             }
         }
+    }
+
+    /// - Parameters:
+    ///   - highest: The place of a character's highest byte.
+    ///   - next: The place of its plane.
+    private static func isUTF32(_ head: [UInt8], highest: Int, next: Int) -> Bool {
+        head.count >= 8 && head.count.isMultiple(of: 4)
+            && stride(from: 0, to: head.count, by: 4).allSatisfy {
+                head[$0 + highest] == 0 && head[$0 + next] <= 2 && head[$0..<$0 + 4] != [0, 0, 0, 0]
+            }
+    }
+
+    /// No text in UTF-16 has U+0000.
+    private static func hasNUL(_ head: [UInt8]) -> Bool {
+        (0..<head.count / 2).contains { head[2 * $0] == 0 && head[2 * $0 + 1] == 0 }
     }
 
     /// The encoding that an HTML or XML file names in its first kilobytes. Nil if it names none that is known here.

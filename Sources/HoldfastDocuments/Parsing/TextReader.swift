@@ -41,6 +41,8 @@ struct TextReader: BlockReader {
 
     private mutating func read(line text: String, into blocks: inout [Block]) {
         line += 1
+        // The colours of a log are no part of its words.
+        let text: String = text.utf8.contains(0x1B) ? text.replacing(/\x1B\[[0-9;?]*[A-Za-z]/, with: "") : text
         guard text.utf8.contains(0x0C) else { return read(pageLine: text, into: &blocks) }
         let parts = text.split(separator: "\u{0C}", omittingEmptySubsequences: false)
         for (index, part) in parts.enumerated() {

@@ -37,6 +37,11 @@ struct WordText {
         return text.body(&markup, until: "document")
     }
 
+    /// Whether a report generator has inserted files of other formats, which only Word turns into paragraphs.
+    static func hasChunks(_ archive: ZipArchive) throws -> Bool {
+        try targets(archive, "word/_rels/document.xml.rels", "").keys.contains { $0.lowercased() == "afchunk" }
+    }
+
     /// The files that a file refers to, by what they are for it.
     private static func targets(_ archive: ZipArchive, _ path: String, _ folder: String) throws -> [String: String] {
         guard let relations = try archive.content(of: path) else { return [:] }
@@ -117,6 +122,13 @@ struct WordText {
         case "numId":
             // The number 0 takes a paragraph out of its list. Headings can be numbered too.
             if writer.element == "p" || writer.element == "li" { writer.element = tag["val"] == "0" ? "p" : "li" }
+        case "r": writer.isRaised = false
+        case "vertAlign": writer.isRaised = tag["val"] == "superscript"
+        // The parts of an equation.
+        case "num": writer.add("(")
+        case "den": writer.add("/(")
+        case "sup": writer.add("^(")
+        case "rad": writer.add("√(")
         case "tab", "ptab": writer.add(" ")
         case "br", "cr": writer.add("<br>")
         case "noBreakHyphen": writer.add("-")
@@ -130,6 +142,7 @@ struct WordText {
     private func end(_ name: String, _ writer: inout HTMLWriter) {
         switch name {
         case "p": writer.endParagraph()
+        case "num", "den", "sup", "rad": writer.add(")")
         case "txbxContent": writer.endAside()
         default: if let element = Self.elements[name] { writer.tag("/\(element)") }
         }
