@@ -39,6 +39,10 @@ extension FileNode {
         budget -= 1
         guard budget > 0 else { throw YAMLError(line, "the file stands for more than \(mostNodes) values") }
         guard depth < deepest else { throw YAMLError(line, "more than \(deepest) levels are nested") }
+        let tag: String = node.tag.rawValue
+        guard !tag.hasPrefix("!") else {
+            throw YAMLError(line, "the tag \(tag) is not known; put a text that begins with ! in quotes")
+        }
         switch node {
         case .scalar(let scalar):
             return FileNode(line: line, content: .scalar(scalar.string, isPlain: scalar.style == .plain))

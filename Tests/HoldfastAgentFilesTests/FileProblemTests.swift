@@ -186,4 +186,9 @@ import Testing
         let found = try problems("name: a\nmodel: openai:m\ntools: [\(tool)]")
         #expect(found.count == 1 && found[0].contains(expected), "\(found)")
     }
+
+    @Test(arguments: ["", "~", "null", "# Be brief."]) func aTextWithoutAValueIsRefused(_ value: String) throws {
+        let found = try problems("name: clerk\nmodel: openai:gpt\ninstructions: \(value)\n")
+        #expect(found == ["3 instructions: it has no value; give one, or remove the field"])
+    }
 }

@@ -45,6 +45,9 @@ import Testing
         ("0 3 * * * a q f x", "line 1: the argument x is not"),
         ("@daily a q f\n@daily a q f", "line 2: the name a occurs twice"), ("@daily a q f --retry 2", "--retry"),
         ("CRON_TZ=BST\n@daily a q f", "BST"), ("@daily a q f 'x", "quote is not closed"),
+        ("\nCRON_TZ=Mars/Base", "line 2"), ("TZ=Europe/Berlin", "write CRON_TZ=Europe/Berlin"),
+        ("0 0 3 * * * nightly reports tasks.build", "leave out the seconds"),
+        ("0 3 * * * root cd /srv && make", "not a command"),
     ])
     func namesTheLineThatIsWrong(_ text: String, _ reason: String) throws {
         let failure = try failure(text)
@@ -60,5 +63,10 @@ import Testing
     @Test func anEndlessFileIsRefused() {
         let failure = #expect(throws: CommandFailure.self) { try CronFile(path: "/dev/zero") }
         #expect(failure?.sentence.contains("128 MiB") == true)
+    }
+
+    @Test func theZoneIsNoArgumentOfTheJob() throws {
+        let entry = try #require(try read("CRON_TZ=Asia/Tokyo\n@daily a q f -- -7").entries.first)
+        #expect(entry.schedule.zone == "Asia/Tokyo" && entry.job.payload.summary == "f(-7)")
     }
 }

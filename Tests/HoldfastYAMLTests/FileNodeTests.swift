@@ -15,6 +15,7 @@ import Testing
 
     @Test(arguments: [
         ("a: b\n---\na: c", 3, "a second document"), ("a: b\r\nc: d\r\na: e", 3, "given twice: a"),
+        ("a: b\nc: !include d.md", 2, "the tag !include"),
         ("a: b\n<<: c", 2, "<< merges mappings"), ("a: b\nc: \u{1B}[0m", 2, "control characters"),
         (String(repeating: "[", count: 900) + String(repeating: "]", count: 900), 1, "64 levels"),
     ])

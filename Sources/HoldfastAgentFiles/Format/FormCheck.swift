@@ -52,7 +52,14 @@ struct FormCheck {
                     FileProblem(line: member.line, place: path, message: "there is no such field; \(advice)"))
                 continue
             }
-            values[member.name] = value(member.value, field.form, path)
+            let value: JSONValue? = value(member.value, field.form, path)
+            values[member.name] = value
+            // Nothing, `null` and `~` are no texts. Somebody has probably commented the value out.
+            if case .scalar = member.value.content, Self.json(member.value) == .null,
+                (value?[0] ?? value)?.string != nil
+            {
+                note(member.value, path, "it has no value; give one, or remove the field")
+            }
         }
         for field in record.fields where field.isRequired && !members.contains(where: { $0.name == field.name }) {
             note(node, place, "'\(field.name)' is missing: \(field.summary)")

@@ -22,6 +22,7 @@ struct CronFile {
             do {
                 if let named = line.trimmingPrefix(while: \.isWhitespace).wholeMatch(of: Self.zoneLine)?.output.1 {
                     zone = String(named)
+                    _ = try CronSchedule("@daily", zone: zone)
                 } else if let entry = try Self.entry(String(line), zone: zone) {
                     if !names.insert(entry.name).inserted {
                         throw CommandFailure("the name \(entry.name) occurs twice", code: .usage)
@@ -41,7 +42,8 @@ struct CronFile {
         let words = try CommandWords.split(line, hasComments: true)
         if words.isEmpty { return nil }
         if words[0].contains("=") {
-            throw CommandFailure("CRON_TZ=ZONE is the only variable of a cron file; delete this line", code: .usage)
+            let advice: String = words[0].hasPrefix("TZ=") ? "write CRON_\(words[0])" : "delete this line"
+            throw CommandFailure("CRON_TZ=ZONE is the only variable of a cron file; \(advice)", code: .usage)
         }
         // `@daily`, `@every 15m`, or five fields.
         let length = words[0].first != "@" ? 5 : words[0].lowercased() == "@every" ? 2 : 1
@@ -50,9 +52,21 @@ struct CronFile {
                 "a schedule, a name, a queue and a function are needed, such as 0 3 * * * nightly reports tasks.build",
                 code: .usage)
         }
+        if words[length].wholeMatch(of: /[*?]|(?i:sun|mon|tue|wed|thu|fri|sat|[0-7])([-,]\w{1,3})*/) != nil,
+            length == 5, words.count > 8, words[8].contains(/^[A-Za-z_]\w*\./)
+        {
+            throw CommandFailure("a schedule has five fields: leave out the seconds and the year", code: .usage)
+        }
+        if words[length + 2].hasPrefix("/") {
+            throw CommandFailure(
+                "\(words[length + 2]) is a path; a name, a queue and a function follow the schedule, not a command",
+                code: .usage)
+        }
         let schedule = words[..<length].joined(separator: " ")
         var arguments = [words[length], schedule] + words[(length + 1)...]
-        if !arguments.contains(where: { $0 == "--zone" || $0.hasPrefix("--zone=") }) { arguments += ["--zone", zone] }
+        if !arguments.contains(where: { $0 == "--zone" || $0.hasPrefix("--zone=") }) {
+            arguments.insert(contentsOf: ["--zone", zone], at: arguments.firstIndex(of: "--") ?? arguments.count)
+        }
         let whole = EnqueueCommand.protectingNumbers(in: ["cron", "set"] + arguments)
         return try CronSet.parse(Array(whole.dropFirst(2))).entry()
     }
