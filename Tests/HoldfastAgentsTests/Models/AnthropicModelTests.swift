@@ -243,4 +243,14 @@ import Testing
             #expect(log.all.last?.contains("I move them.") == true)
         }
     }
+
+    @Test(arguments: [[0, 0, 0], [0, 1, 2]]) func eachCallCountsOnceWhateverItsIndex(_ indices: [Int64]) throws {
+        var answer = AnthropicAnswer(model: "claude")
+        for (index, block) in zip(indices, [Self.move, Self.look, Self.move]) {
+            let event: JSONValue = ["type": "content_block_start", "index": .integer(index), "content_block": block]
+            _ = try answer.feed(event.text)
+        }
+        _ = try answer.feed(#"{"type":"message_stop"}"#)
+        #expect(try answer.response().calls.map(\.tool) == ["move", "look"])
+    }
 }

@@ -190,13 +190,17 @@ import Testing
 
     /// Claude, and servers that could not read the model's call, end answers so. The run would end with nothing done.
     @Test func aCallThatIsAnnouncedAndMissingIsAskedForAgain() throws {
-        let error = #expect(throws: ModelError.self) { try assembled([#"{"content":""}"#]) }
-        #expect(error?.isPassing == true)
         let claude = AnthropicAnswer(model: "claude")
-        let other = #expect(throws: ModelError.self) {
-            try claude.response(Array(#"{"content":[],"stop_reason":"tool_use"}"#.utf8))
+        var request = ModelRequest(messages: [], tools: [AnyTool(TransferTool(log: CallLog()))])
+        let responses = [
+            try assembled([#"{"content":""}"#]), try assembled([#"{"content":"I transfer it."}"#]),
+            try claude.response(Array(#"{"content":[],"stop_reason":"tool_use"}"#.utf8)),
+        ]
+        for response in responses {
+            #expect(UselessAnswer.reason(response, to: request)?.contains("announces") == true)
         }
-        #expect(other?.isPassing == true)
+        request.tools = []
+        #expect(UselessAnswer.reason(responses[1], to: request) == nil)
         #expect(try claude.response(Array(#"{"content":[],"stop_reason":"end_turn"}"#.utf8)).finishReason == .stop)
     }
 
@@ -226,6 +230,10 @@ import Testing
         #expect(
             OpenAIDialect(baseURL: base).isAzure && OpenAIDialect(baseURL: base).outputLimit == "max_completion_tokens")
         #expect(!OpenAIDialect(baseURL: "https://azure.com.example/v1").isAzure)
+        for base in [base, "https://me.openai.azure.us", "https://me.azure-api.net/openai"] {
+            let headers = OpenAIDialect(baseURL: base).authorize([:], APIKey("k"))
+            #expect(headers["api-key"] == "k" && headers["Authorization"] == nil)
+        }
     }
 
     @Test(arguments: ["data:", "data: : keepalive", "event: ping\ndata: 2026-01-01 10:00:00"])
@@ -334,5 +342,28 @@ import Testing
         }
         let echo = try assembled(deltas + [Self.call("", "move", "{}")]).calls.first?.echo
         #expect(echo?["message"]?["thinking_blocks"] == [["type": "thinking", "thinking": "Let me", "signature": "S"]])
+    }
+
+    @Test(arguments: [
+        (#"{"name": "transfer", "parameters": {"amount": 5}}"#, true),
+        ("```json\n[{\"name\": \"transfer\", \"arguments\": {}}]\n```", true), ("[TOOL_CALLS]transfer[ARGS]{}", true),
+        ("<tool_call>\n{\"name\": \"transfer\"}", true), (#"<invoke name="transfer"></invoke>"#, true),
+        ("<|tool_call_begin|>functions.transfer:0<|tool_call_end|>", true), ("<think>\nhm\n</think>", true),
+        (#"{"name": "transfer", "amount": 5}"#, false), (#"{"name": "other", "arguments": {}}"#, false),
+        ("Models write <tool_call> before transfer.", false), ("```", false),
+    ])
+    func aCallThatIsLeftInTheTextIsNoAnswer(_ text: String, _ isUseless: Bool) {
+        let request = ModelRequest(messages: [.user("go")], tools: [AnyTool(TransferTool(log: CallLog()))])
+        #expect((UselessAnswer.reason(ModelResponse(text: text), to: request) != nil) == isUseless)
+    }
+
+    @Test func anotherToolIsAnotherCallUnderTheSameID() throws {
+        let response = try assembled(["move", "look"].map { Self.call(#""index":0,"id":"call_1","#, $0, #""{}""#) })
+        #expect(response.calls.map(\.tool) == ["move", "look"] && Set(response.calls.map(\.id)).count == 2)
+    }
+
+    @Test func aShortTimeOutCutsNoSteadyAnswer() {
+        let request = HTTPRequest.toModel("http://h", "/a", [:], [:], streams: true, silence: .seconds(30))
+        #expect(request.timeout == .seconds(3600) && request.stallTimeout == .seconds(30))
     }
 }

@@ -223,7 +223,8 @@ import Testing
     }
 
     @Test(arguments: [
-        ("", "not JSON"), ("<html>", "not JSON"), ("{\"choices\":[{", "not JSON"), ("{}", "no choices"),
+        (#"{"base_resp":"no balance"}"#, "no balance"), ("<html>", "not JSON"), ("{\"choices\":[{", "not JSON"),
+        ("{}", "no choices"),
         ("{\"choices\":[{}]}", "no message"),
         ("{\"choices\":[{\"message\":{\"tool_calls\":[{\"function\":{}}]}}]}", "names no function"),
     ])
@@ -236,11 +237,12 @@ import Testing
     }
 
     @Test func noChoicesIsAnEmptyAnswer() async throws {
-        try await play([Self.sends(200, #"{"choices":[]}"#)]) { model, _ in
+        let once = RetryPolicy(attempts: 1)
+        try await play(retry: once, [Self.sends(200, #"{"choices":[]}"#)]) { model, _ in
             let error = try await failure(model)
             #expect(error == .emptyAnswer)
         }
-        try await play(streams: true, [Self.streams(["[DONE]"])]) { model, _ in
+        try await play(streams: true, retry: once, [Self.streams(["[DONE]"])]) { model, _ in
             let error = try await failure(model)
             #expect(error == .emptyAnswer)
         }
@@ -356,7 +358,7 @@ import Testing
 
     @Test(arguments: [
         #"error: {"code":500,"message":"down"}"#, #"data: {"error_message":"down"}"#,
-        #"data: {"x_groq":{"error":"over_capacity"}}"#,
+        #"data: {"x_groq":{"error":"over_capacity"}}"#, "event: error\ndata: upstream timed out",
         #"data: {"choices":[{"finish_reason":"stop","provider_specific_fields":{"native_finish_reason":"error"}}]}"#,
     ])
     func aFailureAfterSomeTextIsTriedAgain(_ event: String) async throws {
@@ -384,6 +386,41 @@ import Testing
         try await play([Self.sends(200, Self.answer.replacing("\"hi\"", with: "null"))]) { model, _ in
             let response = try await model.complete(ModelRequest(messages: [.tool(callID: "a", content: "done")]))
             #expect(response.text == nil && response.finishReason == .stop)
+        }
+    }
+
+    @Test(arguments: ["", "\n\n", ": keep-alive\n\ndata: [DONE]\n\n", #"{"choices":[]}"#])
+    func aServerThatGivesUpIsAskedAgain(_ body: String) async throws {
+        try await play([Self.sends(200, body), Self.sends(200, Self.answer)]) { model, _ in
+            let response = try await model.complete(request)
+            #expect(response.text == "hi")
+        }
+    }
+
+    @Test func aSilentServerIsAskedAgain() async throws {
+        try await play([{ _, responder in try await responder.hang() }, Self.sends(200, Self.answer)]) { model, log in
+            var model = model
+            model.timeout = .seconds(1)
+            let response = try await model.complete(request)
+            #expect(response.text == "hi" && log.all.count == 2)
+        }
+    }
+
+    @Test func anErrorThatIsLabelledAsAStreamIsRead() async throws {
+        let error = #"{"error":{"code":401,"message":"bad key"}}"#
+        try await play([Self.sends(200, error, [("content-type", "text/event-stream")])]) { model, _ in
+            let error = try await failure(model)
+            #expect(error == .refused(status: 401, message: "bad key", attempts: 1))
+        }
+    }
+
+    @Test func thoughtsThatAServerDoesNotKnowAreLeftOut() async throws {
+        let refusal = Self.sends(400, #"{"error":{"message":"property 'reasoning_content' is unsupported"}}"#)
+        try await play([refusal, Self.sends(200, Self.answer)]) { model, log in
+            var call = ToolCall(id: "a", tool: "move", arguments: "{}")
+            call.echo = ["message": ["reasoning_content": "hm"]]
+            _ = try await model.complete(ModelRequest(messages: [.assistant(text: nil, calls: [call])]))
+            #expect(log.all.map { $0.contains("reasoning_content") } == [true, false])
         }
     }
 }

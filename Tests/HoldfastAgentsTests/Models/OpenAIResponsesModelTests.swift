@@ -221,6 +221,15 @@ import Testing
         ] {
             #expect(response.calls.map(\.arguments) == [#"{"amount":5}"#])
         }
+        #expect(try read(done: [Self.move], last: [Self.move, other]).calls.map(\.id) == ["call_1", "call_2"])
+        let begun = [Self.event("response.output_item.added", ["output_index": 2, "item": bare]), Self.stream[6]]
+        for response in [
+            try read(begun, done: []), try read(begun, done: [Self.said]), try read(begun, done: [Self.move]),
+            try read(begun, done: [], last: [other]), try read(done: [], last: [Self.move, Self.move]),
+            try read(done: [Self.move.adding(["arguments": ["amount": 5]])]),
+        ] {
+            #expect(response.calls.map(\.arguments) == [#"{"amount":5}"#])
+        }
         let signed = try read(done: [["type": "reasoning", "id": "rs_1"], Self.move], last: [Self.reasoning])
         #expect(signed.calls.first?.echo?["openai-responses"]?["before"] == [Self.reasoning])
     }
@@ -235,6 +244,15 @@ import Testing
             for _ in 1...2 { _ = try await model.complete(ModelRequest(messages: messages)) }
             #expect(log.all.map { $0.contains("gAAA") || $0.contains("fc_1") } == [false, true, false, true])
             #expect(log.all.allSatisfy { $0.contains("reasoning.encrypted_content") })
+        }
+    }
+
+    @Test func thoughtsInTheTextAreNoAnswer() async throws {
+        let said = Self.said.adding(["content": [["type": "output_text", "text": "<think>hm</think>4"]]])
+        try await PlayedServer.run([PlayedServer.sends(200, Self.answer([said]).text)]) { url, client, _ in
+            let model = OpenAIResponsesModel(name: "gpt", baseURL: url, client: client)
+            let response = try await model.complete(ModelRequest(messages: Self.question))
+            #expect(response.text == "4")
         }
     }
 }

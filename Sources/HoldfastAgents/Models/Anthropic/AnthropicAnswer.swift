@@ -6,6 +6,8 @@ struct AnthropicAnswer: AnswerAssembler {
     let model: String
     /// The blocks of a streamed answer, by their index.
     private var blocks: [Int64: Block] = [:]
+    /// Some gateways give an index to several blocks. These are all but the last.
+    private var earlier: [Int64: [JSONValue]] = [:]
     private var stop: [String: JSONValue] = [:]
     private var usage: [String: JSONValue] = [:]
     private var isDone = false
@@ -37,6 +39,9 @@ struct AnthropicAnswer: AnswerAssembler {
         case "content_block_start":
             guard let index = event["index"]?.integer, let block = event["content_block"]?.object else {
                 throw .malformedAnswer("a block has no index or no content")
+            }
+            if let old = blocks[index]?.json, old["id"] == nil || old["id"] != block["id"] {
+                earlier[index, default: []].append(old)
             }
             blocks[index] = Block(members: StreamedMembers(block))
         case "content_block_delta": try add(event["delta"], to: event["index"]?.integer)
@@ -76,14 +81,16 @@ struct AnthropicAnswer: AnswerAssembler {
 
     func response() throws(ModelError) -> ModelResponse {
         guard isDone else { throw .endedEarly }
-        let content = blocks.sorted { $0.key < $1.key }.map(\.value.json)
+        let content = blocks.sorted { $0.key < $1.key }.flatMap { (earlier[$0.key] ?? []) + [$0.value.json] }
         return try response(content, stop, usage)
     }
 
     func response(_ whole: [UInt8]) throws(ModelError) -> ModelResponse {
         let root = try AnswerText.json(whole)
         if let error = root["error"], error != .null { throw Self.failure(error) }
-        guard let content = root["content"]?.array else { throw .malformedAnswer("it has no content array") }
+        guard let content = root["content"]?.array else {
+            throw .malformedAnswer("it has no content array: \(AnswerText.errorMessage(whole))")
+        }
         return try response(content, root.object ?? [:], root["usage"]?.object ?? [:])
     }
 
@@ -97,7 +104,6 @@ struct AnthropicAnswer: AnswerAssembler {
         let calls = try AnswerItems(api: Self.api, model: model).calls(in: kept, Self.call)
         let reason = try Self.reason(stop["stop_reason"]?.string, hasCalls: !calls.isEmpty)
         var text = texts.isEmpty ? nil : texts.joined()
-        if stop["stop_reason"] == "tool_use", calls.isEmpty, text?.isEmpty != false { throw AnswerText.missingCall }
         if reason == .contentFilter, text?.isEmpty != false { text = stop["stop_details"]?["explanation"]?.string }
         return ModelResponse(
             text: text, calls: calls, finishReason: reason,
@@ -120,7 +126,8 @@ struct AnthropicAnswer: AnswerAssembler {
         _ text: String?, hasCalls: Bool
     ) throws(ModelError) -> ModelResponse.FinishReason {
         switch text {
-        case "end_turn", "stop_sequence", "tool_use", nil: return hasCalls ? .toolCalls : .stop
+        case "tool_use": return .toolCalls
+        case "end_turn", "stop_sequence", nil: return hasCalls ? .toolCalls : .stop
         case "max_tokens", "model_context_window_exceeded": return .length
         case "refusal": return .contentFilter
         case .some(let reason):

@@ -24,9 +24,11 @@ extension AnswerAssembler {
     mutating func feed(_ event: ServerSentEvent) throws(ModelError) -> Bool {
         let data = event.data.trimmingCharacters(in: .whitespacesAndNewlines)
         if data.isEmpty || data.hasPrefix(":") || event.event == "ping" { return false }
-        let isLast: Bool = try feed(data)
-        // Its form was unknown to the assembler.
-        if event.event == "error" { try ReportedError.check(try AnswerText.json(data)) }
+        guard event.event == "error" else { return try feed(data) }
+        let error: JSONValue? = try? JSONValue(text: data)
+        // The assembler knows the errors of its API best.
+        let isLast: Bool = error == nil ? false : try feed(data)
+        try ReportedError.check(error ?? .string(data))
         return isLast
     }
 }

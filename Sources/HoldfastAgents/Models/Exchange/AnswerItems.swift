@@ -15,21 +15,17 @@ struct AnswerItems: Sendable {
     func calls(
         in items: [JSONValue], _ read: (JSONValue) throws(ModelError) -> ToolCall?
     ) throws(ModelError) -> [ToolCall] {
-        var calls: [ToolCall] = []
+        var calls: DistinctCalls = DistinctCalls()
         var before: [JSONValue] = []
         for item in items {
             guard var call = try read(item) else {
                 before.append(item)
                 continue
             }
-            guard calls.count < StreamedCalls.limit else {
-                throw .malformedAnswer("it asks for more than \(StreamedCalls.limit) tool calls")
-            }
             call.echo = [api: ["model": .string(model), "before": .array(before), "item": item]]
-            before = []
-            calls.append(call)
+            if try calls.add(call) { before = [] }
         }
-        return calls
+        return calls.all
     }
 
     /// The items of an earlier answer.

@@ -20,11 +20,6 @@ enum AnswerText {
         return places.compactMap { $0?.string }.first ?? excerpt(bytes)
     }
 
-    /// The error for an answer that ends as if it asked for a call, and has neither a call nor a text. Another try may
-    /// bring the call.
-    static let missingCall = ModelError.refused(
-        status: 502, message: "the answer announces a tool call, and has none", attempts: 1)
-
     static func excerpt(_ bytes: [UInt8]) -> String {
         let text = String(decoding: bytes.prefix(300), as: UTF8.self)
         return bytes.isEmpty ? "an empty body" : String(reflecting: text) + (bytes.count > 300 ? "…" : "")

@@ -19,12 +19,11 @@ struct ModelExchange: Sendable {
     let onRetry: (@Sendable (ModelRetry) -> Void)?
 
     /// - Parameters:
-    ///   - reading: Finds what a server has left in the text of an answer.
     ///   - write: Makes the HTTP request of each try.
     ///   - learn: Gets a refusal. Returns whether the next request differs, so that it may be accepted.
     func ask(
         _ request: ModelRequest, _ assembler: some AnswerAssembler, onText: (String) -> Void,
-        reading: (ModelResponse) -> ModelResponse = { $0 }, write: (ModelRequest) -> HTTPRequest,
+        write: (ModelRequest) -> HTTPRequest,
         learn: (_ status: Int, _ message: String) -> Bool
     ) async throws(ModelError) -> ModelResponse {
         var attempt = 1
@@ -33,7 +32,8 @@ struct ModelExchange: Sendable {
         while true {
             let failure: Failure
             do {
-                var response: ModelResponse = reading(try await once(write(request), assembler, attempt, onText))
+                let written: ModelResponse = try await once(write(request), assembler, attempt, onText)
+                var response: ModelResponse = WrittenCalls.found(in: WrittenThoughts.removed(from: written), request)
                 // Useless answers are billed too.
                 usage += response.usage
                 response.usage = usage
@@ -103,6 +103,8 @@ struct ModelExchange: Sendable {
     private static func response(
         _ whole: [UInt8], _ fresh: some AnswerAssembler
     ) throws(ModelError) -> ModelResponse {
+        // DeepSeek sends empty lines while a request waits, and may give up on it.
+        if whole.allSatisfy({ $0 <= 0x20 }) { throw .endedEarly }
         guard ["data:", "event:", ":"].contains(where: { whole.starts(with: $0.utf8) }) else {
             return try fresh.response(whole)
         }
@@ -117,9 +119,13 @@ struct ModelExchange: Sendable {
     ) async throws -> ModelResponse {
         var decoder = Self.decoder
         var assembler = fresh
+        // Some gateways call an answer or an error in JSON a stream.
+        var withoutEvents: [UInt8]? = []
         do {
             for try await bytes in body {
+                withoutEvents?.append(contentsOf: bytes)
                 for event in try decoder.feed(bytes) {
+                    withoutEvents = nil
                     let isLast = try assembler.feed(event)
                     if let piece = assembler.takeText() { onText(piece) }
                     if isLast { return try assembler.response() }
@@ -131,6 +137,7 @@ struct ModelExchange: Sendable {
             if case .connectionLost = error.kind { throw ModelError.endedEarly }
             throw error
         }
+        if let whole = withoutEvents, whole.first == UInt8(ascii: "{") { return try fresh.response(whole) }
         return try assembler.response()
     }
 
@@ -138,7 +145,7 @@ struct ModelExchange: Sendable {
     private func inside(_ error: ModelError, _ attempt: Int, _ pause: Duration?) -> Failure {
         switch error {
         case .refused(let status, let message, _): refusal(status, message, attempt, pause)
-        case .endedEarly: Failure(error: error, isRetryable: true)
+        case .endedEarly, .emptyAnswer: Failure(error: error, isRetryable: true)
         default: Failure(error: error)
         }
     }

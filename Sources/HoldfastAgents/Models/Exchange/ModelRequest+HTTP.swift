@@ -6,7 +6,7 @@ extension HTTPRequest {
     /// - Parameters:
     ///   - base: The address that the user gave. A query, such as Azure's `api-version`, stays behind the path.
     ///   - operation: Follows the path of `base`.
-    ///   - silence: The longest time without a byte. The whole answer may take six times as long.
+    ///   - silence: The longest time without a byte. The whole answer may take an hour, or six times as long.
     package static func toModel(
         _ base: String, _ operation: String, _ headers: HTTPHeaders, _ body: JSONValue, streams: Bool,
         silence: Duration
@@ -16,7 +16,7 @@ extension HTTPRequest {
         headers["Accept"] = streams ? "text/event-stream" : "application/json"
         var request = HTTPRequest(
             .post, url(base, operation), headers: headers, body: body.bytes, isRepeatable: true,
-            timeout: silence * 6)
+            timeout: max(silence * 6, .seconds(3600)))
         request.stallTimeout = silence
         // A stream takes some 300 bytes for each token.
         request.bodyLimit = 256 << 20

@@ -2,20 +2,38 @@ import Foundation
 
 /// Answers that end as if all were well, although the model has neither answered nor made its call.
 enum UselessAnswer {
+    /// How the families of open models begin a call. A server that does not know the family leaves it in the text.
+    private static let callMarks: [String] = [
+        "<tool_call>", "<function=", "<invoke name=", "[TOOL_CALLS]", "<|tool_call", "<|python_tag|>", "<｜tool▁call",
+    ]
+
     /// Why the answer must not complete a run. Nil for a proper one.
     static func reason(_ response: ModelResponse, to request: ModelRequest) -> String? {
         guard response.calls.isEmpty, !response.finishReason.isIncomplete else { return nil }
         let text: String = response.text?.trimmingCharacters(in: .whitespacesAndNewlines) ?? ""
+        let isBlank: Bool = text.isEmpty || text.hasPrefix("<think>") && text.hasSuffix("</think>")
         // After the results of its calls, a model may have nothing more to say.
-        if text.isEmpty, case .user? = request.messages.last {
+        if isBlank, case .user? = request.messages.last {
             return "it has no text and no tool call. Check the server's context size and its parser for thoughts"
         }
-        guard request.toolChoice != .none, text.hasSuffix("</tool_call>") || text.hasSuffix("</function>"),
-            let tool = request.tools.first(where: {
-                text.contains("<function=\($0.name)") || text.contains("\"\($0.name)\"")
-                    || text.contains("<tool_call>\($0.name)")
-            })
-        else { return nil }
-        return "it has a call of \(tool.name) as text. Check that the server's parser for tool calls fits the model"
+        if request.tools.isEmpty || request.toolChoice == .none { return nil }
+        let advice: String = "Check that the server's parser for tool calls fits the model"
+        if let tool = request.tools.first(where: { isCall(text, of: $0.name, mayBeJSON: request.output != nil) }) {
+            return "it has a call of \(tool.name) as text. \(advice)"
+        }
+        return response.finishReason == .toolCalls ? "it announces a tool call, and has none. \(advice)" : nil
+    }
+
+    /// A text that ends with a sentence only mentions a call.
+    ///
+    /// - Parameter mayBeJSON: Whether the answer itself was asked for as JSON.
+    private static func isCall(_ text: String, of tool: String, mayBeJSON: Bool) -> Bool {
+        if let mark = callMarks.lazy.compactMap({ text.firstRange(of: $0) }).first {
+            return "}]>".contains(text.last ?? " ") && text[mark.upperBound...].contains(tool)
+        }
+        let bare: Substring = text.hasPrefix("```") ? text.drop { !$0.isNewline }.dropLast(3) : text[...]
+        guard !mayBeJSON, let json = try? JSONValue(text: String(bare)) else { return false }
+        let call: JSONValue = json[0] ?? json
+        return call["name"]?.string == tool && (call["arguments"] ?? call["parameters"]) != nil
     }
 }

@@ -3,7 +3,9 @@ enum OpenAIAnswer {
     static func response(_ bytes: [UInt8]) throws(ModelError) -> ModelResponse {
         let root = try AnswerText.json(bytes)
         try ReportedError.check(root["error"])
-        guard let choices = root["choices"]?.array else { throw .malformedAnswer("it has no choices array") }
+        guard let choices = root["choices"]?.array else {
+            throw .malformedAnswer("it has no choices array: \(AnswerText.errorMessage(bytes))")
+        }
         guard let choice = choices.first else { throw .emptyAnswer }
         try ReportedError.check(choice["error"])
         guard let message = choice["message"], message.object != nil else {
@@ -29,7 +31,6 @@ enum OpenAIAnswer {
             return ModelResponse(text: refusal, finishReason: .contentFilter, usage: usage)
         }
         let reason = try reason(finish, hasCalls: !calls.isEmpty)
-        if reason == .toolCalls, calls.isEmpty, text?.isEmpty != false { throw AnswerText.missingCall }
         return ModelResponse(text: text, calls: calls, finishReason: reason, usage: usage)
     }
 

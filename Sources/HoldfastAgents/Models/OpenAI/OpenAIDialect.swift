@@ -18,7 +18,7 @@ package struct OpenAIDialect: Sendable {
 
     package init(baseURL: String) {
         let host = URLComponents(string: baseURL)?.host?.lowercased() ?? ""
-        isAzure = host.hasSuffix(".azure.com")
+        isAzure = [".azure.com", ".azure.us", ".azure.cn", ".azure-api.net"].contains(where: host.hasSuffix)
         formatsLastAnswerOnly = isAzure || host.hasSuffix(".openai.com")
         outputLimit = formatsLastAnswerOnly ? "max_completion_tokens" : "max_tokens"
     }

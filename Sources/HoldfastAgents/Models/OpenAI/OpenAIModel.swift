@@ -22,7 +22,7 @@ public struct OpenAIModel: Model {
     /// Sent with every request.
     public var headers: HTTPHeaders
     /// The longest silence of the server, also before its answer begins. A large model on a small machine thinks for
-    /// minutes. A whole answer may take six times as long.
+    /// minutes. A whole answer may take an hour, or six times this time if that is longer.
     public var timeout: Duration = .seconds(600)
     /// More members of each request, such as `["reasoning_effort": "low"]`. They replace others of the same name.
     public var options: [String: JSONValue] = [:]
@@ -62,9 +62,7 @@ public struct OpenAIModel: Model {
             client: client, runtime: runtime, logger: logger, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
         var dialect = dialects[baseURL] ?? OpenAIDialect(baseURL: baseURL)
         var body = JSONValue.null
-        return try await exchange.ask(request, OpenAIStreamAssembler(), onText: onText) { response in
-            WrittenCalls.found(in: WrittenThoughts.removed(from: response), request)
-        } write: { request in
+        return try await exchange.ask(request, OpenAIStreamAssembler(), onText: onText) { request in
             body = OpenAIWire.body(request, model: name, streams: streams, dialect).adding(options)
             return .toModel(
                 baseURL, "/chat/completions", dialect.authorize(headers, apiKey), body, streams: streams,

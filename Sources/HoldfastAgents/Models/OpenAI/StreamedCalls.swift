@@ -4,9 +4,6 @@
 /// and Gemini send each call whole, all with the index 0 or without an index; some omit the ids, repeat the name with
 /// every piece, or send the arguments as an object.
 struct StreamedCalls {
-    /// The most tool calls in one answer. More are an error of the server.
-    static let limit = 128
-
     private struct Call {
         let index: Int64?
         var id = ""
@@ -58,6 +55,7 @@ struct StreamedCalls {
     /// Whether the piece is the first one of another call, although it has the same index.
     private func begins(_ piece: JSONValue, after call: Call) -> Bool {
         let name: String = piece["function"]?["name"]?.string ?? ""
+        if !name.isEmpty, !call.name.isEmpty, name != call.name { return true }
         if let id = piece["id"]?.string, !id.isEmpty, !call.id.isEmpty {
             // Some servers make a new id for each piece.
             return id != call.id && (!name.isEmpty || call.isComplete && piece["function"]?["arguments"] != "")
@@ -66,14 +64,11 @@ struct StreamedCalls {
         // A server that gives ids would give one to a new call.
         let isBlank: Bool =
             [.null, "", "{}"].contains(piece["function"]?["arguments"] ?? .null) || call.arguments == "{}"
-        if !call.id.isEmpty, name == call.name, isBlank { return false }
-        return !call.name.isEmpty && (name != call.name || call.isComplete)
+        return (call.id.isEmpty || !isBlank) && call.isComplete
     }
 
     private mutating func append(index: Int64?) throws(ModelError) {
-        guard calls.count < Self.limit else {
-            throw .malformedAnswer("it asks for more than \(Self.limit) tool calls")
-        }
+        guard calls.count < DistinctCalls.limit else { throw DistinctCalls.tooMany }
         calls.append(Call(index: index))
     }
 
@@ -94,26 +89,16 @@ struct StreamedCalls {
         let sorted = calls.enumerated().sorted {
             ($0.element.index ?? 0, $0.offset) < ($1.element.index ?? 0, $1.offset)
         }
-        var ids: Set<String> = []
-        var seen: Set<JSONValue> = []
-        var complete: [ToolCall] = []
+        var complete: DistinctCalls = DistinctCalls()
         for (place, call) in sorted.map(\.element).enumerated() {
             guard !call.name.isEmpty else { throw .malformedAnswer("tool call \(place) names no function") }
-            // LocalAI sends a call a second time, under the next index.
-            let arguments: String = call.arguments.isEmpty ? "{}" : call.arguments
-            let whole: JSONValue = [
-                .string(call.id), .string(call.name), (try? JSONValue(text: arguments)) ?? .string(arguments),
-            ]
-            guard call.id.isEmpty || seen.insert(whole).inserted else { continue }
-            // A result refers to its call by the id, so two calls must not share one.
-            let id = call.id.isEmpty || !ids.insert(call.id).inserted ? "call_\(place)" : call.id
-            var made = ToolCall(id: id, tool: call.name, arguments: arguments)
+            var made = ToolCall(id: call.id, tool: call.name, arguments: call.arguments.isEmpty ? "{}" : call.arguments)
             var members: [String: JSONValue] = [:]
             members["extra_content"] = call.extraContent
             if place == 0, !echo.isEmpty { members["message"] = .object(echo) }
             if !members.isEmpty { made.echo = .object(members) }
-            complete.append(made)
+            try complete.add(made)
         }
-        return complete
+        return complete.all
     }
 }

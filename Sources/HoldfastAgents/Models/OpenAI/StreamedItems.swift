@@ -4,30 +4,56 @@
 /// incomplete, so each fills the gaps of the others.
 struct StreamedItems {
     private var done: [Int64: [JSONValue]] = [:]
+    /// The calls that have begun and are not done.
+    private var begun: [Int64: JSONValue] = [:]
     private var arguments: [Int64: String] = [:]
+
+    mutating func begin(_ item: JSONValue, at index: Int64) {
+        guard Self.isCall(item) else { return }
+        if let before = begun[index], before["call_id"] != item["call_id"] { finish(before, at: index) }
+        begun[index] = item
+    }
 
     mutating func add(arguments piece: String, at index: Int64) { arguments[index, default: ""] += piece }
 
     /// Ollama gives several items the same index.
     mutating func finish(_ item: JSONValue, at index: Int64) {
-        let deltas: JSONValue? = arguments.removeValue(forKey: index).map { ["arguments": .string($0)] }
         done[index]?.removeAll { $0["type"] == item["type"] && $0["call_id"] == item["call_id"] }
-        done[index, default: []].append(item["call_id"] == nil ? item : Self.filled(item, from: deltas))
+        done[index, default: []].append(Self.isCall(item) ? withDeltas(item, at: index) : item)
+        if Self.isCall(item) { (begun[index], arguments[index]) = (nil, nil) }
     }
 
     /// - Parameter output: The items in the last event.
     /// - Returns: nil if the stream had no items, not even an empty list.
     func completed(by output: [JSONValue]?) -> [JSONValue]? {
-        if done.isEmpty { return output }
-        let known: [String?: [JSONValue]] = Dictionary(grouping: output ?? [], by: Self.id)
-        let items: [JSONValue] = done.sorted { $0.key < $1.key }.flatMap(\.value).map { item in
+        if done.isEmpty, begun.isEmpty { return output }
+        let output: [JSONValue] = output ?? []
+        let known: [String?: [JSONValue]] = Dictionary(grouping: output, by: Self.id)
+        var items: [JSONValue] = done.sorted { $0.key < $1.key }.flatMap(\.value).map { item in
             Self.filled(item, from: Self.id(item).flatMap { known[$0]?.first { $0["type"] == item["type"] } })
         }
-        // By type and not by id: a gateway that makes new ids for the last event must not double a call.
         let types: Set<JSONValue?> = Set(items.map { $0["type"] })
-        let missing: [JSONValue] = (output ?? []).filter { !types.contains($0["type"]) }
-        return missing.filter { $0["type"] == "reasoning" } + items + missing.filter { $0["type"] != "reasoning" }
+        let missing: [JSONValue] = output.filter { !types.contains($0["type"]) }
+        let first: Int = missing.prefix { $0["type"] == "reasoning" }.count
+        items = missing[..<first] + items + missing[first...]
+        items += Self.surplus(of: output, over: items)
+        let open: [JSONValue] = begun.sorted { $0.key < $1.key }.map { withDeltas($0.value, at: $0.key) }
+        return items + Self.surplus(of: done.values.joined() + open, over: items)
     }
+
+    /// The calls in `items` that `known` lacks. Their number decides too, because a gateway that makes new ids for the
+    /// last event must not double a call.
+    private static func surplus(of items: [JSONValue], over known: [JSONValue]) -> [JSONValue] {
+        let (calls, others): ([JSONValue], [JSONValue]) = (items.filter(isCall), known.filter(isCall))
+        let ids: Set<String?> = Set(others.map(id))
+        return calls.filter { !ids.contains(id($0)) }.suffix(max(0, calls.count - others.count))
+    }
+
+    private func withDeltas(_ call: JSONValue, at index: Int64) -> JSONValue {
+        Self.filled(call, from: arguments[index].map { ["arguments": .string($0)] })
+    }
+
+    private static func isCall(_ item: JSONValue) -> Bool { item["type"] == "function_call" }
 
     private static func id(_ item: JSONValue) -> String? { item["call_id"]?.string ?? item["id"]?.string }
 

@@ -65,7 +65,9 @@ struct RunMemory: Sendable {
         let order = "Summarise this conversation in a few sentences. Keep names, numbers, decisions and open questions."
         let text = messages.map(\.transcript).joined(separator: "\n")
         let request = ModelRequest(messages: [.system(order), .user(text)])
-        return try? await agent.model.complete(request).text
+        let response: ModelResponse? = try? await agent.model.complete(request)
+        // The beginning of a summary is better than none, but a refusal is not.
+        return response?.finishReason == .contentFilter ? nil : response?.text
     }
 }
 
