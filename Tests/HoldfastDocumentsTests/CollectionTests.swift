@@ -269,4 +269,19 @@ import Testing
             #expect(again.remark == nil)
         }
     }
+
+    @Test func aFileThatAnotherProcessHasUsedUpIsNotMissed() async throws {
+        try await withCollection { manuals in
+            let first = try await manuals.upload(Array("Oil it.".utf8), as: "a").number
+            try await manuals.index(first)
+            #expect(try await manuals.index(first, as: "a").state == .indexed)
+            let second = try await manuals.upload([0x1F, 0x8B, 8, 0], as: "a").number
+            for (upload, code) in [
+                (first, DocumentError.Code.superseded), (second, .unreadable), (second, .unreadable),
+            ] {
+                let error = await #expect(throws: DocumentError.self) { try await manuals.index(upload, as: "a") }
+                #expect(error?.code == code)
+            }
+        }
+    }
 }

@@ -14,14 +14,26 @@ extension DocumentCollection {
     public func index(_ upload: Int64) async throws(DocumentError) -> DocumentInfo {
         guard let document = try await current(upload) else { throw Self.superseded(upload) }
         if document.state == .indexed { return document }
-        let draft = Draft(upload: upload, document: document.name)
+        return try await index(upload, as: document.name)
+    }
+
+    /// Indexes an upload that was waiting a moment ago.
+    func index(_ upload: Int64, as document: String) async throws(DocumentError) -> DocumentInfo {
+        let draft = Draft(upload: upload, document: document)
         do {
             return try await write(draft)
         } catch {
-            let failure =
-                error as? DocumentError ?? DocumentError(.cancelled, "cancelled while \(document.name) was indexed")
-            // Another process may have finished meanwhile.
-            if failure.code == .superseded, let info = try await current(upload), info.state == .indexed { return info }
+            var failure =
+                error as? DocumentError ?? DocumentError(.cancelled, "cancelled while \(document) was indexed")
+            // Another process may have finished meanwhile, and removed the upload's file.
+            if [.superseded, .notFound, .unreadable].contains(failure.code) {
+                let info: DocumentInfo? = try await current(upload)
+                if let info, info.state == .indexed { return info }
+                if info == nil { failure = Self.superseded(upload) }
+                if failure.code == .notFound, let problem = info?.problem {
+                    failure = DocumentError(.unreadable, problem)
+                }
+            }
             try await abandon(draft, failure)
             throw failure
         }
