@@ -231,4 +231,12 @@ import Testing
         }
         #expect(Occurrence.programReplaced.count(in: history) == 1)
     }
+
+    @Test func aLostJobNamesTheFaultsAfterItsEnqueueing() throws {
+        let judgement = try judge(places: ["y": []]) { script in
+            run(&script, "x", 10, 20)
+            script.nemesis("fault", [1, "kill", "w", "SIGKILL"], at: 500)
+        }
+        #expect(judgement.violations.first?.faults.count == 1)
+    }
 }

@@ -58,4 +58,8 @@ import Testing
     @Test func whereNoRunWasStartedNothingIsShown() throws {
         #expect(RunCheck.judge(try Script.history { _ in }).verdict == .unknown)
     }
+
+    @Test func aHistoryThatIsCutOffLosesNoRun() throws {
+        #expect(try judge(status: nil, []).verdict == .unknown)
+    }
 }

@@ -22,7 +22,9 @@ public enum JobCheck {
             let found = Set((places[job.key] ?? []).compactMap(\.value[1].text))
             func accuse(_ sentence: String) {
                 let events = [job] + (runs[job.key] ?? [])
-                judgement.accuse(Violation("the job \(job.key) \(sentence)", events, in: history))
+                let violation: Violation = Violation("the job \(job.key) \(sentence)", events, in: history)
+                judgement.accuse(
+                    found.isDisjoint(with: ["finished", "failed"]) ? violation.unfinished(in: history) : violation)
             }
             if found.isEmpty {
                 lost += 1

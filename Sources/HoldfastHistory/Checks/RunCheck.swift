@@ -20,6 +20,8 @@ public enum RunCheck {
         let given = history.operations(HistoryFunction.start).filter { $0.outcome == .ok }
         let (statuses, journals) = (witnessed(HistoryFunction.status), witnessed(HistoryFunction.entry))
         let effects = witnessed(HistoryFunction.effect)
+        // The journals and the queue are read after the work.
+        let isCutOff: Bool = journals.isEmpty && history.witnessed(HistoryFunction.surveyed).isEmpty
         var (lost, unfinished, incomplete, twice, again, late, decisions) = (0, 0, 0, 0, 0, 0, 0)
         for run in given {
             let journal = (journals[run.key] ?? []).sorted { ($0.value[1].number ?? 0) < ($1.value[1].number ?? 0) }
@@ -49,10 +51,11 @@ public enum RunCheck {
                 guard places.count < Int(run.asked[1].number ?? 0) else { continue }
                 incomplete += 1
                 accuse("completed with only \(places.count) of its effects", journal)
-            case nil where statuses.isEmpty && !isDrained: judgement.doubt("the runs were not read at the end")
+            case nil where statuses.isEmpty && (!isDrained || isCutOff):
+                judgement.doubt("the runs were not read at the end")
             case nil:
                 lost += 1
-                judgement.accuse(Violation("the run \(run.key) is lost", [run], in: history))
+                judgement.accuse(Violation("the run \(run.key) is lost", [run], in: history).unfinished(in: history))
             case let status?:
                 unfinished += 1
                 let isOver = ["stopped", "failed", "cancelled"].contains(status)

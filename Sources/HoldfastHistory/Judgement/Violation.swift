@@ -10,7 +10,7 @@ public struct Violation: Sendable, Hashable, Codable {
     /// The indexes of those operations' events.
     public var events: [Int]
     /// The faults from shortly before the violation until its end, at most ten, each with its time. If there was none,
-    /// the last one before it.
+    /// the last one before it. For work that was never finished, also the first faults after its last operation.
     public var faults: [String]
 
     var length: Int64 { to - from }
@@ -49,6 +49,14 @@ public struct Violation: Sendable, Hashable, Codable {
         let earlier = history.faults.filter { $0.began <= to }
         let around = earlier.filter { ($0.ended ?? $0.began) >= from - Self.aftermath }
         faults = (around.isEmpty ? earlier.suffix(1) : around.suffix(Self.toldFaults)).map(Self.told)
+    }
+
+    /// The same violation for work that was never finished. A fault after its last operation may be the cause.
+    func unfinished(in history: History) -> Violation {
+        let later: [String] = history.faults.filter { $0.began > to }.prefix(Self.toldFaults / 2).map(Self.told)
+        var violation: Violation = self
+        violation.faults = faults.suffix(Self.toldFaults - later.count) + later
+        return violation
     }
 
     private static func told(_ fault: HistoryFault) -> String {
