@@ -152,4 +152,13 @@ import Testing
         #expect(error?.description.contains(reason) == true)
         #expect(try Scenario(yaml: yaml, name: "x", file: "x.yml", hasRun: true).faults.count == 1)
     }
+
+    @Test func whatTheWorkloadCannotShowIsNamed() throws {
+        #expect(complaint(Self.minimal + "sometimes: [job-recovered]")?.contains("never happens") == true)
+        let late = "faults: [{fault: kill, on: node, at: [30s]}]"
+        let scenario = try read(Self.minimal.replacing("tokens", with: "leases") + late)
+        #expect(scenario.doubts.count == 2)
+        try scenario.check(.fenceOff)
+        #expect(throws: ChaosError.self) { try scenario.check(.keyOff) }
+    }
 }

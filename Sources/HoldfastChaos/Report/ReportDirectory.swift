@@ -1,5 +1,5 @@
 public import HoldfastHistory
-import Foundation
+package import Foundation
 import HoldfastProcess
 import HoldfastRuntime
 
@@ -12,10 +12,12 @@ public struct ReportDirectory: Sendable {
     /// - Parameter scenarioFile: The scenario's file. It is copied, so that the run can be repeated and judged again.
     /// - Throws: ``ChaosError`` when a file cannot be written.
     public func write(_ outcome: ChaosRun.Outcome, scenarioFile: String) throws {
+        try write(outcome, scenario: try Scenario.source(scenarioFile))
+    }
+
+    /// - Parameter scenario: The scenario's file as it was before the run.
+    package func write(_ outcome: ChaosRun.Outcome, scenario: Data) throws {
         try prepare()
-        guard let scenario = FileManager.default.contents(atPath: scenarioFile) else {
-            throw ChaosError("cannot read the scenario \(scenarioFile)", isUsage: true)
-        }
         try save(scenario, as: "scenario.yml")
         try outcome.history.write(to: "\(path)/history.jsonl")
         try write(outcome.result, outcome.history)

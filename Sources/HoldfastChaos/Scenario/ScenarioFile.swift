@@ -1,4 +1,4 @@
-import Foundation
+package import Foundation
 import HoldfastHistory
 import HoldfastRuntime
 import HoldfastYAML
@@ -10,11 +10,7 @@ extension Scenario {
 
     /// - Parameter hasRun: Accepts faults that can strike nothing, as earlier releases did, so that their reports open.
     init(file path: String, hasRun: Bool) throws(ChaosError) {
-        guard let data = FileManager.default.contents(atPath: path) else {
-            throw ChaosError(
-                "cannot read the scenario \(path): check its path and permissions, and that it is no pipe",
-                isUsage: true)
-        }
+        let data: Data = try Self.source(path)
         let file = URL(fileURLWithPath: path)
         let yaml: String
         do { yaml = try String(given: data) } catch {
@@ -25,13 +21,23 @@ extension Scenario {
             hasRun: hasRun)
     }
 
+    /// The bytes of a scenario's file.
+    package static func source(_ path: String) throws(ChaosError) -> Data {
+        guard let data = FileManager.default.contents(atPath: path) else {
+            throw ChaosError(
+                "cannot read the scenario \(path): check its path and permissions, and that it is no pipe",
+                isUsage: true)
+        }
+        return data
+    }
+
     /// The scenarios in a directory, ordered by name.
     public static func all(in directory: String) throws(ChaosError) -> [Scenario] {
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: directory) else {
             throw ChaosError("there is no directory \(directory) with scenarios", isUsage: true)
         }
         var scenarios: [Scenario] = []
-        for name in names.sorted() where name.hasSuffix(".yml") || name.hasSuffix(".yaml") {
+        for name in names.sorted() where name.first != "." && (name.hasSuffix(".yml") || name.hasSuffix(".yaml")) {
             scenarios.append(try Scenario(file: "\(directory)/\(name)"))
         }
         return scenarios
@@ -73,6 +79,9 @@ extension Scenario {
                 "\(stranger) cannot be judged with the workload \(workload.kind), which shows only: \(known)")
         }
         sometimes = try fields.choices("sometimes", Occurrence.self) ?? []
+        if !hasRun, let stranger = sometimes.first(where: { !workload.kind.shows($0) }) {
+            throw fields.complaint("sometimes", "\(stranger.rawValue) never happens in the workload \(workload.kind)")
+        }
         mutants = try fields.choices("mutants", Mutant.self) ?? []
         if var budget = try fields.fields("budget") {
             self.budget.seconds = try budget.number("seconds", in: 1...86_400) ?? self.budget.seconds

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Foundation
 import HoldfastChaos
 import HoldfastHistory
 
@@ -21,17 +22,17 @@ struct ChaosBattery {
         self.program = program
     }
 
-    mutating func run(_ scenario: Scenario, file: String, seed: UInt64, mutant: Mutant?) async throws {
-        let result = try await suffer(scenario, file: file, seed: seed, mutant: mutant)
+    mutating func run(_ scenario: Scenario, source: Data, seed: UInt64, mutant: Mutant?) async throws {
+        let result = try await suffer(scenario, source: source, seed: seed, mutant: mutant)
         results.append(result)
         if !output.json { try ChaosTable.write(result, quiet: output.quiet) }
     }
 
     /// Runs a mutant until it is found, which it must be.
-    mutating func hunt(_ mutant: Mutant, in scenario: Scenario, file: String, from seed: UInt64) async throws {
+    mutating func hunt(_ mutant: Mutant, in scenario: Scenario, source: Data, from seed: UInt64) async throws {
         var hunt = MutantHunt(mutant: mutant, scenario: scenario.name)
         for attempt in 0..<Self.attempts where !hunt.isFound {
-            let result = try await suffer(scenario, file: file, seed: seed &+ attempt, mutant: mutant)
+            let result = try await suffer(scenario, source: source, seed: seed &+ attempt, mutant: mutant)
             hunt.runs += 1
             // Work that was not done in time shows no harm: a checker that is blind to it must not pass.
             let harm = result.judgements.first {
@@ -46,7 +47,7 @@ struct ChaosBattery {
     }
 
     private func suffer(
-        _ scenario: Scenario, file: String, seed: UInt64, mutant: Mutant?
+        _ scenario: Scenario, source: Data, seed: UInt64, mutant: Mutant?
     ) async throws -> ChaosResult {
         var options = ChaosOptions(program: program)
         options.seed = seed
@@ -62,7 +63,7 @@ struct ChaosBattery {
         try view.clear()
         if let report {
             let name = "\(scenario.name)-\(seed)" + (mutant.map { "-\($0.rawValue)" } ?? "")
-            try ReportDirectory("\(report)/\(name)").write(outcome, scenarioFile: file)
+            try ReportDirectory("\(report)/\(name)").write(outcome, scenario: source)
         }
         return outcome.result
     }

@@ -24,6 +24,7 @@ struct ChaosCheck: AsyncParsableCommand {
         var scenario: String?
         var plannedFaults: [String: Int]?
         var mistake: String?
+        var warnings: [String]?
     }
 
     func run() async throws {
@@ -34,6 +35,9 @@ struct ChaosCheck: AsyncParsableCommand {
         } else {
             for report in reports {
                 if let mistake = report.mistake { try Output.error.line(mistake.visible) }
+                for warning in report.warnings ?? [] {
+                    try Output.error.line("\(report.file): warning: \(warning)".visible)
+                }
                 guard let faults = report.plannedFaults else { continue }
                 let planned = faults.sorted { $0.key < $1.key }.map { "\($0.value) \($0.key)" }
                 try output.remark(
@@ -48,7 +52,10 @@ struct ChaosCheck: AsyncParsableCommand {
     private static func check(_ file: String) -> Report {
         do throws(ChaosError) {
             let scenario = try Scenario(file: file)
-            return Report(file: file, scenario: scenario.name, plannedFaults: scenario.plannedFaults(seed: 1))
+            for mutant in scenario.mutants { try scenario.check(mutant) }
+            return Report(
+                file: file, scenario: scenario.name, plannedFaults: scenario.plannedFaults(seed: 1),
+                warnings: scenario.doubts)
         } catch { return Report(file: file, mistake: error.description) }
     }
 }

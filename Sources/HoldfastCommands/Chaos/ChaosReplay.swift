@@ -29,7 +29,8 @@ struct ChaosReplay: AsyncParsableCommand {
         let result = try earlier.result()
         var battery = try ChaosBattery(output: output, report: report, program: try OwnProgram.path())
         try await battery.run(
-            try earlier.scenario(), file: "\(directory)/scenario.yml", seed: result.seed, mutant: result.mutant)
+            try earlier.scenario(), source: try Scenario.source("\(directory)/scenario.yml"), seed: result.seed,
+            mutant: result.mutant)
         try battery.finish()
     }
 }

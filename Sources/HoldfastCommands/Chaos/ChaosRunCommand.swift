@@ -63,8 +63,12 @@ struct ChaosRunCommand: AsyncParsableCommand {
 
     func run() async throws { try await judging(runAll) }
 
+    private func hunts(in scenario: Scenario) -> [Mutant] {
+        scenario.mutants.filter { mutants || hunted.contains($0.rawValue) }
+    }
+
     private func runAll() async throws {
-        var scenarios: [(file: String, scenario: Scenario)] = []
+        var scenarios: [(source: Data, scenario: Scenario)] = []
         for file in files {
             var scenario = try Scenario(file: file)
             if let seconds { scenario.budget.seconds = seconds.count }
@@ -72,7 +76,10 @@ struct ChaosRunCommand: AsyncParsableCommand {
             if scenarios.contains(where: { $0.scenario.name == scenario.name }) {
                 scenario.name += ".\(scenarios.count + 1)"
             }
-            scenarios.append((file, scenario))
+            for mutant in hunts(in: scenario) + [mutant.flatMap(Mutant.init)].compactMap(\.self) {
+                try scenario.check(mutant)
+            }
+            scenarios.append((try Scenario.source(file), scenario))
         }
         for mutant in hunted where !scenarios.contains(where: { $0.scenario.mutants.map(\.rawValue).contains(mutant) })
         {
@@ -80,12 +87,12 @@ struct ChaosRunCommand: AsyncParsableCommand {
                 "none of these scenarios lists the mutant \(mutant); see 'holdfast chaos list --json'", code: .usage)
         }
         var battery = try ChaosBattery(output: output, report: report, program: try OwnProgram.path())
-        for (file, scenario) in scenarios {
+        for (source, scenario) in scenarios {
             for run in 0..<UInt64(seeds) {
-                try await battery.run(scenario, file: file, seed: seed &+ run, mutant: mutant.flatMap(Mutant.init))
+                try await battery.run(scenario, source: source, seed: seed &+ run, mutant: mutant.flatMap(Mutant.init))
             }
-            for mutant in scenario.mutants where mutants || hunted.contains(mutant.rawValue) {
-                try await battery.hunt(mutant, in: scenario, file: file, from: seed)
+            for mutant in hunts(in: scenario) {
+                try await battery.hunt(mutant, in: scenario, source: source, from: seed)
             }
         }
         try battery.finish()

@@ -1,0 +1,49 @@
+import HoldfastHistory
+
+/// What a scenario asks for and its workload cannot give.
+extension Scenario {
+    /// - Throws: ``ChaosError`` for a protection that the workload does not use. Its absence could never be found.
+    package func check(_ mutant: Mutant) throws(ChaosError) {
+        if workload.kind.uses(mutant) { return }
+        let known: String = Mutant.allCases.filter(workload.kind.uses).map(\.rawValue).joined(separator: ", ")
+        throw ChaosError(
+            "\(name): the mutant \(mutant.rawValue) changes nothing in the workload \(workload.kind); "
+                + "there are: \(known)",
+            isUsage: true)
+    }
+
+    /// Why a run as the file describes it will probably end undecided.
+    package var doubts: [String] {
+        var doubts: [String] = faults.compactMap { fault in
+            guard case .at(let times) = fault.rhythm, times.allSatisfy({ $0 >= .seconds(budget.seconds) }) else {
+                return nil
+            }
+            return "the fault \(fault.kind.rawValue) is planned after the end, at \(budget.seconds) s"
+        }
+        if workload.kind == .counter, guarantees.contains(.leases) {
+            doubts.append("leases needs renewals, and the workload counter holds its locks too briefly; use readers")
+        }
+        return doubts
+    }
+}
+
+extension Workload.Kind {
+    fileprivate func uses(_ mutant: Mutant) -> Bool {
+        switch mutant {
+        case .fenceOff, .releaseWithoutCompare, .naiveToken, .rejoinAtOnce: self != .jobs
+        case .countedOut: self == .readers
+        case .keyOff, .staleCompletion: self == .jobs || self == .agents
+        case .twoStepClaim: self == .jobs
+        case .ownerOff, .answerOff: self == .agents
+        }
+    }
+
+    func shows(_ occurrence: Occurrence) -> Bool {
+        switch occurrence {
+        case .leaseLost, .severalRounds, .quorumLost, .quorumRegained: self != .jobs
+        case .staleWriteRefused: true
+        case .jobRecovered: self == .jobs || self == .agents
+        case .programReplaced: self == .jobs
+        }
+    }
+}
