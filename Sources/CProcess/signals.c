@@ -13,12 +13,15 @@
 static struct {
     atomic_int to_write;  // descriptor + 1; 0: not caught
     int to_read;
+    atomic_bool was_typed;
     struct sigaction before;
 } caught[65];
 static pthread_mutex_t changes = PTHREAD_MUTEX_INITIALIZER;
 
-static void on_signal(int signal) {
+static void on_signal(int signal, siginfo_t *origin, void *context) {
+    (void)context;
     int before = errno;
+    if (origin->si_code == SI_KERNEL) atomic_store(&caught[signal].was_typed, true);
     int descriptor = atomic_load(&caught[signal].to_write) - 1;
     if (descriptor >= 0) {
         // A full pipe means that thousands were not looked at yet: one more says nothing new.
@@ -40,7 +43,7 @@ int cprocess_catch(int signal) {
     } else {
         caught[signal].to_read = ends[0];
         atomic_store(&caught[signal].to_write, ends[1] + 1);
-        struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
+        struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_RESTART | SA_SIGINFO};
         sigemptyset(&action.sa_mask);
         if (sigaction(signal, &action, &caught[signal].before) != 0) {
             error = errno;
@@ -64,13 +67,22 @@ void cprocess_release(int signal) {
     pthread_mutex_unlock(&changes);
 }
 
-_Noreturn void cprocess_end_by(int number) {
-    prctl(PR_SET_DUMPABLE, 0);  // whoever got the signal first has dumped its core
-    signal(number, SIG_DFL);
-    sigset_t one;
+bool cprocess_was_typed(int signal) { return signal >= 1 && signal <= 64 && atomic_load(&caught[signal].was_typed); }
+
+void cprocess_raise_by_default(int number) {
+    struct sigaction usual = {.sa_handler = SIG_DFL}, own;
+    bool is_changed = sigaction(number, &usual, &own) == 0;
+    sigset_t one, before;
     sigemptyset(&one);
     sigaddset(&one, number);
-    pthread_sigmask(SIG_UNBLOCK, &one, NULL);
+    pthread_sigmask(SIG_UNBLOCK, &one, &before);
     raise(number);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (is_changed) sigaction(number, &own, NULL);
+}
+
+_Noreturn void cprocess_end_by(int number) {
+    prctl(PR_SET_DUMPABLE, 0);  // whoever got the signal first has dumped its core
+    cprocess_raise_by_default(number);
     _exit(128 + number);
 }

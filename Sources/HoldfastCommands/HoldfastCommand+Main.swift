@@ -32,6 +32,10 @@ extension HoldfastCommand {
             try await withInterruption {
                 let arguments = try GivenArguments.texts(GivenArguments.words)
                 var command = try parseAsRoot(GivenArguments.prepared(arguments))
+                // That command hands its signals on.
+                let suspension: SignalHandler? =
+                    command is LockCommand ? nil : try GroupGuard.suspendingWithThisProcess()
+                defer { suspension?.remove() }
                 if var asynchronous = command as? any AsyncParsableCommand {
                     try await CommandTracing.around { try await asynchronous.run() }
                 } else {
@@ -47,6 +51,7 @@ extension HoldfastCommand {
                 do { try Output.standard.line(text) } catch { ending = Ending.of(error) }
             }
             if let text = ending.complaint { try? Output.error.line(text.visible) }
+            if ending.code == .interrupted { Interruption.endByControlC() }
             Foundation.exit(ending.code.rawValue)
         }
     }

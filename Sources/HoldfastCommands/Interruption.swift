@@ -12,7 +12,11 @@ func withInterruption(
     let interruption = Interruption(runtime: runtime)
     let signals = [Signal.interrupt, .terminate] + (Signal.hangUp.wasIgnored ? [] : [.hangUp])
     let handlers = try signals.map { signal in
-        try SignalHandler(signal) { if interruption.signalled(signal) { _exit(ExitCode.interrupted.rawValue) } }
+        try SignalHandler(signal) {
+            guard interruption.signalled(signal) else { return }
+            Interruption.endByControlC()
+            _exit(ExitCode.interrupted.rawValue)
+        }
     }
     defer { for handler in handlers { handler.remove() } }
     let work = Task {  // tidy:allow seam because a signal handler must be able to cancel it
@@ -64,6 +68,12 @@ final class Interruption: Sendable {
         defer { current?.state.withLock { $0.isReading = false } }
         if current?.isInterrupted == true { throw CancellationError() }
         return try body()
+    }
+
+    /// Ends the process by SIGINT if somebody has pressed control-C; see ``EndedBySignal``. A program that has sent the
+    /// signal itself expects the exit status.
+    static func endByControlC() {
+        if Signal.interrupt.wasTyped { Signal.interrupt.endThisProcess() }
     }
 
     /// From here on these signals mean nothing.

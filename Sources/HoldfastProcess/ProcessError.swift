@@ -26,7 +26,9 @@ public enum ProcessError: Error, Sendable, Hashable, CustomStringConvertible {
                 ? "there is no executable '\(name)'"
                 : "there is no executable '\(name)' in PATH (\(searched.joined(separator: ":")))"
         case .notExecutable(let path, let errno):
-            "'\(path)' cannot be executed: \(Self.text(errno))"
+            // Linux blames the file for what is wrong with its first line.
+            "'\(path)' cannot be executed: "
+                + (([ENOENT, ENOEXEC].contains(errno) ? ScriptStart.problem(of: path) : nil) ?? Self.text(errno))
         case .directory(let path, let errno):
             "the working directory '\(path)' cannot be entered: \(Self.text(errno))"
         case .stream(let path, let errno):

@@ -25,6 +25,9 @@ public struct Signal: RawRepresentable, Sendable, Hashable, CustomStringConverti
     /// Whether this process was started with the signal ignored, as by nohup(1).
     public var wasIgnored: Bool { cprocess_was_ignored(rawValue) }
 
+    /// Whether a terminal, and not a program, has sent the signal while a ``SignalHandler`` caught it.
+    package var wasTyped: Bool { cprocess_was_typed(rawValue) }
+
     /// Ends this process by the signal, even if the process has handled or ignored the signal until now.
     public func endThisProcess() -> Never { cprocess_end_by(rawValue) }
 

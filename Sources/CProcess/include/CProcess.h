@@ -98,6 +98,12 @@ int cprocess_open(pid_t pid);
 int cprocess_catch(int signal);
 void cprocess_release(int signal);
 
+// Whether a terminal has sent the signal while it was caught.
+bool cprocess_was_typed(int signal);
+
+// Gives this process a signal with its default effect, even if the signal is caught or ignored.
+void cprocess_raise_by_default(int signal);
+
 // Ends this process by a signal, as it has ended another: callers can tell that from an exit status.
 _Noreturn void cprocess_end_by(int signal);
 

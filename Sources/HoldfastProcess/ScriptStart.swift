@@ -1,14 +1,14 @@
 import Foundation
-import HoldfastProcess
 
 /// The first line of a script, which tells Linux what program runs it.
-enum ScriptStart {
+package enum ScriptStart {
     /// Why a file that may be executed would not start; nil if nothing speaks against it.
-    static func problem(of path: String) -> String? {
+    package static func problem(of path: String) -> String? {
         guard let file = FileHandle(forReadingAtPath: path), let start = try? file.read(upToCount: 512) ?? Data() else {
             return nil
         }
         let line = start.prefix { $0 != UInt8(ascii: "\n") }
+        if start.starts(with: "\u{FEFF}#!".utf8) { return "\(path) begins with a byte-order mark; save it without one" }
         guard start.starts(with: Array("#!".utf8)) else {
             // Programs have bytes that no text has.
             guard start.allSatisfy({ $0 >= 32 || (9...13).contains($0) }) else { return nil }
