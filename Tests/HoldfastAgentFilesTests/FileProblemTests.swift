@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastAgents
+import HoldfastYAML
 import TestWorld
 import Testing
 
@@ -93,7 +94,7 @@ import Testing
     @Test(arguments: [
         ("#!/bin/sh\n", nil), ("#!/usr/bin/env -S sh -e\n", nil), ("#!/usr/bin/env sh", nil), ("\u{7F}ELF\u{1}", nil),
         ("import json\n", "needs a first line that says what runs it, such as #!/usr/bin/env python3"),
-        ("", "needs a first line"), ("\u{FEFF}#!/bin/sh\n", "needs a first line"),
+        ("", "needs a first line"), ("\u{FEFF}#!/bin/sh\n", "byte-order mark"),
         ("#!/bin/sh\r\necho\r\n", "ends as on Windows"),
         ("#!/opt/no/python\n", "names /opt/no/python, which is not here"),
         ("#!/usr/bin/env nopython\n", "names nopython, which is not here"),
@@ -175,7 +176,10 @@ import Testing
         ("{maximum: 5}", "never", "a.maximum: this is for the type integer or number, and the type here is string"),
         ("{type: integer, enum: [1, 2]}", "never", "a.enum: this is for the type string"),
         ("{type: array, items: {type: integer, maximun: 5}}", "never", "did you mean 'maximum'?"),
-        ("{properties: {b: {type: integer, maximum: '5 €'}}}", "never", "b.maximum: a number is expected"),
+        ("{properties: {b: {type: integer, maximum: '5 €'}}}", "never", "b.maximum: a number from"),
+        ("{enum: [dev, prod]}", "{a: {enum: [production]}}", "the argument is never 'production'"),
+        ("string", "{a: {enum: [“prod”]}}", "curly quotes"),
+        ("{properties: {b: {optional: yes}}}", "never", "true or false is expected"),
         ("{enum: []}", "never", "at least one text"), ("integer", "{a: string}", "never of the type string"),
         ("string", "{a: {minimum: 5}}", "approve.a.minimum: this is for the type integer or number"),
         ("array", "{a: {items: {enum: [prod]}}}", "cannot look at single elements"),
@@ -190,5 +194,17 @@ import Testing
     @Test(arguments: ["", "~", "null", "# Be brief."]) func aTextWithoutAValueIsRefused(_ value: String) throws {
         let found = try problems("name: clerk\nmodel: openai:gpt\ninstructions: \(value)\n")
         #expect(found == ["3 instructions: it has no value; give one, or remove the field"])
+    }
+
+    @Test func aListNeedsItsBrackets() throws {
+        let found = try problems("name: a\nmodel: openai:m\ntools:\n- ledger: main\n  approve: transfer, balance\n")
+        #expect(found.first?.contains("write a list as [transfer, balance]") == true, "\(found)")
+    }
+
+    @Test func textsStayTextsAtAnyDepth() throws {
+        let node = try #require(try FileNode.parse("{properties: {a: {items: {enum: [0042, 3.10]}}}}"))
+        var check = FormCheck()
+        #expect(
+            check.value(node, ToolFormat.argument, "")?["properties"]?["a"]?["items"] == ["enum": ["0042", "3.10"]])
     }
 }

@@ -15,6 +15,12 @@ enum ApprovalRule {
         if members["items"] != nil {
             throw .init(place: ["items"], message: "a rule cannot look at single elements; use minItems, or 'always'")
         }
+        if let choices = argument["enum"]?.array?.compactMap(\.string),
+            let stranger = members["enum"]?.array?.compactMap(\.string).first(where: { !choices.contains($0) })
+        {
+            let advice: String = Spelling.advice(for: stranger, in: choices)
+            throw .init(place: ["enum"], message: "the argument is never '\(stranger)'; \(advice)")
+        }
         members["type"] = .string(type)
         if type == "array" { members["items"] = anything }
         guard type == "object" else { return .object(members) }

@@ -48,21 +48,13 @@ enum ArgumentSchema {
         guard let members = value.object, members["schema"] == nil else { return }
         let type = typeName(members)
         let known = ["type", "description", "optional", "default"] + (restrictions[type] ?? [])
-        for (word, value) in members.sorted(by: { $0.key < $1.key }) {
-            guard known.contains(word) else {
-                let owners = restrictions.filter { $0.value.contains(word) }.keys.sorted().joined(separator: " or ")
-                throw Mistake(
-                    place: place + [word],
-                    message: owners.isEmpty
-                        ? "there is no such field; \(Spelling.advice(for: word, in: known))"
-                        : "this is for the type \(owners), and the type here is \(type)")
-            }
-            if word.hasPrefix("min") || word.hasPrefix("max"), value.double == nil {
-                throw Mistake(place: place + [word], message: "a number is expected, not \(value.text)")
-            }
-            if word == "enum", value.array?.isEmpty != false {
-                throw Mistake(place: place + [word], message: "a list of at least one text is expected")
-            }
+        if let word = members.keys.sorted().first(where: { !known.contains($0) }) {
+            let owners = restrictions.filter { $0.value.contains(word) }.keys.sorted().joined(separator: " or ")
+            throw Mistake(
+                place: place + [word], message: "this is for the type \(owners), and the type here is \(type)")
+        }
+        if members["enum"] == [] {
+            throw Mistake(place: place + ["enum"], message: "a list of at least one text is expected")
         }
         if let items = members["items"] { try checkWords(items, at: place + ["items"]) }
         for (name, field) in (members["properties"]?.object ?? [:]).sorted(by: { $0.key < $1.key }) {

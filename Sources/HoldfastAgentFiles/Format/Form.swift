@@ -19,8 +19,8 @@ indirect enum Form: Sendable {
     case kinds([Kind])
     /// A scalar of one form, or a structure of another.
     case either(Form, or: Form)
-    /// A form that stands in many places. The schema has it once.
-    case named(String, Form)
+    /// A form that stands in many places, also within itself. The schema has it once.
+    case named(String, @Sendable () -> Form)
     /// Any value.
     case anything
 
@@ -69,7 +69,7 @@ extension Form {
         case .map, .record: "a mapping of names to values"
         case .kinds(let kinds): "a mapping with one of \(kinds.map(\.mark).joined(separator: ", "))"
         case .either(let scalar, let structure): "\(scalar.expectation), or \(structure.expectation)"
-        case .named(_, let form): form.expectation
+        case .named(_, let form): form().expectation
         case .anything: "a value"
         }
     }

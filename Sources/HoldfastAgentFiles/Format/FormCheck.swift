@@ -20,7 +20,16 @@ struct FormCheck {
             if words.contains(text) { return .string(text) }
             note(node, place, "'\(text)' is not known; \(Spelling.advice(for: text, in: words))")
             return nil
+        case (.list, .scalar(let text, isPlain: true)) where text.contains(", "):
+            note(node, place, "write a list as [\(text)], or put one text with a comma in quotes")
+            return nil
         case (.list(let form), .sequence(let elements)):
+            for element in elements {
+                guard case .scalar(let text, isPlain: true) = element.content, "“„‘".contains(text.first ?? " ") else {
+                    continue
+                }
+                note(element, place, "\(text) has curly quotes, which would be a part of the text; use straight ones")
+            }
             return .array(
                 elements.enumerated().map { index, element in value(element, form, "\(place)[\(index)]") ?? .null })
         case (.list(let form), _): return value(node, form, place).map { .array([$0]) }
@@ -32,7 +41,7 @@ struct FormCheck {
         case (.kinds(let kinds), .mapping(let members)): return kind(node, members, kinds, place)
         case (.either(let form, _), .scalar): return value(node, form, place)
         case (.either(_, let form), _): return value(node, form, place)
-        case (.named(_, let form), _): return value(node, form, place)
+        case (.named(_, let form), _): return value(node, form(), place)
         case (.anything, _): return Self.json(node)
         default: break
         }

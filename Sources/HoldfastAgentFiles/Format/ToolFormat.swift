@@ -77,7 +77,7 @@ enum ToolFormat {
         Form.Field.required("name", .text, "What the model calls it, 1 to 64 of a-z, A-Z, 0-9, _ and -."),
         .required("description", .text, "Tells the model what it does and when to use it."),
         Form.Field(
-            "approve", .either(.choice(["always", "never"]), or: .map(.named("argument", argument))),
+            "approve", .either(.choice(["always", "never"]), or: .map(anyArgument)),
             "Which calls need a person's permission: always, never, or those whose arguments fit all of these."),
         Form.Field("approve_within", .span, "How long a person may take; then the call is denied."),
     ]
@@ -111,12 +111,14 @@ enum ToolFormat {
 
     private static let asked = Form.Field("approve", .list(.text), "The tools of this set that need permission.")
 
-    static let arguments = Form.map(.named("argument", argument))
+    static let arguments = Form.map(anyArgument)
+
+    private static let anyArgument: Form = .named("argument") { argument }
 
     /// The name of a type, or fields with the words of JSON Schema.
-    static let argument = Form.either(.choice(types), or: fields)
+    static let argument: Form = .either(.choice(types), or: fields)
 
-    private static let fields = Form.record(
+    private static let fields: Form = .record(
         Form.Record([
             Form.Field("type", .choice(types), "Its type; string if not given."),
             Form.Field("description", .text, "For the model."),
@@ -129,7 +131,7 @@ enum ToolFormat {
             Form.Field("maxLength", .integer(0...1 << 40), "The greatest number of characters."),
             Form.Field("minItems", .integer(0...1 << 40), "The least number of elements."),
             Form.Field("maxItems", .integer(0...1 << 40), "The greatest number of elements."),
-            Form.Field("items", .anything, "What each element of an array is, described like an argument."),
-            Form.Field("properties", .map(.anything), "The fields of an object, each described like an argument."),
+            Form.Field("items", anyArgument, "What each element of an array is, described like an argument."),
+            Form.Field("properties", .map(anyArgument), "The fields of an object, each described like an argument."),
         ]))
 }
