@@ -93,8 +93,12 @@ extension JobAdministration {
         let parts = reply.array ?? []
         switch parts.first?.text {
         case done where parts.count == 4:
-            if let entry = parts[3].text, !entry.isEmpty { return try await wake(entry) }
-            return Dependents(enqueued: Int(parts[1].integer ?? 0), waiting: Int(parts[2].integer ?? 0))
+            var all: Dependents = Dependents(enqueued: Int(parts[1].integer ?? 0), waiting: Int(parts[2].integer ?? 0))
+            for entry in (parts[3].array ?? []).compactMap(\.text) {
+                let more: Dependents = try await wake(entry)
+                all = Dependents(enqueued: all.enqueued + more.enqueued, waiting: all.waiting + more.waiting)
+            }
+            return all
         case "missing": throw noSuchJob(id)
         case let status: throw JobsError(.wrongState, refusal(status ?? "of no known state"))
         }

@@ -5,9 +5,9 @@ extension JobScripts {
     ///
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; job; 1 to enqueue its dependents as if it had finished, else 0.
-    /// - Returns: `{'canceled', enqueued, waiting, entry}`: how many dependents were enqueued, and how many still wait.
-    ///   `entry` is '', or what ``wake`` must work off, because they are many. Or `{status}` if the job has ended or
-    ///   runs, or `{'missing'}`; then nothing was written.
+    /// - Returns: `{'canceled', enqueued, waiting, entries}`: how many dependents were enqueued, and how many still
+    ///   wait. `entries` lists what ``wake`` must work off, because they are many. Or `{status}` if the job has ended
+    ///   or runs, or `{'missing'}`; then nothing was written.
     ///
     /// Atomic, so no worker can take the job between the test and its removal from the queue.
     static let cancel = RedisScript(
@@ -26,8 +26,8 @@ extension JobScripts {
             redis.call('HSET', hash, 'status', 'canceled')
             redis.call('PERSIST', hash)
             redis.call('ZADD', P .. ':canceled:' .. queue, SEC, job)
-            local enqueued, waiting, entry = settle(job, free)
-            return { 'canceled', enqueued, waiting, entry }
+            local enqueued, waiting, entries = settle(job, free)
+            return { 'canceled', enqueued, waiting, entries }
             """)
 
     /// Ends the running executions of a job. As in RQ, the job gets the status `stopped`, an entry among the failed
@@ -82,8 +82,8 @@ extension JobScripts {
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; job; 1 to delete it even if it runs, else 0; 1 to enqueue its dependents as if it had finished,
     ///   else 0.
-    /// - Returns: `{'deleted', enqueued, waiting, entry}` as ``cancel``. Or `{'started'}` if it runs, or `{'missing'}`;
-    ///   then nothing was written.
+    /// - Returns: `{'deleted', enqueued, waiting, entries}` as ``cancel``. Or `{'started'}` if it runs, or
+    ///   `{'missing'}`; then nothing was written.
     ///
     /// Atomic. A running execution loses its lease: its outcome is refused, and its worker is told to stop the handler.
     /// Keys of the wrong type are left alone.
@@ -108,10 +108,10 @@ extension JobScripts {
                 leave(queue, job)
                 forsake(job)
                 disown(job)
-                local enqueued, waiting, entry = settle(job, free)
+                local enqueued, waiting, entries = settle(job, free)
                 call('UNLINK', hash, P .. ':results:' .. job, hash .. ':dependents',
                   P .. ':job::' .. job .. ':dependencies')
                 if #executions == 0 or not limited then call('UNLINK', P .. ':executions:' .. job) end
-                return { 'deleted', enqueued, waiting, entry }
+                return { 'deleted', enqueued, waiting, entries }
                 """)
 }

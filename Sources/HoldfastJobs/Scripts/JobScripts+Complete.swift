@@ -81,7 +81,7 @@ extension JobScripts {
                     executions[index] = P .. ':execution:' .. members[index]
                   end
                   complete = call('EXISTS', unpack(hashes)) == #held
-                  alone = call('EXISTS', unpack(relations)) == 0
+                  alone = call('EXISTS', P .. ':hf:wakes', unpack(relations)) == 0
                   recorded = call('EXISTS', unpack(executions)) > 0
                 end
                 forgive()

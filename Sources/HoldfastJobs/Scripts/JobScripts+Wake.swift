@@ -21,7 +21,9 @@ extension JobScripts {
               local hash, rest, tally = P .. ':job:' .. job, P .. ':hf:wake:' .. entry, P .. ':hf:woken:' .. entry
               local enqueued, back = 0, {}
               -- A job that had failed may have been run again, and have finished.
-              if field(hash, 'status') == 'finished' then status = 'finished' end
+              local state = field(hash, 'status')
+              status = state == 'finished' and state or call('HGET', P .. ':hf:wakes:' .. job, entry) or status
+              abandoned[job] = state == 'canceled' and status == 'finished'
               while looked < \(Lua.maximumWaking) do
                 local child = call('SPOP', rest)
                 if not child then break end
@@ -40,7 +42,10 @@ extension JobScripts {
               call('EXPIRE', tally, 60)
               -- An error counts as no more. Otherwise a key of the wrong type would keep the caller busy for ever.
               local more = (call('SCARD', rest) or 0) > 0 and 1 or 0
-              if more == 0 then call('ZREM', P .. ':hf:wakes', entry) end
+              if more == 0 then
+                call('ZREM', P .. ':hf:wakes', entry)
+                call('HDEL', P .. ':hf:wakes:' .. job, entry)
+              end
               return { trouble, more, first, second }
             end
             if ARGV[2] ~= '' then return work(ARGV[2]) end

@@ -97,7 +97,10 @@ extension JobScripts {
               if not till and left < 0 then left = 60000 end
             end
             if left > 0 and not force then return { 'alive', math.ceil(left) } end
-            local members = redis.call('SUNION', key .. ':executions', P .. ':claims:' .. worker)
+            local members = redis.call('SRANDMEMBER', key .. ':executions', ARGV[4] + 1)
+            for _, member in ipairs(redis.call('SRANDMEMBER', P .. ':claims:' .. worker, ARGV[4] + 1)) do
+              members[#members + 1] = member
+            end
             if left <= 0 and #members == 0 and redis.call('SISMEMBER', P .. ':workers', key) == 0 then
               return { 'missing' }
             end

@@ -1,8 +1,8 @@
 extension Lua {
-    /// `settle(job, free)` handles the dependents of a job that will never finish, and returns how many were enqueued
-    /// and how many still wait. With `free` it treats the job as finished, like RQ's `cancel(enqueue_dependents=True)`.
-    /// Without it the dependents stay deferred, as in RQ. If there are many, it returns `0, 0` and the entry that
-    /// ``JobScripts/wake`` works off, or just their number if they stay. Needs wake and push.
+    /// `settle(job, free)` handles the dependents of a job that will never finish, and returns how many were enqueued,
+    /// how many still wait, and the entries that ``JobScripts/wake`` must work off because they are many. With `free`
+    /// it treats the job as finished, like RQ's `cancel(enqueue_dependents=True)`. Without it the dependents stay
+    /// deferred, as in RQ. Needs wake and push.
     static let settle = """
         local function settle(job, free)
           local waiting = P .. ':job:' .. job .. ':dependents'
@@ -14,15 +14,23 @@ extension Lua {
             return count
           end
           local all = call('SCARD', waiting) or 0
-          if all * 10 > \(maximumWaking) then
-            if free then return 0, 0, aside(job, 'finished') end
-            return 0, all, ''
+          local isMany = all * 10 > \(maximumWaking)
+          local before = isMany and all or deferred()
+          if not free then
+            for _, entry in ipairs(call('HKEYS', P .. ':hf:wakes:' .. job) or {}) do
+              before = before + (call('SCARD', P .. ':hf:wake:' .. entry) or 0)
+            end
+            return 0, before, {}
           end
-          local before = deferred()
-          local entry = free and wake(job, 'finished')
-          if entry then return 0, 0, entry end
+          abandoned[job] = true
+          local entries = overrule(job)
+          local entry = isMany and aside(job, 'finished') or wake(job, 'finished')
+          if entry then
+            entries[#entries + 1] = entry
+            return 0, 0, entries
+          end
           local after = deferred()
-          return before - after, after, ''
+          return before - after, after, entries
         end
         local function forsake(job)
           -- Python allows more dependencies. Their entries do no harm, because only deferred jobs are woken.

@@ -4,7 +4,7 @@ extension Lua {
     /// It reads the sections. If all jobs of a section are still as plain as they were when they were taken,
     /// `settlePlain` records them. The jobs of the other sections go into `outcomes`, together with those that came
     /// without a section. A job is plain if it is registered, has its record, has no dependents and no dependencies,
-    /// and no record of its execution.
+    /// and no record of its execution. No job is plain while dependents are put aside, because they may be its own.
     ///
     /// This repeats what ``success`` does for such a job, because it costs the server a third less. If all jobs are
     /// plain, the script ends here. All tests come before the first write.
@@ -34,7 +34,7 @@ extension Lua {
             \(JobScripts.completionGuard)
             if not mine then return false end
           end
-          return call('EXISTS', unpack(hashes)) == n and call('EXISTS', unpack(relations)) == 0
+          return call('EXISTS', unpack(hashes)) == n and call('EXISTS', P .. ':hf:wakes', unpack(relations)) == 0
             and not (renewed and call('EXISTS', unpack(executions)) > 0)
         end
         for number = 1, tonumber(ARGV[3]) do

@@ -37,7 +37,10 @@ extension Lua {
             record(job, keep, 'type', '1', 'worker_name', ARGV[2], 'return_value', value,
               'execution_id', execution, 'execution_started_at', started, 'execution_ended_at', STAMP)
           end
-          if not alone then wake(job, 'finished') end
+          if not alone then
+            overrule(job)
+            wake(job, 'finished')
+          end
           if repeats > 0 then
             again(queue, job, repeats)
             return 'finished'

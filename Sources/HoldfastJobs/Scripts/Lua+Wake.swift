@@ -16,11 +16,16 @@ extension Lua {
     ///   It stops at the first that is not met. A set's order is random, so n jobs cost about n log n looks in all. If
     ///   the script has done enough, it saves its cursor in the field `hf_scan` and returns 'later'.
     /// - `aside(job, status)` moves the whole set of dependents to a key of its own, `rq:hf:wake:<entry>`, and lists
-    ///   the entry in `rq:hf:wakes`, so that any worker continues.
+    ///   the entry in `rq:hf:wakes`, so that any worker continues. The entry of a failure is also a field of the
+    ///   hash `rq:hf:wakes:<job>`, with the status that counts for it.
+    /// - `overrule(job)` makes these entries count as a success, even if the job's record is deleted next. It returns
+    ///   their names.
+    /// - `abandoned[job]` is true for a canceled job that counts as finished. It leaves the dependencies of its
+    ///   dependents, because it would hold them up when their other dependencies finish.
     ///
     /// Needs push.
     static let wake = """
-        local looked = 0
+        local looked, abandoned = 0, {}
         local function met(child, job, tolerant)
           local hash, set = P .. ':job:' .. child, P .. ':job::' .. child .. ':dependencies'
           local function scan(cursor) return call('SSCAN', set, cursor, 'COUNT', 16) or { '0', {} } end
@@ -54,6 +59,7 @@ extension Lua {
           if field(hash, 'status') ~= 'deferred' then return nil end
           local tolerant = field(hash, 'allow_dependency_failures') == '1'
           if status ~= 'finished' and not tolerant then return false end
+          if abandoned[job] then call('SREM', P .. ':job::' .. child .. ':dependencies', job) end
           local ready = met(child, job, tolerant)
           if ready ~= true then return ready end
           local queue = field(hash, 'origin')
@@ -70,7 +76,16 @@ extension Lua {
           until call('RENAMENX', waiting, P .. ':hf:wake:' .. entry) ~= 0
           call('PERSIST', P .. ':hf:wake:' .. entry)
           call('ZADD', P .. ':hf:wakes', STAMP, entry)
+          if status == 'failed' then call('HSET', P .. ':hf:wakes:' .. job, entry, status) end
           return entry
+        end
+        local function overrule(job)
+          local entries = call('HKEYS', P .. ':hf:wakes:' .. job) or {}
+          for _, entry in ipairs(entries) do
+            call('HSET', P .. ':hf:wakes:' .. job, entry, 'finished')
+            call('DEL', P .. ':hf:woken:' .. entry)
+          end
+          return entries
         end
         local function wake(job, status)
           local waiting = P .. ':job:' .. job .. ':dependents'

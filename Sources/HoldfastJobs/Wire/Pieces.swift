@@ -5,12 +5,18 @@ extension RedisClient {
     /// Repeats a call of a script until it returns that there is nothing more to do. After each call it pauses for as
     /// long as the call has taken, so that other clients have the server for at least half of the time.
     func inPieces(_ piece: () async throws(RedisError) -> Bool) async throws(RedisError) {
-        var began = runtime.now
-        while try await piece() {
+        _ = try await inPieces(limit: .max, piece)
+    }
+
+    /// - Returns: Whether there is more to do after `limit` calls.
+    func inPieces(limit: Int, _ piece: () async throws(RedisError) -> Bool) async throws(RedisError) -> Bool {
+        for _ in 0..<limit {
+            let began: Instant = runtime.now
+            guard try await piece() else { return false }
             // A cancelled task does not pause. Its next call throws.
             try? await runtime.sleep(for: began.duration(to: runtime.now))
-            began = runtime.now
         }
+        return true
     }
 
     /// The members of a set, read in pages. Members that others add or remove meanwhile may be missing.

@@ -9,18 +9,18 @@ extension Worker {
         // A round over thousands of limits takes long, and must not delay repairs and scheduled jobs.
         async let limits: Void = keepRefilling()
         // A burst has begun with a pass of its own.
-        if !configuration.burst { await maintainQueues() }
-        while await pauseMaintenance() {
+        var hasMore: Bool = configuration.burst ? false : await maintainQueues()
+        while hasMore ? !Task.isCancelled : await pauseMaintenance() {
             state.withLock { $0.machine.returnStalled(client.runtime.now) }
             // Nothing else wakes the loop for paused queues, and for those beyond the watched ones.
             checkQueues()
-            await maintainQueues()
+            hasMore = await maintainQueues()
         }
         await limits
     }
 
     func maintainOnce() async {
-        await maintainQueues()
+        while await maintainQueues() {}
         await maintainLimits()
     }
 
@@ -39,22 +39,27 @@ extension Worker {
         do { try await refill() } catch { emit(.troubled(error)) }
     }
 
-    private func maintainQueues() async {
+    /// The steps take turns, so that a backlog in one does not delay the others.
+    private static let piecesInTurn: Int = 20
+
+    /// - Returns: Whether a step has more to do.
+    func maintainQueues() async -> Bool {
+        var hasMore: Bool = false
         // A failure of one step must not skip the others.
-        do { try await repair() } catch { emit(.troubled(error)) }
-        do { try await promote() } catch { emit(.troubled(error)) }
-        do { try await wakeDependents() } catch { emit(.troubled(error)) }
-        do { try await settleBatches() } catch { emit(.troubled(error)) }
+        for step in [repair, promote, wakeDependents, settleBatches] {
+            do { if try await step() { hasMore = true } } catch { emit(.troubled(error)) }
+        }
         do { try await sweep() } catch { emit(.troubled(error)) }
         do { try await returnLostTakes() } catch { emit(.troubled(error)) }
+        return hasMore
     }
 
-    private func repair() async throws(RedisError) {
+    private func repair() async throws(RedisError) -> Bool {
         let limit = configuration.crashLimit
         let reason = JobResult.encode(
             failure: "the job failed because \(limit) of its executions ended with a worker that crashed or was frozen "
                 + "longer than its lease. Find out what the job does to its workers, then requeue it")
-        try await inPieces(of: allQueues) { (queues) throws(RedisError) in
+        return try await inPieces(of: allQueues) { (queues) throws(RedisError) in
             let reply = try await client.run(
                 JobScripts.repair, keys: [],
                 arguments: [
@@ -68,7 +73,7 @@ extension Worker {
         }
     }
 
-    private func promote() async throws(RedisError) {
+    private func promote() async throws(RedisError) -> Bool {
         try await inPieces(of: allQueues) { (queues) throws(RedisError) in
             let reply = try await client.run(
                 JobScripts.promote, keys: [],
@@ -80,8 +85,8 @@ extension Worker {
     }
 
     /// Enqueues the dependents that a script has put aside, because they were too many for one call.
-    private func wakeDependents() async throws(RedisError) {
-        try await client.inPieces { () throws(RedisError) in try await wakeSomeDependents() }
+    private func wakeDependents() async throws(RedisError) -> Bool {
+        try await client.inPieces(limit: Self.piecesInTurn) { () throws(RedisError) in try await wakeSomeDependents() }
     }
 
     /// - Returns: Whether there are more.
@@ -92,8 +97,8 @@ extension Worker {
     }
 
     /// Enqueues the jobs of large batches whose producers have died.
-    private func settleBatches() async throws(RedisError) {
-        try await client.inPieces { () throws(RedisError) in try await settleSomeBatches() }
+    private func settleBatches() async throws(RedisError) -> Bool {
+        try await client.inPieces(limit: Self.piecesInTurn) { () throws(RedisError) in try await settleSomeBatches() }
     }
 
     /// - Returns: Whether there are more.
@@ -114,14 +119,20 @@ extension Worker {
         }
     }
 
-    /// Repeats `piece` for some of the queues at a time until it returns that there is nothing more to do there.
+    /// Repeats `piece` for some of the queues at a time, for one turn.
+    /// - Returns: Whether there is more to do.
     private func inPieces(
         of queues: [QueueName], _ piece: ([QueueName]) async throws(RedisError) -> Bool
-    ) async throws(RedisError) {
+    ) async throws(RedisError) -> Bool {
+        var hasMore: Bool = false
         for start in stride(from: 0, to: queues.count, by: WorkerConfiguration.maintainedQueues) {
             let some = Array(queues[start..<min(start + WorkerConfiguration.maintainedQueues, queues.count)])
-            try await client.inPieces { () throws(RedisError) in try await piece(some) }
+            let isCut: Bool = try await client.inPieces(limit: Self.piecesInTurn) { () throws(RedisError) in
+                try await piece(some)
+            }
+            if isCut { hasMore = true }
         }
+        return hasMore
     }
 
     /// Repeats the sweep while it finds much to remove. So it keeps up with producers that use many keys only once, and

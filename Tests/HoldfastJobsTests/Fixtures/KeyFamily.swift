@@ -96,7 +96,7 @@ struct KeyFamily: Hashable, CustomStringConvertible {
             ("rq:rl-keys", "set", .never), ("rq:rl:*", "hash", .never), ("rq:hf:refill", "string", .always),
             ("rq:hf:due:*", "string", .always), ("rq:hf:wakes", "zset", .never), ("rq:hf:wake:*", "set", .never),
             ("rq:hf:woken:*", "hash", .always), ("rq:hf:staged", "zset", .never), ("rq:hf:batches", "zset", .never),
-            ("rq:hf:batch:*", "list", .never),
+            ("rq:hf:batch:*", "list", .never), ("rq:hf:wakes:*", "hash", .never),
         ]
         for (pattern, type, expiry) in others { known[KeyFamily(pattern)] = (type, expiry) }
         return known

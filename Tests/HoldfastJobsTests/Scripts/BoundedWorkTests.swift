@@ -105,6 +105,62 @@ import Testing
         }
     }
 
+    /// The dependents of a failed job are put aside, and return to it in pieces.
+    @Test(arguments: ["delete", "keep", "succeed"]) func dependentsThatAreAsideAreNotForgotten(_ end: String)
+        async throws
+    {
+        try await withRedis(leaving: [.dependency]) { redis in
+            let (parent, queue) = try await family(redis)
+            let administration = JobAdministration(redis.client)
+            let execution = try await redis.take(from: "q", lease: .seconds(60))[0]
+            #expect(try await redis.complete([(execution, .failure(reason: "no", retry: .never))]) == ["failed"])
+            if end == "succeed" {
+                try await administration.requeue(parent)
+                _ = try await redis.finish(try await redis.take(from: "q", lease: .seconds(60))[0], value: "1")
+                // As with a result that is not kept.
+                try await redis.client.send(RedisCommand("DEL", RedisArgument("rq:job:\(parent)")))
+                try await redis.client.send(RedisCommand("DEL", "rq:finished:q", RedisArgument("rq:results:\(parent)")))
+            } else {
+                try await redis.client.run(JobScripts.wake, keys: [], arguments: ["rq", ""])
+                let dependents = try await administration.delete(parent, enqueueDependents: end == "delete")
+                #expect(
+                    [dependents.enqueued, dependents.waiting] == (end == "keep" ? [0, Self.many] : [Self.many, 0]))
+            }
+            _ = try await pieces(of: JobScripts.wake, "", redis)
+            #expect(try await queue.counts().queued == (end == "keep" ? 0 : Self.many))
+            #expect(try await redis.keys(like: "rq:hf:wake*").isEmpty)
+        }
+    }
+
+    @Test(arguments: [1, 150]) func aCanceledJobThatCountsAsFinishedHoldsNobodyUp(_ count: Int) async throws {
+        try await withRedis { redis in
+            let (queue, other) = (try redis.queue("q"), try redis.queue("other"))
+            let (canceled, second) = (try await other.enqueue("a"), try await queue.enqueue("b"))
+            var options = JobOptions()
+            options.dependencies = [canceled, second]
+            _ = try await queue.enqueue(
+                (0..<count).map { NewJob(try JobPayload(function: "f", arguments: [$0]), options: options) })
+            _ = try await JobAdministration(redis.client).cancel(canceled, enqueueDependents: true)
+            _ = try await redis.finish(try await redis.take(from: "q", lease: .seconds(60))[0], value: "1")
+            _ = try await pieces(of: JobScripts.wake, "", redis)
+            #expect(try await queue.counts().queued == count)
+        }
+    }
+
+    @Test func aBacklogOfDependentsLeavesRoomForTheOtherSteps() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let parent = try await queue.enqueue("parent")
+            _ = try await queue.enqueue((0..<2500).map { try NewJob("child", $0, options: [.after(parent)]) })
+            _ = try await redis.finish(try await redis.take(from: "q", lease: .seconds(60))[0], value: "1")
+            let worker = try Worker(queues: [queue.name], client: redis.client, handlers: HandlerRegistry())
+            #expect(await worker.maintainQueues())
+            #expect(try await queue.counts().deferred > 0)
+            await worker.maintainOnce()
+            #expect(try await queue.counts().queued == 2500)
+        }
+    }
+
     /// The next pass would come after the test's time limit.
     @Test(.timeLimit(.minutes(1))) func oneMaintenancePassMovesAllDueJobsAndRepairsAllExecutions() async throws {
         try await withRedis { redis in
