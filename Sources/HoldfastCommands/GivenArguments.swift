@@ -37,9 +37,16 @@ enum GivenArguments {
             arguments = Array(arguments.prefix(end + 2))
         }
         if arguments.count > most {
+            let advice: String =
+                switch arguments.first {
+                case "job", "failed":
+                    "write the names into a file, one a line, and give @FILE instead, or - for standard input"
+                case "enqueue": "give long lists as @FILE: one argument in JSON, or --depends-on with one id a line"
+                case "documents": "name a folder, or give fewer at a time, as xargs -n 1000 does"
+                default: "give fewer"
+                }
             throw CommandFailure(
-                "\(arguments.count) arguments are too many, the limit is \(most): write the names into a file, one a "
-                    + "line, and give @FILE instead, or - for standard input", code: .usage)
+                "\(arguments.count) arguments are too many, the limit is \(most): \(advice)", code: .usage)
         }
         return arguments
     }

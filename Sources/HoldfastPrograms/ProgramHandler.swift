@@ -13,9 +13,9 @@ import HoldfastRuntime
 ///   the first), `_CRASHES`, `_TOKEN`, `_IDEMPOTENCY_KEY`, `_DEADLINE` (Unix seconds; not set if the job has no time
 ///   limit), and `HOLDFAST_WORKER`.
 ///
-/// The program runs in its own process group. The group gets SIGTERM, and SIGKILL after ``killAfter``, if the time
-/// limit is over, the job is stopped, the lease is lost or the worker gives up. When the program ends, remaining
-/// processes of the group are killed. The group is also killed when the worker dies.
+/// The program runs in its own process group, without a terminal. The group gets SIGTERM, and SIGKILL after
+/// ``killAfter``, if the time limit is over, the job is stopped, the lease is lost or the worker gives up. When the
+/// program ends, remaining processes of the group are killed. The group is also killed when the worker dies.
 public struct ProgramHandler: Sendable {
     /// The program and its fixed arguments. The command line is split into words as by a shell; see ``init(_:)``.
     public let words: [String]
@@ -68,10 +68,13 @@ public struct ProgramHandler: Sendable {
             // Programs on .NET may write a byte-order mark, which Python would not read in a result.
             let text = try String(given: written).trimmingCharacters(in: .whitespacesAndNewlines)
             if text.isEmpty { return nil }
+            try JobPayload.checkDepth(of: text, as: "the output of the program \(words[0])")
             // Foundation accepts texts that Python does not read, such as `{"a": 1,}`.
             try JSONSyntax.check(text)
             let value = try JSONSerialization.jsonObject(with: Data(text.utf8), options: .fragmentsAllowed)
             return value is NSNull ? nil : Array(text.utf8)
+        } catch let error as JobsError {
+            throw PermanentFailure(error.message)
         } catch {
             let head = String(decoding: written.prefix(80), as: UTF8.self).trimmingCharacters(in: .newlines)
             let place = (error as? TextError).map { " (\($0))" } ?? ""

@@ -205,8 +205,10 @@ public final class RedisClient: Sendable {
     }
 
     /// Creates a subscriber to the same server, with a connection of its own. The caller must close it.
-    public func subscriber() -> RedisSubscriber {
-        RedisSubscriber(configuration, transport: link.transport, runtime: runtime)
+    public func subscriber() -> RedisSubscriber { subscriber { _, _ in } }
+
+    package func subscriber(onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void) -> RedisSubscriber {
+        RedisSubscriber(configuration, transport: link.transport, runtime: runtime, onRefusal: onRefusal)
     }
 
     /// The numbers of commands and batches written on the current connection. Their ratio shows how well commands are

@@ -21,7 +21,7 @@ extension RedisConfiguration {
                     + "use redis://host:port/database, rediss://… for TLS, or unix:///path")
         }
         guard !Self.hasBareIPv6(url) else { throw refuse("an IPv6 address needs brackets, as in redis://[::1]:6379") }
-        guard let parts = URLComponents(string: url) else {
+        guard let parts = URLComponents(string: Self.encodingCredentials(url)) else {
             if !url.contains("://") { throw refuse("the scheme is missing") }
             if url.contains(where: { $0.isWhitespace || "\"'“”".contains($0) }) {
                 throw refuse("it has a space or a quote, which must be written %20, %22 or %27 in a password")
@@ -71,6 +71,17 @@ extension RedisConfiguration {
         if let name = clientName, !name.utf8.allSatisfy({ (33...126).contains($0) }) {
             throw refuse("client_name takes printable ASCII without spaces")
         }
+    }
+
+    /// Foundation encodes characters such as `^` and `ä` by itself, but then the `%` of the escapes beside them too.
+    private static func encodingCredentials(_ url: String) -> String {
+        guard let start = url.firstRange(of: "://")?.upperBound, let end = url.lastIndex(of: "@"), start < end else {
+            return url
+        }
+        let encoded: Substring = url[start..<end].replacing(/%(?![0-9A-Fa-f]{2})|[^A-Za-z0-9%:\/?#]/) { match in
+            match.output.utf8.map { ($0 < 16 ? "%0" : "%") + String($0, radix: 16) }.joined()
+        }
+        return String(url[..<start] + encoded + url[end...])
     }
 
     private static let encodingAdvice = "percent-encode @ : / ? # % in user and password"

@@ -69,4 +69,10 @@ import Testing
         let entry = try #require(try read("CRON_TZ=Asia/Tokyo\n@daily a q f -- -7").entries.first)
         #expect(entry.schedule.zone == "Asia/Tokyo" && entry.job.payload.summary == "f(-7)")
     }
+
+    @Test func anIntervalMayHaveSeveralWords() throws {
+        let entries = try read("@every 1h 30m a q f 1 2 3\n@every 90m b q f").entries
+        #expect(entries.map(\.name) == ["a", "b"] && entries[0].schedule == entries[1].schedule)
+        #expect(try failure("0 3 * * * reports tasks.build 2026").contains("a word before it is missing"))
+    }
 }

@@ -11,12 +11,6 @@ import Testing
 
 /// The commands in pipes and scripts, with the names that people choose.
 @Suite(.timeLimit(.minutes(2))) struct ShellUseTests {
-    private func shell(_ script: String, _ cluster: LocalCluster) async throws -> Invocation {
-        try await Invocation.run(
-            ["-c", script], variables: ["HF": CommandLineTests.path, "HOLDFAST_DIR": cluster.directory],
-            in: cluster.directory, program: "bash")
-    }
-
     @Test func aReaderThatLeavesChangesNeitherTheWorkNorTheStatus() async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
             let outcome = try await shell(

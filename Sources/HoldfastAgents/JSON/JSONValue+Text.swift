@@ -1,5 +1,6 @@
 internal import FoundationEssentials
-internal import HoldfastRuntime
+internal import HoldfastJobs
+import HoldfastRuntime
 
 extension JSONValue {
     /// The error for a text that is not JSON.
@@ -23,7 +24,7 @@ extension JSONValue {
     package init(result bytes: [UInt8]) {
         self =
             JSONReader.read(bytes, keepsDigits: true)?.value ?? (try? JSONValue(exactly: bytes))
-            ?? .string(String(decoding: bytes, as: UTF8.self))
+            ?? .string(Pickle.shown(bytes))
     }
 
     /// A stored value for a model, which may write it back: replacing bytes would damage it.

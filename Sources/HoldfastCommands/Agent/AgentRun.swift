@@ -118,7 +118,8 @@ struct AgentRun: AsyncParsableCommand {
             let request = try await host.recorded(order.request, id: runID, say)
             if detach {
                 let started = try await runs.start(request, id: runID, policy: order.policy, by: by)
-                try print(output.json ? JSONValue.object(["run": .string(started.id)]).text : started.id)
+                let id: String = Output.standard.shown(started.id)
+                try print(output.json ? JSONValue.object(["run": .string(started.id)]).text : id)
                 return nil
             }
             try await host.check(request)

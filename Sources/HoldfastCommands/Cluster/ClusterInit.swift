@@ -12,14 +12,16 @@ struct ClusterInit: AsyncParsableCommand {
 
             Examples:
               holdfast cluster init --nodes redis://a,redis://b,redis://c
-              holdfast cluster init --dir ./cluster --maximum-ttl 300 --json
+              holdfast cluster init --nodes redis://a,redis://b,redis://c --maximum-ttl 300
             """)
 
     @Option(
         help: ArgumentHelp(
             "The maximum TTL of a lease. A node that may have forgotten leases waits this long before it votes again.",
             valueName: "seconds"))
-    var maximumTtl = SecondsArgument(60)
+    var maximumTtl = SecondsArgument(Self.usualTTL)
+
+    private static let usualTTL: Int = 60
 
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
@@ -32,9 +34,19 @@ struct ClusterInit: AsyncParsableCommand {
 
     func run() async throws {
         let configuration = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
-        let cluster = try await LockCluster.initialize(
-            configuration, maximumTTL: .seconds(maximumTtl.count),
-            transport: try connection.transport(to: configuration.nodes))
+        let cluster: ClusterDescriptor
+        do {
+            cluster = try await LockCluster.initialize(
+                configuration, maximumTTL: .seconds(maximumTtl.count),
+                transport: try connection.transport(to: configuration.nodes))
+        } catch LockError.invalid(let sentence) where sentence.hasPrefix(LockCluster.missingNode) {
+            throw CommandFailure(sentence, code: .unavailable)
+        }
+        if maximumTtl.count != Self.usualTTL, cluster.maximumTTL != .seconds(maximumTtl.count) {
+            try Output.error.line(
+                "warning: --maximum-ttl has no effect, because the cluster was set up with "
+                    + "\(cluster.maximumTTL.brief). Another value needs blank servers.")
+        }
         if output.json {
             let report = Report(
                 cluster: cluster.id, nodes: cluster.nodes, maximumTTLSeconds: cluster.maximumTTL.seconds)

@@ -45,8 +45,7 @@ struct CronFile {
             let advice: String = words[0].hasPrefix("TZ=") ? "write CRON_\(words[0])" : "delete this line"
             throw CommandFailure("CRON_TZ=ZONE is the only variable of a cron file; \(advice)", code: .usage)
         }
-        // `@daily`, `@every 15m`, or five fields.
-        let length = words[0].first != "@" ? 5 : words[0].lowercased() == "@every" ? 2 : 1
+        let length: Int = lengthOfSchedule(in: words)
         guard words.count >= length + 3 else {
             throw CommandFailure(
                 "a schedule, a name, a queue and a function are needed, such as 0 3 * * * nightly reports tasks.build",
@@ -57,11 +56,6 @@ struct CronFile {
         {
             throw CommandFailure("a schedule has five fields: leave out the seconds and the year", code: .usage)
         }
-        if words[length + 2].hasPrefix("/") {
-            throw CommandFailure(
-                "\(words[length + 2]) is a path; a name, a queue and a function follow the schedule, not a command",
-                code: .usage)
-        }
         let schedule = words[..<length].joined(separator: " ")
         var arguments = [words[length], schedule] + words[(length + 1)...]
         if !arguments.contains(where: { $0 == "--zone" || $0.hasPrefix("--zone=") }) {
@@ -69,6 +63,13 @@ struct CronFile {
         }
         let whole = EnqueueCommand.protectingNumbers(in: ["cron", "set"] + arguments)
         return try CronSet.parse(Array(whole.dropFirst(2))).entry()
+    }
+
+    /// `@daily`, `@every 1h 30m`, or five fields.
+    private static func lengthOfSchedule(in words: [String]) -> Int {
+        guard words[0].lowercased() == "@every" else { return words[0].first == "@" ? 1 : 5 }
+        let longer: [Int] = (3...9).filter { $0 + 3 <= words.count }
+        return longer.last { (try? CronSchedule(words[..<$0].joined(separator: " "), zone: "UTC")) != nil } ?? 2
     }
 
     private static func reason(_ error: any Error) -> String {

@@ -37,13 +37,21 @@ struct CronLoad: AsyncParsableCommand {
         }
         let removed = try await connection.withJobsClient { client in
             let table = CronTable(client: client, keys: try .configured())
-            for entry in entries { try await table.define(entry) }
-            guard removeOthers else { return 0 }
             let names = Set(entries.map(\.name))
-            var removed = 0
-            for other in try await table.entries() where !names.contains(other.name) {
-                if try await table.remove(other.name) { removed += 1 }
+            let others: [String] = try await table.names().filter { !names.contains($0) }
+            let count: Int = entries.count + (removeOthers ? 0 : others.count)
+            guard count <= CronTable.maximumEntries else {
+                throw CommandFailure(
+                    "the table would have \(count) entries, the limit is \(CronTable.maximumEntries); "
+                        + "nothing was changed",
+                    code: .usage)
             }
+            var removed = 0
+            // First, so that the table has room.
+            for other in others where removeOthers {
+                if try await table.remove(other) { removed += 1 }
+            }
+            for entry in entries { try await table.define(entry) }
             return removed
         }
         try output.done(

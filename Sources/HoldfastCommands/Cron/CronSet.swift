@@ -10,11 +10,13 @@ struct CronSet: AsyncParsableCommand {
             match is enough. If a change to summer time skips the scheduled time, the job runs right after the skipped \
             hour.
 
-            Jobs are enqueued only while 'holdfast cron run' runs somewhere.
+            Jobs are enqueued only while 'holdfast cron run' runs somewhere. To run a command, give its words to the \
+            function holdfast.command; -- does not begin a command here.
 
             Examples:
               holdfast cron set nightly '0 3 * * *' reports tasks.build --zone Asia/Tokyo
               holdfast cron set ping '*/5 * * * *' default tasks.ping '"example.org"'
+              holdfast cron set dump @daily default holdfast.command '"pg_dump"' '"shop"'
             """)
 
     @Argument(help: "The entry's name.")
@@ -60,8 +62,7 @@ struct CronSet: AsyncParsableCommand {
     func entry() throws -> CronEntry {
         var options = JobOptions(timeout: timeout.duration > .zero ? timeout.duration : nil)
         if retries > 0 { options.retry = RetryPolicy(maximum: retries) }
-        let payload = try JobPayload(
-            function: function, argumentsJSON: arguments.map(GivenJSON.text), keywordsJSON: kwargs.map(GivenJSON.text))
+        let payload = try GivenFunction.payload(function, arguments: arguments, keywords: kwargs)
         return try CronEntry(
             name, try CronSchedule(schedule, zone: zone), queue: try QueueName(queue), NewJob(payload, options: options)
         )

@@ -95,9 +95,7 @@ struct EnqueueCommand: AsyncParsableCommand {
     private func payload() throws -> JobPayload {
         if let function {
             // Behind -- a negative number is not taken for an option.
-            return try JobPayload(
-                function: function, argumentsJSON: (arguments + wordsBehind).map(GivenJSON.text),
-                keywordsJSON: kwargs.map(GivenJSON.text))
+            return try GivenFunction.payload(function, arguments: arguments + wordsBehind, keywords: kwargs)
         }
         guard kwargs == nil else {
             throw CommandFailure("--kwargs is for functions; put a command's arguments after --", code: .usage)

@@ -27,7 +27,8 @@ struct EnqueueOptions: ParsableArguments {
 
     @Option(
         name: .customLong("depends-on"),
-        help: ArgumentHelp("Start only after this job has finished. Repeatable.", valueName: "id"))
+        help: ArgumentHelp(
+            "Start only after this job has finished. Repeatable; @FILE has one id a line.", valueName: "id"))
     var dependencies: [String] = []
 
     @Flag(help: "With --depends-on: also start if one of those jobs has failed.")
@@ -88,7 +89,7 @@ struct EnqueueOptions: ParsableArguments {
         options.id = try id.map { try JobID($0) }
         options.start = try start()
         options.unique = unique.map { JobOptions.UniqueKey($0, whenLive: adopt ? .adopt : .refuse) }
-        options.dependencies = try dependencies.map { try JobID($0) }
+        options.dependencies = try GivenList.words(dependencies).map { try JobID($0) }
         options.toleratesFailedDependencies = orFailed
         options.retry = try retry()
         options.repetition = try repetition()

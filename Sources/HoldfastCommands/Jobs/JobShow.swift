@@ -91,8 +91,8 @@ struct JobReport: Encodable {
         expiresInSeconds = details.expiresIn.map(\.seconds)
         dependencies = details.dependencies.map(\.text)
         dependents = details.dependents.map(\.text)
-        meta = job.meta.isEmpty ? nil : String(decoding: job.meta, as: UTF8.self)
-        result = details.result?.returnValue.map { String(decoding: $0, as: UTF8.self) }
+        meta = job.meta.isEmpty ? nil : Pickle.shown(job.meta)
+        result = details.result?.returnValue.map(Pickle.shown)
         failure = details.result?.failure
     }
 

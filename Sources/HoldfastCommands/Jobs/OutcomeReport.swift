@@ -20,7 +20,7 @@ struct OutcomeReport: Encodable {
         self.init(id: result.jobID.text, queue: queue.text)
         let isSuccess = result.outcome == .successful
         outcome = isSuccess ? "finished" : "failed"
-        self.result = isSuccess ? result.returnValue.map { String(decoding: $0, as: UTF8.self) } ?? "null" : nil
+        self.result = isSuccess ? result.returnValue.map(Pickle.shown) ?? "null" : nil
         failure = result.failure
     }
 
@@ -40,7 +40,7 @@ struct OutcomeReport: Encodable {
 }
 
 extension Queue {
-    /// Waits for a job's result. If that takes more than a moment because the queue has no worker, it says so.
+    /// Waits for a job's result. If that takes more than a moment, it says what the job waits for.
     func result(of id: JobID, patience: Duration, _ output: OutputOptions) async throws -> JobResult {
         async let _ = explainWaiting(for: id, output)
         return try await wait(for: id, patience: patience)
@@ -50,8 +50,24 @@ extension Queue {
         if output.json || output.quiet { return }
         do {
             try await client.runtime.sleep(for: .seconds(1))
-            if try await hasWorkers() { return }
-            try Output.error.line("The job \(id) waits: no worker serves the queue \(name.text.visible).")
+            guard let reason = try await reasonToWait(id) else { return }
+            try Output.error.line("The job \(id) waits: \(reason).".visible)
         } catch {}  // The wait itself has the same trouble, or has ended.
+    }
+
+    /// Nil if the job runs, or soon will.
+    private func reasonToWait(_ id: JobID) async throws -> String? {
+        let details: JobDetails = try await JobAdministration(client, keys: keys).details(of: id)
+        if let due = details.due { return "it is due at \(due.brief)" }
+        let unserved: String? = try await hasWorkers() ? nil : "no worker serves the queue \(name.text)"
+        var gone: JobID?
+        for other in details.dependencies where details.job.status == .deferred {
+            switch try await fetch(other)?.status {
+            case nil: gone = other
+            case .finished: continue
+            default: return "it depends on \(other)" + (unserved.map { ", and \($0)" } ?? "")
+            }
+        }
+        return gone.map { "it depends on \($0), which no longer exists. If it stays so, enqueue it again" } ?? unserved
     }
 }

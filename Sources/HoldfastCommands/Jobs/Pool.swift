@@ -12,6 +12,7 @@ final class Pool: Sendable {
         /// Ended without a word, so what they had done is not in the sum.
         var lost = 0
         var gaveUp = false
+        var hasFailed: Bool = false
     }
 
     private struct State {
@@ -82,6 +83,7 @@ final class Pool: Sendable {
                 status, lived: began.duration(to: runtime.now), isEnding: isEnding, burst: burst)
             switch decision {
             case .done: return
+            case .failed: return state.withLock { $0.summary.hasFailed = true }
             case .giveUp:
                 state.withLock { $0.summary.gaveUp = true }
                 return end()

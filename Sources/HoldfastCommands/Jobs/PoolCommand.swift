@@ -15,7 +15,8 @@ struct PoolCommand: AsyncParsableCommand {
             SIGINT and SIGTERM are passed on to the workers: the first signal lets running jobs finish, the second \
             gives them back to their queues, the third ends everything immediately.
 
-            Exit status: 0 after a signal or, with --burst, when the queues are empty.
+            Exit status: 0 after a signal or, with --burst, when the queues are empty; 1 if a burst could not \
+            take its jobs.
 
             Examples:
               holdfast pool default --workers 4
@@ -76,10 +77,12 @@ struct PoolCommand: AsyncParsableCommand {
         if summary.gaveUp {
             throw CommandFailure("a worker rejected its options; its own message says why", code: .usage)
         }
+        if summary.hasFailed { throw CommandFailure("a worker's burst has failed; its own message says why") }
     }
 
     /// Says here and once what would fail in every worker.
     private func check(_ name: String) async throws {
+        try options.webhooks.checkSharing()
         let names = try options.queueNames()
         let handlers = try options.registry(ProgramHandlers())
         let configuration = options.configuration(name: "\(name).\(workers)")

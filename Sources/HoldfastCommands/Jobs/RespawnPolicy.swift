@@ -9,6 +9,8 @@ struct RespawnPolicy: Sendable, Hashable {
         case done
         /// It can never work: the command line is wrong.
         case giveUp
+        /// Its burst could not take the jobs.
+        case failed
     }
 
     /// The pause before the first respawn; doubled with every further one.
@@ -26,6 +28,7 @@ struct RespawnPolicy: Sendable, Hashable {
     mutating func decide(_ status: ExitStatus, lived: Duration, isEnding: Bool, burst: Bool) -> Decision {
         if isEnding || (burst && status.isSuccess) { return .done }
         if status == .exited(ExitCode.usage.rawValue) { return .giveUp }
+        if burst, status == .exited(ExitCode.failed.rawValue) { return .failed }
         if lived >= Self.settled { pause = Self.first }
         defer { pause = min(pause * 2, Self.longest) }
         // A worker that was shut down by RQ's command did not fail.

@@ -62,6 +62,17 @@ struct WebhookOptions: ParsableArguments {
         return (webhookSecretFile, try GivenFile.text(webhookSecretFile))
     }
 
+    /// Each worker of a pool reads the file, which a pipe does not allow.
+    func checkSharing() throws(CommandFailure) {
+        var status: stat = stat()
+        guard let path = webhookSecretFile,
+            path == "-" || stat(path, &status) == 0 && status.st_mode & S_IFMT != S_IFREG
+        else { return }
+        throw CommandFailure(
+            "each worker reads the webhook secret again: give a regular file, or set \(Self.secretVariable)",
+            code: .usage)
+    }
+
     /// The same options again, for a worker process; the variable is inherited.
     var arguments: [String] {
         (deliverWebhooks ? ["--deliver-webhooks"] : []) + (internalWebhooks ? ["--internal-webhooks"] : [])

@@ -60,16 +60,19 @@ struct WorkerCommand: AsyncParsableCommand {
                 if signals == 1 { report.stopping(worker) }
                 worker.shutdown()
             }
-            guard let endpoint else {
-                try await worker.run()
-                return try report.summary(worker.name, worker.counters)
-            }
-            try await endpoint.serve(queues: names, client) {
-                try report.metrics(at: $0)
-            } while: {
+            if let endpoint {
+                try await endpoint.serve(queues: names, client) {
+                    try report.metrics(at: $0)
+                } while: {
+                    try await worker.run()
+                }
+            } else {
                 try await worker.run()
             }
             try report.summary(worker.name, worker.counters)
+            if let failure = worker.burstFailure {
+                throw CommandFailure("the burst ended because no job could be taken: \(failure.sentence)")
+            }
         }
     }
 }

@@ -2,6 +2,7 @@ import ArgumentParser
 import HoldfastAgents
 import HoldfastDocuments
 import HoldfastJobs
+import HoldfastProcess
 import HoldfastPrograms
 
 /// The options that `holdfast worker` and `holdfast pool` share.
@@ -127,6 +128,9 @@ struct WorkerOptions: ParsableArguments {
             var program: ProgramHandler
             do { program = try ProgramHandler(handler.commandLine) } catch {
                 throw CommandFailure("--handler \(handler.function): \(error)", code: .usage)
+            }
+            if let problem = ScriptStart.problem(of: try Executable.find(program.words[0])) {
+                throw CommandFailure("--handler \(handler.function): \(problem)", code: .usage)
             }
             program.killAfter = killAfter.duration
             programs.register(program, for: handler.function, in: &registry)

@@ -17,7 +17,9 @@ struct WorkersCommand: AsyncParsableCommand {
 /// RQ's commands reach only workers that listen at this moment.
 private func requireHeard(_ wasHeard: Bool, _ worker: String) throws {
     if !wasHeard {
-        throw CommandFailure("no worker named \(worker) listens: check the name with 'holdfast info', then try again")
+        throw CommandFailure(
+            "no worker named \(worker) listens: check the name with 'holdfast info', and that its user may "
+                + "subscribe to channels, then try again")
     }
 }
 

@@ -1,3 +1,4 @@
+import HoldfastJobs
 import HoldfastRuntime
 
 /// JSON on the command line: the text itself, `@FILE`, or `-` for standard input. Linux limits one argument to 128 KiB.
@@ -9,6 +10,7 @@ enum GivenJSON {
     static func text(_ argument: String) throws -> String {
         if let file = GivenFile.path(in: argument) {
             let text = try GivenFile.text(file)
+            try JobPayload.checkDepth(of: text, as: GivenFile.name(file))
             do throws(TextError) { try JSONSyntax.check(text) } catch {
                 throw CommandFailure("\(GivenFile.name(file)) is not JSON: \(error)", code: .usage)
             }

@@ -23,7 +23,8 @@ extension Int {
 extension WallTime {
     /// ISO 8601 in UTC, to the millisecond.
     var text: String {
-        Date(timeIntervalSince1970: seconds).formatted(
+        // The formatter cuts digits off, and .123 is a little less than that as a Double.
+        Date(timeIntervalSince1970: seconds + 0.000_000_5).formatted(
             .iso8601.year().month().day().time(includingFractionalSeconds: true).timeZone(separator: .omitted))
     }
 

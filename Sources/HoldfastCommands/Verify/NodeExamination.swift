@@ -19,10 +19,16 @@ struct NodeExamination {
             LockClusterConfiguration(nodes: nodes), transport: transport)
         let errors = diagnosis.findings.filter { $0.severity == .error }
         try require(diagnosis.reachable, missing: errors.first.map { NodeName.told($0.what) })
-        guard diagnosis.voting >= diagnosis.majority else {
+        // After a restart no node votes until the next client admits it. The diagnosis only warns of that.
+        guard diagnosis.findings.contains(where: { $0.check == .quorum && $0.severity < .error }) else {
+            let advice: String =
+                diagnosis.cluster == nil
+                ? "set them up with 'holdfast cluster init', or check them with"
+                : errors.first.map { "\(NodeName.told($0.what)). See" } ?? "see"
             throw CommandFailure(
-                "fewer than a majority of these servers are lock nodes that can vote: set them up with "
-                    + "'holdfast cluster init', or check them with 'holdfast cluster doctor'")
+                "fewer than a majority of these servers are lock nodes that can vote: \(advice) "
+                    + "'holdfast cluster doctor'"
+            )
         }
         if let first = errors.first, !force {
             throw CommandFailure(

@@ -71,6 +71,11 @@ public struct CronTable: Sendable {
         return entries.values.sorted { $0.name < $1.name }
     }
 
+    /// The names of all entries, also of those that cannot be read.
+    package func names() async throws(JobsError) -> [String] {
+        (try await read(RedisCommand("HKEYS", RedisArgument("\(keys.prefix):hf:cron"))).array ?? []).compactMap(\.text)
+    }
+
     /// The scores of these members in a sorted set, as times.
     private func times(_ key: String, _ names: [String]) async throws(JobsError) -> [WallTime?] {
         if names.isEmpty { return [] }

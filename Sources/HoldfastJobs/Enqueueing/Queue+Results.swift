@@ -68,20 +68,20 @@ extension Queue {
                 JobScripts.newestResult, keys: [], arguments: [RedisArgument(keys.prefix), RedisArgument(id.text)],
                 idempotent: true)
         }
-        guard let parts = reply.array, parts.count == 5 else {
+        guard let parts = reply.array, parts.count == 6 else {
             throw JobsError(.unreadable, "the job \(id) answered \(reply)")
         }
         let result = try Self.newest(of: id, entries: parts[2].array ?? [])
-        let isLive = parts[1].text.flatMap(JobStatus.init(rawValue:)).map { !$0.isFinal } ?? false
-        // When Python enqueues a job under a used id, the old results stay. Their times are in whole milliseconds.
-        let created = parts[4].text.flatMap(RQTime.parse)?.microseconds ?? 0
-        let isOfEarlierJob = isLive && (result?.recordedAt.microseconds ?? 0) + 1000 <= created
+        let status: JobStatus? = parts[1].text.flatMap(JobStatus.init(rawValue:))
+        let isLive: Bool = status?.isFinal == false
+        let isOld: Bool = result?.isOfEarlierJob(status, createdAt: parts[4].text.flatMap(RQTime.parse)) == true
         let isFinal =
             switch result?.outcome {
             case nil, .retried: false
-            case .successful: !isOfEarlierJob
+            // Python can enqueue a finished job again.
+            case .successful: !isOld && (!isLive || parts[5].text != "")
             // The result can be older than a requeue of the job.
-            case .failed, .stopped, .maximumRetriesExceeded: !isLive
+            case .failed, .stopped, .maximumRetriesExceeded: !isOld && !isLive
             }
         return (parts[0].integer == 1, result, isFinal, Self.obstacle(id, status: parts[1].text, parts[3]))
     }

@@ -48,8 +48,10 @@ extension JobAdministration {
             due = ScheduledJob.time(score: try await send(RedisCommand("ZSCORE", scheduled, RedisArgument(id.text))))
         }
         let left = replies[2].integer ?? -1
+        var result: JobResult? = try Queue.newest(of: id, entries: replies[1].array ?? [])
+        if result?.isOfEarlierJob(job.status, createdAt: job.createdAt) == true { result = nil }
         return JobDetails(
-            job: job, result: try Queue.newest(of: id, entries: replies[1].array ?? []), position: position,
+            job: job, result: result, position: position,
             due: due, expiresIn: left >= 0 ? .milliseconds(left) : nil,
             dependencies: try await ids("\(keys.prefix):job::\(id):dependencies"),
             dependents: try await ids("\(key):dependents"))

@@ -5,9 +5,10 @@ extension JobScripts {
     ///
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; job.
-    /// - Returns: `{known, status, entries, obstacle, created_at}`: 1 if the job exists, else 0; its status or ''; the
-    ///   newest entry of its result stream, or none. `obstacle` is `{id, status}` if the job waits for one that has
-    ///   ended without success, directly or through others, else `{}`. It looks at 1000 dependencies at most.
+    /// - Returns: `{known, status, entries, obstacle, created_at, repeats_left}`: 1 if the job exists, else 0; its
+    ///   status or ''; the newest entry of its result stream, or none. `obstacle` is `{id, status}` if the job waits
+    ///   for one that has ended without success, directly or through others, else `{}`. It looks at 1000 dependencies
+    ///   at most.
     ///
     /// Reads only. Atomic, so the result and the state belong together: a failure from before a requeue must not be
     /// read with the state after it.
@@ -39,7 +40,8 @@ extension JobScripts {
         end
         return { redis.call('EXISTS', hash), status,
           redis.call('XREVRANGE', P .. ':results:' .. job, '+', '-', 'COUNT', 1),
-          status == 'deferred' and obstacle() or {}, redis.call('HGET', hash, 'created_at') or '' }
+          status == 'deferred' and obstacle() or {}, redis.call('HGET', hash, 'created_at') or '',
+          redis.call('HGET', hash, 'repeats_left') or '' }
         """)
 
     /// Saves the `meta` of running executions in their jobs' records, where RQ's readers look for it.

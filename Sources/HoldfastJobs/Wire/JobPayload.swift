@@ -115,8 +115,7 @@ public struct JobPayload: Sendable, Hashable {
             throw JobsError(.tooLarge, "the job's arguments have more than \(Self.maximumBytes) bytes")
         }
         if case .bytes(let bytes) = inflated { json = bytes } else { json = field }
-        // Every pickle since protocol 2 (Python 2.3) begins with this byte, and no JSON text does.
-        if json.first == 0x80 {
+        if Pickle.begins(json) {
             throw JobsError(
                 .pickled,
                 "the job was enqueued with RQ's pickle serializer, which only Python can read: enqueue it with "
@@ -143,6 +142,11 @@ public struct JobPayload: Sendable, Hashable {
         }
         if isTooDeep(encoded) { throw tooDeep(what()) }
         json += encoded
+    }
+
+    /// - Throws: ``JobsError`` with `tooLarge` for JSON that is deeper than ``maximumDepth``.
+    package static func checkDepth(of text: String, as what: String) throws(JobsError) {
+        if isTooDeep(Array(text.utf8)) { throw tooDeep(what) }
     }
 
     /// A reader would find it out much later.

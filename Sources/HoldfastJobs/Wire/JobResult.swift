@@ -65,7 +65,16 @@ public struct JobResult: Sendable, Hashable {
         } else {
             returnValue = nil
         }
-        failure = text("exc_string").map(Self.decode(failure:))
+        // Python records no text for this.
+        let usedUp: String? = outcome == .maximumRetriesExceeded ? "it asked for more retries than it has" : nil
+        failure = text("exc_string").map(Self.decode(failure:)) ?? usedUp
+    }
+
+    /// When Python enqueues a job under a used id, the old results stay. Their times are in whole milliseconds. A job
+    /// that has run to its end has a result of its own, whatever its producer's clock says.
+    func isOfEarlierJob(_ status: JobStatus?, createdAt: WallTime?) -> Bool {
+        (status?.isFinal == false || status == .canceled)
+            && recordedAt.microseconds + 1000 <= createdAt?.microseconds ?? 0
     }
 
     /// RQ's form of a failure's text: base64 of zlib of UTF-8.

@@ -5,19 +5,22 @@ struct StackTrace {
     init(_ text: String) {
         var lines = text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }
         if lines.last?.hasPrefix("Node.js v") == true { lines.removeLast() }
+        if lines.last?.hasPrefix("(Use `node --trace-") == true { lines.removeLast() }
+        // Python reports errors of its clean-up behind the real one.
+        if let ignored = lines.firstIndex(where: { $0.hasPrefix("Exception ignored ") }), ignored > 1 {
+            lines.removeSubrange(ignored...)
+        }
         self.lines = lines
     }
 
     /// The line that names the error.
-    var reason: String { String(ofPython ?? ofPanic ?? aboveCalls ?? ofSignal ?? lines.last ?? "") }
-
-    /// The last words of a program that was killed may have nothing to do with it.
-    private var ofSignal: Substring? {
-        guard lines.count > 1, lines[0].contains("the program "), lines[0].contains(" was ended by ") else {
-            return nil
-        }
-        return "\(lines[0]) \(lines[lines.count - 1])"
+    var reason: String {
+        let error: String = String(ofPython ?? ofPanic ?? aboveCalls ?? lines.last ?? "")
+        // The last words of a program that was killed may have nothing to do with it.
+        return isOfProgram && lines[0].contains(" was ended by ") ? "\(lines[0]) \(error)" : error
     }
+
+    private var isOfProgram: Bool { lines.count > 1 && lines[0].contains("the program ") }
 
     /// The first line after the last list of calls. Messages can have more lines, which end with hints.
     private var ofPython: Substring? {
@@ -26,7 +29,18 @@ struct StackTrace {
         }
         guard let start else { return nil }
         let isBoxed = lines[start].isIndented
-        return lines[(start + 1)...].map { isBoxed ? $0.unboxed : $0 }.first { !$0.isIndented }
+        let below: ArraySlice<Substring> = lines[(start + 1)...].map { isBoxed ? $0.unboxed : $0 }.drop {
+            $0.isIndented
+        }
+        guard let error = below.first else { return nil }
+        if error.wholeMatch(of: /[\w.]+: ?/) != nil, let message = below.dropFirst().first {
+            return "\(error.prefix { $0 != " " }) \(message.drop(while: \.isWhitespace))"
+        }
+        // A program may have logged this error, and ended for another reason.
+        if isOfProgram, !isBoxed, below.count > 1, let last = below.last, !last.isIndented {
+            return "\(error) … \(last)"
+        }
+        return error
     }
 
     /// Go names the error first, and Rust below its place in the source.

@@ -6,7 +6,10 @@ extension Worker {
     /// Obeys RQ's commands until the task is cancelled. Redis does not keep them for a worker that is not listening, so
     /// ``JobAdministration/stop(_:)`` also writes what must not be missed into the job's record.
     func obeyCommands() async {
-        let subscriber = client.subscriber()
+        let subscriber = client.subscriber { [client] channel, error in
+            let message: String = "this worker hears no commands, because it may not subscribe to \(channel): "
+            self.emit(.troubled(RedisError(.server, .answered, message + error.message, server: client.server)))
+        }
         for await event in subscriber.messages(on: keys.pubsub(name)) {
             guard case .message(let bytes) = event, let message = RemoteCommand(bytes) else { continue }
             await obey(message)

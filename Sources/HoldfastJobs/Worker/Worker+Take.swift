@@ -1,4 +1,4 @@
-import HoldfastRedis
+package import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
 
@@ -29,6 +29,9 @@ extension Worker {
     /// burst worker treats its queues as empty, and ends.
     private static let maximumFailedTakes = 10
 
+    /// The error for which a burst has ended although jobs may be left.
+    package var burstFailure: RedisError? { configuration.burst ? state.withLock { $0.takeFailure } : nil }
+
     /// Adds the jobs that a take has brought. If the reply does not say that jobs may be left, or that a queue cannot
     /// be used, the queues are now empty or suspended, and the worker waits for jobs.
     /// - Returns: whether the queues were empty.
@@ -57,6 +60,7 @@ extension Worker {
             state.failedTakes = trouble == nil || !taken.isEmpty ? 0 : state.failedTakes + 1
             // Delayed takes do not count here, because only the loop pauses after an error.
             let isGivenUp = state.failedTakes >= Self.maximumFailedTakes && !request.isDelayed
+            if !request.isDelayed { state.takeFailure = isGivenUp ? trouble : nil }
             let areEmpty = !reply.isCut && (state.failedTakes == 0 || isGivenUp)
             // A delayed take may have looked before an outcome put a job into a queue. Only the loop knows of that.
             if areEmpty && !request.isDelayed { state.machine.queuesAreEmpty = true }

@@ -40,6 +40,7 @@ public final class Worker: Sendable {
         var isReplaced = false
         /// Takes in a row that brought an error and no job.
         var failedTakes = 0
+        var takeFailure: RedisError?
         /// Whether the last take has found jobs that wait for ``JobScripts/wake`` or ``JobScripts/settle``.
         var areJobsAside = false
         var lostTakes: Set<TakeRequest.Lost> = []

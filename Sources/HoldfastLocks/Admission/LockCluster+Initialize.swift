@@ -2,6 +2,9 @@ public import HoldfastRedis
 public import HoldfastRuntime
 
 extension LockCluster {
+    /// The beginning of the error for a node that does not answer.
+    package static let missingNode: String = "every node is needed to initialise a cluster"
+
     /// Makes a lock cluster of blank nodes: writes the descriptor to all of them, then lets all vote. Every node must
     /// answer.
     ///
@@ -139,7 +142,7 @@ private struct Initializer {
             do throws(RedisError) {
                 values.append(try await body(client))
             } catch {
-                throw .invalid("every node is needed to initialise a cluster: \(error)")
+                throw .invalid("\(LockCluster.missingNode): \(error)")
             }
         }
         return values

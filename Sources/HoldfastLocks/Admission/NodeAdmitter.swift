@@ -148,7 +148,13 @@ final class NodeAdmitter: Sendable {
                     guard
                         let replies = try? await node.client.pipeline([
                             NodeRecord.query(keys), RedisCommand("INFO", "server"), RedisCommand("INFO", "memory"),
-                        ]), case .success(let fields) = replies[0], let record = NodeRecord(fields),
+                        ])
+                    else { return nil }
+                    // Otherwise the node would count as silent.
+                    if case .failure(let error) = replies[0], error.code == .server, node.isUndecided {
+                        node.settle(.waiting("it answers \(error.message)"), runID: info.runID)
+                    }
+                    guard case .success(let fields) = replies[0], let record = NodeRecord(fields),
                         case .success(let text) = replies[1], let fresh = text.text.flatMap({ ServerInfo(info: $0) }),
                         fresh.runID == info.runID
                     else { return nil }

@@ -184,6 +184,11 @@ final class Link: @unchecked Sendable {
         // A server that takes connections only to drop them must not be asked again at once, for ever.
         if let readySince, readySince.duration(to: runtime.now) >= configuration.maximumBackoff { backoff.reset() }
         let wasReady = readySince != nil
+        var error: RedisError = error
+        if !wasReady, error.code == .disconnected, !configuration.secure, case .tcp = configuration.address {
+            error = RedisError(
+                error.code, error.outcome, error.message + "; if it wants TLS, use rediss://", server: server)
+        }
         readySince = nil
         let isClosed = shared.withLock { shared in
             if case .closed = shared.phase { return true }

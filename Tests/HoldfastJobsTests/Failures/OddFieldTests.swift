@@ -51,4 +51,25 @@ import Testing
             #expect(try #require(stats["total_net_output_bytes"].flatMap { Int($0) }) < 1 << 20)
         }
     }
+
+    @Test func noEarlierResultEndsTheWaitForAJobThatHasNotRun() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let administration = JobAdministration(redis.client)
+            let (again, canceled) = (try await queue.enqueue("f"), try await queue.enqueue("f"))
+            _ = try await redis.text("XADD", "rq:results:\(again)", "99999999999999-0", "type", "1")
+            _ = try await redis.text("XADD", "rq:results:\(canceled)", "1000-0", "type", "1")
+            _ = try await administration.cancel(canceled)
+            for (id, code) in [(again, JobsError.Code.timedOut), (canceled, .wrongState)] {
+                let error = await #expect(throws: JobsError.self) { try await queue.wait(for: id, patience: .zero) }
+                #expect(error?.code == code)
+            }
+            #expect(try await administration.details(of: canceled).result == nil)
+        }
+    }
+
+    @Test func usedUpRetriesOfPythonHaveAReason() throws {
+        let result = try JobResult(jobID: JobID("j"), entry: "1-0", fields: ["type": Array("5".utf8)])
+        #expect(result.reason == "it asked for more retries than it has")
+    }
 }

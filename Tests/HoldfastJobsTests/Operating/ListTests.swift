@@ -112,4 +112,17 @@ import Testing
         let fields = ["type": Array("2".utf8), "exc_string": Array(JobResult.encode(failure: failure).utf8)]
         #expect(try JobResult(jobID: JobID("j"), entry: "1-0", fields: fields).reason == reason)
     }
+
+    private static let trace = "Traceback (most recent call last):\n  File \"a.py\", line 1\n"
+
+    @Test(arguments: [
+        ("the program p exited with 1:\n\(trace)KeyError: 1\nfatal: no password", "KeyError: 1 … fatal: no password"),
+        ("the program p was ended by SIGKILL:\n\(trace)KeyError: 1", "the program p was ended by SIGKILL: KeyError: 1"),
+        ("\(trace)KeyError: 1\nException ignored in: <f>\n\(trace)OSError: closed", "KeyError: 1"),
+        ("\(trace)ValueError: \n  no such order", "ValueError: no such order"),
+        ("throw 'no'\n^\nno\n(Use `node --trace-uncaught ...` to show where)\nNode.js v20", "no"),
+    ])
+    func anotherErrorInTheOutputHidesNoReason(_ failure: String, _ reason: String) {
+        #expect(StackTrace(failure).reason == reason)
+    }
 }

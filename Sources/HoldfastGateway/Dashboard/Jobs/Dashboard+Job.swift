@@ -18,7 +18,7 @@ extension Dashboard {
             guard !jobs.isEmpty else { return nil }
             return Markup(jobs.prefix(20)) { "<a href=\"/jobs/\($0.text.inPath)\">\($0)</a> " }
         }
-        let result = details.result?.returnValue.map { String(decoding: $0, as: UTF8.self) }
+        let result = details.result?.returnValue.map(Pickle.shown)
         let arguments = (try? job.payload()).map { String(decoding: $0.json, as: UTF8.self) }
         return Page(
             .jobs, job.status.tone, "\(job.description.prefix(200)) \(Self.sentence(details))",

@@ -1,0 +1,87 @@
+import HoldfastCluster
+import HoldfastProcess
+import HoldfastRuntime
+import Testing
+
+@testable import HoldfastCommands
+
+/// A command that cannot do its work names the true cause.
+@Suite(.timeLimit(.minutes(2))) struct TroubleMessageTests {
+    /// Runs a script with both of its streams in one, and expects these texts in this order.
+    private func expect(nodes: Int = 0, _ script: String, says texts: String...) async throws {
+        try await withTemporaryCluster(nodes: nodes, stores: 1) { cluster in
+            let start = "exec 2>&1; url='\(cluster.storeURLs[0])'; r() { redis-cli -u \"$url\" \"$@\" >/dev/null; }\n"
+            let output = try await shell(start + script, cluster).output
+            var rest = output[...]
+            for text in texts {
+                rest = rest[try #require(rest.firstRange(of: text), "\(text) is not in \(output)").upperBound...]
+            }
+        }
+    }
+
+    @Test func aBurstThatCanTakeNoJobFails() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q holdfast.echo 1; r config set maxmemory 1
+            "$HF" pool q --workers 1 --burst --quiet; echo status $?
+            """, says: "no job could be taken", "status 1")
+    }
+
+    @Test func missingRightsAreNamed() async throws {
+        try await expect(
+            """
+            "$HF" cluster init --nodes "$url"; r acl setuser j on '>p' '~rq:*' resetchannels +@all
+            user="redis://j:p@${url#*//}"; unset HOLDFAST_DIR
+            "$HF" lock a --nodes "$user" -- true & "$HF" worker q --store "$user" --max-idle 1s >worker 2>&1; wait
+            cat worker
+            """, says: "NOPERM", "may not subscribe")
+    }
+
+    @Test func aWaitSaysWhatTheJobWaitsFor() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q f --id a; "$HF" enqueue q f --id b --depends-on - <<<a; "$HF" job delete a
+            "$HF" enqueue q f --id c --at 2030-01-01T00:00:00.123Z; "$HF" job show c
+            for id in b c; do "$HF" job wait $id 2>$id & until test -s $id; do sleep 0.05; done; kill $!; done; cat b c
+            """, says: "00:00:00.123Z", "depends on a, which no longer exists", "due at 2030-01-01")
+    }
+
+    @Test func aPickleIsNamed() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q holdfast.echo - --id a <<<1; "$HF" worker q --burst --quiet; "$HF" job wait a
+            r xadd rq:results:a '*' type 1 return_value gARLAS4=; "$HF" job wait a
+            """, says: "a\n1\n", "(a pickle")
+    }
+
+    @Test func scriptsOfWindowsAreExplained() async throws {
+        try await expect(
+            nodes: 1,
+            #"""
+            "$HF" cluster init; printf '#!/bin/sh\r\n' >a; printf '\xef\xbb\xbf#!/bin/sh\n' >b; chmod +x a b
+            "$HF" lock x -- ./a; "$HF" worker q --burst --handler f=./b
+            "$HF" pool q --deliver-webhooks --webhook-secret-file <(echo x)
+            """#, says: "Unix line ends", "byte-order mark", "give a regular file")
+    }
+
+    @Test func limitsAreNamedBeforeAnythingChanges() async throws {
+        try await expect(
+            """
+            deep() { printf '[%.0s' $(seq $1); printf ']%.0s' $(seq $1); }
+            deep 513 >a; deep 511 >b; "$HF" enqueue q f @a
+            "$HF" enqueue q f --id j; "$HF" worker q --burst --quiet --handler 'f=cat b'; "$HF" job wait j
+            "$HF" documents add m $(seq 3000)
+            r hset rq:hf:cron $(seq 20000); echo '@daily new q f' >cron; "$HF" cron load cron
+            """, says: "more than 510", "more than 510", "name a folder", "would have 10001 entries")
+    }
+
+    @Test func aClusterSaysWhatItsOptionsMean() async throws {
+        try await expect(
+            """
+            unset HOLDFAST_DIR; "$HF" cluster up --dir two --nodes 2
+            "$HF" cluster init --dir two --maximum-ttl 300; "$HF" cluster down --dir two
+            "$HF" cluster up --dir two --quiet; "$HF" verify --dir two --seconds 5 >out 2>&1 &
+            until grep -q 'lock nodes' out; do sleep 0.05; done; kill $!; wait; cat out; "$HF" cluster down --dir two
+            """, says: "an odd number is best", "--maximum-ttl has no effect", "2 lock nodes, ")
+    }
+}
