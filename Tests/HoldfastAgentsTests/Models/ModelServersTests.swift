@@ -195,10 +195,15 @@ import Testing
         let responses = [
             try assembled([#"{"content":""}"#]), try assembled([#"{"content":"I transfer it."}"#]),
             try claude.response(Array(#"{"content":[],"stop_reason":"tool_use"}"#.utf8)),
+            try assembled([#"{"reasoning":"<tool_call>transfer</tool_call>\n"}"#], finish: "stop"),
         ]
         for response in responses {
             #expect(UselessAnswer.reason(response, to: request)?.contains("announces") == true)
         }
+        #expect(
+            responses.map { UselessAnswer.reason($0, to: request, isStrict: false) == nil } == [
+                false, true, false, false,
+            ])
         request.tools = []
         #expect(UselessAnswer.reason(responses[1], to: request) == nil)
         #expect(try claude.response(Array(#"{"content":[],"stop_reason":"end_turn"}"#.utf8)).finishReason == .stop)
@@ -350,6 +355,7 @@ import Testing
         ("<tool_call>\n{\"name\": \"transfer\"}", true), (#"<invoke name="transfer"></invoke>"#, true),
         ("<|tool_call_begin|>functions.transfer:0<|tool_call_end|>", true), ("<think>\nhm\n</think>", true),
         (#"{"name": "transfer", "amount": 5}"#, false), (#"{"name": "other", "arguments": {}}"#, false),
+        (#"<｜DSML｜invoke name="transfer"></｜DSML｜invoke>"#, true), ("commentary to=functions.transfer json{}", true),
         ("Models write <tool_call> before transfer.", false), ("```", false),
     ])
     func aCallThatIsLeftInTheTextIsNoAnswer(_ text: String, _ isUseless: Bool) {
@@ -365,5 +371,13 @@ import Testing
     @Test func aShortTimeOutCutsNoSteadyAnswer() {
         let request = HTTPRequest.toModel("http://h", "/a", [:], [:], streams: true, silence: .seconds(30))
         #expect(request.timeout == .seconds(3600) && request.stallTimeout == .seconds(30))
+    }
+
+    @Test(arguments: [(#""id":"a","#, "move_all"), (#""id":"a","#, "_all"), ("", "_all")])
+    func aNameMayGrow(_ id: String, _ more: String) throws {
+        let response = try assembled([
+            Self.call(#""index":0,"id":"a","#, "move", #""""#), Self.call(#""index":0,"# + id, more, #""{}""#),
+        ])
+        #expect(response.calls.map(\.tool) == ["move_all"])
     }
 }

@@ -230,6 +230,11 @@ import Testing
         ] {
             #expect(response.calls.map(\.arguments) == [#"{"amount":5}"#])
         }
+        let elsewhere = Self.event("response.output_item.added", ["output_index": 1, "item": other])
+        #expect(try read([elsewhere], done: [Self.move]).calls.map(\.id) == ["call_1"])
+        #expect(try read(done: [bare]).calls.map(\.arguments) == ["{}"])
+        let whole = Self.event("response.function_call_arguments.done", ["output_index": 2, "arguments": #"{"a":1}"#])
+        #expect(try read([whole], done: [bare]).calls.map(\.arguments) == [#"{"a":1}"#])
         let signed = try read(done: [["type": "reasoning", "id": "rs_1"], Self.move], last: [Self.reasoning])
         #expect(signed.calls.first?.echo?["openai-responses"]?["before"] == [Self.reasoning])
     }

@@ -37,7 +37,10 @@ struct ModelExchange: Sendable {
                 // Useless answers are billed too.
                 usage += response.usage
                 response.usage = usage
-                guard let reason = UselessAnswer.reason(response, to: request) else { return response }
+                let isStrict: Bool = attempt == 1 && retry.attempts > 1
+                guard let reason = UselessAnswer.reason(response, to: request, isStrict: isStrict) else {
+                    return response
+                }
                 failure = Failure(error: .malformedAnswer(reason), isRetryable: true)
             } catch { failure = error }
             if case .refused(let status, let message, _) = failure.error,

@@ -4,11 +4,15 @@ import Foundation
 enum UselessAnswer {
     /// How the families of open models begin a call. A server that does not know the family leaves it in the text.
     private static let callMarks: [String] = [
-        "<tool_call>", "<function=", "<invoke name=", "[TOOL_CALLS]", "<|tool_call", "<|python_tag|>", "<｜tool▁call",
+        "<tool_call>", "<function=", "invoke name=", "to=functions.", "[TOOL_CALLS]", "<|tool_call", "<|python_tag|>",
+        "<｜tool▁call",
     ]
 
     /// Why the answer must not complete a run. Nil for a proper one.
-    static func reason(_ response: ModelResponse, to request: ModelRequest) -> String? {
+    ///
+    /// - Parameter isStrict: Whether a text that announces a call and has none is refused. LocalAI and LMDeploy
+    ///   announce one with every answer, so that is worth only one more try.
+    static func reason(_ response: ModelResponse, to request: ModelRequest, isStrict: Bool = true) -> String? {
         guard response.calls.isEmpty, !response.finishReason.isIncomplete else { return nil }
         let text: String = response.text?.trimmingCharacters(in: .whitespacesAndNewlines) ?? ""
         let isBlank: Bool = text.isEmpty || text.hasPrefix("<think>") && text.hasSuffix("</think>")
@@ -21,7 +25,8 @@ enum UselessAnswer {
         if let tool = request.tools.first(where: { isCall(text, of: $0.name, mayBeJSON: request.output != nil) }) {
             return "it has a call of \(tool.name) as text. \(advice)"
         }
-        return response.finishReason == .toolCalls ? "it announces a tool call, and has none. \(advice)" : nil
+        guard response.finishReason == .toolCalls, isBlank || isStrict else { return nil }
+        return "it announces a tool call, and has none. \(advice)"
     }
 
     /// A text that ends with a sentence only mentions a call.

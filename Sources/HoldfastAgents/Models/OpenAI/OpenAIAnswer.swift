@@ -17,20 +17,24 @@ enum OpenAIAnswer {
         var calls = StreamedCalls()
         for call in message["tool_calls"]?.array ?? [] { try calls.add(whole: call) }
         return try response(
-            text: text(message["content"]), refusal: message["refusal"]?.string, calls, echo: echo(message),
+            text: text(message["content"]), refusal: message["refusal"]?.string, thoughts: thoughts(message), calls,
+            echo: echo(message),
             finish: finish(of: choice), usage: usage(root["usage"]))
     }
 
     /// Puts the parts of an answer together, streamed or not.
     static func response(
-        text: String?, refusal: String?, _ calls: StreamedCalls, echo: [String: JSONValue], finish: String?,
+        text: String?, refusal: String?, thoughts: String, _ calls: StreamedCalls, echo: [String: JSONValue],
+        finish: String?,
         usage: TokenUsage
     ) throws(ModelError) -> ModelResponse {
         let calls = try calls.complete(echo: echo)
         if let refusal, !refusal.isEmpty {
             return ModelResponse(text: refusal, finishReason: .contentFilter, usage: usage)
         }
-        let reason = try reason(finish, hasCalls: !calls.isEmpty)
+        // Qwen sometimes writes its call into its thoughts, where servers do not look for one.
+        let isInThoughts: Bool = (text ?? "").allSatisfy(\.isWhitespace) && thoughts.suffix(40).contains("</tool_call>")
+        let reason = try reason(finish, hasCalls: !calls.isEmpty || isInThoughts)
         return ModelResponse(text: text, calls: calls, finishReason: reason, usage: usage)
     }
 
@@ -40,6 +44,10 @@ enum OpenAIAnswer {
         guard let parts = content?.array else { return nil }
         let texts = parts.compactMap { $0.string ?? ($0["type"] == "text" ? $0["text"]?.string : nil) }
         return texts.isEmpty ? nil : texts.joined()
+    }
+
+    static func thoughts(_ message: JSONValue) -> String {
+        message["reasoning_content"]?.string ?? message["reasoning"]?.string ?? ""
     }
 
     /// The members of an assistant's message that the server must be sent again with its calls. DeepSeek refuses the

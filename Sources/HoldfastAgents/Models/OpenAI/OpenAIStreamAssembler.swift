@@ -2,6 +2,7 @@
 struct OpenAIStreamAssembler: AnswerAssembler {
     private var text: String?
     private var refusal = ""
+    private var thoughts: String = ""
     private var calls = StreamedCalls()
     private var echo: StreamedMembers = StreamedMembers()
     private var finish: String?
@@ -40,6 +41,7 @@ struct OpenAIStreamAssembler: AnswerAssembler {
             fresh += piece
         }
         refusal += delta["refusal"]?.string ?? ""
+        thoughts += OpenAIAnswer.thoughts(delta)
         for (name, value) in OpenAIAnswer.echo(delta) { echo.append(value, to: name) }
         for call in delta["tool_calls"]?.array ?? [] { try calls.add(call) }
         return false
@@ -53,7 +55,8 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         for name in ["reasoning_details", "thinking_blocks"] {
             if let fragments = echo[name]?.array { echo[name] = .array(ReasoningDetails.joined(fragments)) }
         }
-        return try OpenAIAnswer.response(text: text, refusal: refusal, calls, echo: echo, finish: finish, usage: usage)
+        return try OpenAIAnswer.response(
+            text: text, refusal: refusal, thoughts: thoughts, calls, echo: echo, finish: finish, usage: usage)
     }
     func response(_ whole: [UInt8]) throws(ModelError) -> ModelResponse { try OpenAIAnswer.response(whole) }
 }

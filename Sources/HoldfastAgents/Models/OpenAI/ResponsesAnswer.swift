@@ -29,6 +29,8 @@ struct ResponsesAnswer: AnswerAssembler {
             fresh += delta
         case "response.refusal.delta": fresh += delta
         case "response.function_call_arguments.delta": if let index { items.add(arguments: delta, at: index) }
+        case "response.function_call_arguments.done":
+            if let index { items.set(arguments: event["arguments"]?.string ?? "", at: index) }
         case "response.output_item.added": if let index, let item = event["item"] { items.begin(item, at: index) }
         case "response.output_item.done": if let index, let item = event["item"] { items.finish(item, at: index) }
         case "response.completed", "response.incomplete", "response.failed":
@@ -97,7 +99,8 @@ struct ResponsesAnswer: AnswerAssembler {
         guard let name = item["name"]?.string, let id = item["call_id"]?.string, !name.isEmpty, !id.isEmpty else {
             throw .malformedAnswer("a function call has no name or no call_id")
         }
-        let arguments: JSONValue = item["arguments"].flatMap { $0 == .null || $0 == "" ? nil : $0 } ?? [:]
+        let given: JSONValue = item["arguments"] ?? .null
+        let arguments: JSONValue = given == .null || given == "" ? [:] : given
         return ToolCall(id: id, tool: name, arguments: arguments.string ?? arguments.text)
     }
 

@@ -55,16 +55,18 @@ struct StreamedCalls {
     /// Whether the piece is the first one of another call, although it has the same index.
     private func begins(_ piece: JSONValue, after call: Call) -> Bool {
         let name: String = piece["function"]?["name"]?.string ?? ""
-        if !name.isEmpty, !call.name.isEmpty, name != call.name { return true }
-        if let id = piece["id"]?.string, !id.isEmpty, !call.id.isEmpty {
+        let id: String = piece["id"]?.string ?? ""
+        if !id.isEmpty, !call.id.isEmpty, id != call.id {
             // Some servers make a new id for each piece.
-            return id != call.id && (!name.isEmpty || call.isComplete && piece["function"]?["arguments"] != "")
+            return !name.isEmpty || call.isComplete && piece["function"]?["arguments"] != ""
         }
-        if name.isEmpty { return false }
-        // A server that gives ids would give one to a new call.
+        if name.isEmpty || call.name.isEmpty { return false }
+        if call.id.isEmpty { return name != call.name || call.isComplete }
+        // A server that gives ids would give one to a new call, so before its arguments a name only grows.
+        if name != call.name { return call.isComplete || id.isEmpty && !call.arguments.isEmpty }
         let isBlank: Bool =
             [.null, "", "{}"].contains(piece["function"]?["arguments"] ?? .null) || call.arguments == "{}"
-        return (call.id.isEmpty || !isBlank) && call.isComplete
+        return id.isEmpty && !isBlank && call.isComplete
     }
 
     private mutating func append(index: Int64?) throws(ModelError) {
@@ -74,7 +76,11 @@ struct StreamedCalls {
 
     private mutating func merge(_ piece: JSONValue, into place: Int) {
         if let id = piece["id"]?.string, !id.isEmpty { calls[place].id = id }
-        if let name = piece["function"]?["name"]?.string, !name.isEmpty { calls[place].name = name }
+        if let name = piece["function"]?["name"]?.string {
+            // llama.cpp repeats the name as it grows, and others send its fragments.
+            let known: String = calls[place].name
+            calls[place].name = name.hasPrefix(known) ? name : known + name
+        }
         switch piece["function"]?["arguments"] {
         case .string(let text): calls[place].append(text)
         case .null, nil: break

@@ -6,15 +6,18 @@ struct StreamedItems {
     private var done: [Int64: [JSONValue]] = [:]
     /// The calls that have begun and are not done.
     private var begun: [Int64: JSONValue] = [:]
+    private var begunCount: Int = 0
     private var arguments: [Int64: String] = [:]
 
     mutating func begin(_ item: JSONValue, at index: Int64) {
         guard Self.isCall(item) else { return }
         if let before = begun[index], before["call_id"] != item["call_id"] { finish(before, at: index) }
-        begun[index] = item
+        if begun.updateValue(item, forKey: index) == nil { begunCount += 1 }
     }
 
     mutating func add(arguments piece: String, at index: Int64) { arguments[index, default: ""] += piece }
+
+    mutating func set(arguments whole: String, at index: Int64) { if !whole.isEmpty { arguments[index] = whole } }
 
     /// Ollama gives several items the same index.
     mutating func finish(_ item: JSONValue, at index: Int64) {
@@ -36,17 +39,17 @@ struct StreamedItems {
         let missing: [JSONValue] = output.filter { !types.contains($0["type"]) }
         let first: Int = missing.prefix { $0["type"] == "reasoning" }.count
         items = missing[..<first] + items + missing[first...]
-        items += Self.surplus(of: output, over: items)
+        items += Self.surplus(of: output, count: output.count(where: Self.isCall), over: items)
         let open: [JSONValue] = begun.sorted { $0.key < $1.key }.map { withDeltas($0.value, at: $0.key) }
-        return items + Self.surplus(of: done.values.joined() + open, over: items)
+        return items + Self.surplus(of: open, count: begunCount, over: items)
     }
 
-    /// The calls in `items` that `known` lacks. Their number decides too, because a gateway that makes new ids for the
-    /// last event must not double a call.
-    private static func surplus(of items: [JSONValue], over known: [JSONValue]) -> [JSONValue] {
-        let (calls, others): ([JSONValue], [JSONValue]) = (items.filter(isCall), known.filter(isCall))
-        let ids: Set<String?> = Set(others.map(id))
-        return calls.filter { !ids.contains(id($0)) }.suffix(max(0, calls.count - others.count))
+    /// The calls in `items` that `known` lacks, up to `count` calls in all. Ids alone would double a call: gateways
+    /// make new ones for the last event, and vLLM ends a call with another id and index than it began with.
+    private static func surplus(of items: [JSONValue], count: Int, over known: [JSONValue]) -> [JSONValue] {
+        let calls: [JSONValue] = known.filter(isCall)
+        let ids: Set<String?> = Set(calls.map(id))
+        return items.filter { isCall($0) && !ids.contains(id($0)) }.suffix(max(0, count - calls.count))
     }
 
     private func withDeltas(_ call: JSONValue, at index: Int64) -> JSONValue {
