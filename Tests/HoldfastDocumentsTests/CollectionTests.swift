@@ -263,7 +263,7 @@ import Testing
         try await withCollection { manuals in
             _ = try await manuals.add(Array("Oil it.".utf8), as: "a")
             try await manuals.file.write { db in
-                try db.execute(sql: "UPDATE document SET remark = ?", arguments: ["soffice \(ReadingPrograms.absence)"])
+                try db.execute(sql: "UPDATE document SET remark = ?", arguments: ["soffice \(DocumentParser.absence)"])
             }
             let again = try await manuals.add(Array("Oil it.".utf8), as: "a")
             #expect(again.remark == nil)

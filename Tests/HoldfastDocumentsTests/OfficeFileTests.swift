@@ -143,9 +143,10 @@ import Testing
 
     @Test func equationsKeepTheirParts() async throws {
         let bytes = try await withTemporaryDirectory {
-            try await SampleFiles.office(#"$\frac{1}{2} + \sqrt{x^3}$"#, format: "docx", in: $0)
+            try await SampleFiles.office(
+                #"$\frac{1}{2} + \sqrt{x^3} + \sqrt[3]{y} + \binom{n}{k}$"#, format: "docx", in: $0)
         }
-        #expect(try await texts(bytes).last == "(1)/(2)+√(x^(3))")
+        #expect(try await texts(bytes).last == "(1)/(2)+√(x^(3))+√[3](y)+(n) over (k)")
     }
 
     @Test func textInAShapeEndsNoParagraph() async throws {

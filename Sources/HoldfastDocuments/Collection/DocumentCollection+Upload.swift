@@ -52,7 +52,7 @@ extension DocumentCollection {
         return try await file.write { db in
             let old = try Row.fetchOne(db, sql: "SELECT * FROM document WHERE name = ?", arguments: [name])
             // The program that an attachment needed may be installed by now.
-            let lackedProgram: Bool = (old?["remark"] as String?)?.contains(ReadingPrograms.absence) == true
+            let lackedProgram: Bool = (old?["remark"] as String?)?.contains(DocumentParser.absence) == true
             if let old, old["digest"] as Data == digest, old["problem"] as String? == nil, !lackedProgram {
                 let upload = DocumentUpload(
                     number: old["upload"], document: name, isIndexed: old["indexed"] as Int64? == old["upload"])

@@ -105,7 +105,8 @@ enum DocumentFormat: Sendable, Hashable {
         // Memos have a sender and a subject too, but nothing that only a program writes.
         let isMIME: Bool = found.contains("mime-version") && names.contains("content-type")
         let isSent: Bool =
-            !found.isDisjoint(with: ["message-id", "received", "return-path"]) || names.contains("content-type")
+            !found.isDisjoint(with: ["message-id", "received", "return-path", "mime-version"])
+            || names.contains { $0.hasPrefix("content-") } || headers.contains { $0.contains("=?") }
         if isMailbox { return found.count >= 3 ? .mailbox : .text }
         // Other lines would be lost as headers.
         let isHead: Bool = names.allSatisfy { !$0.contains(where: \.isWhitespace) }

@@ -2,6 +2,8 @@ import Foundation
 import HoldfastRuntime
 
 extension DocumentParser {
+    /// The words by which a stored remark tells that a program was missing.
+    static let absence: String = "for want of a program"
     /// How deep mails and attachments lie within each other.
     private static let deepest: Int = 8
 
@@ -34,6 +36,8 @@ extension DocumentParser {
             }
         }
         try await read(mailbox.add([], isLast: true))
+        // The list is cut, and these remarks decide whether the mailbox is read again.
+        remarks = remarks.filter { $0.contains(Self.absence) } + remarks.filter { !$0.contains(Self.absence) }
         return Summary(remark: remarks.isEmpty ? nil : Self.list(remarks, most: 10, separator: "; "))
     }
 
@@ -82,6 +86,8 @@ extension DocumentParser {
             content.blocks += try await blocks(of: part, TextReader(.plain))
         } else if isForm, type == "text/calendar" {
             content.add(invitation: UTF8Repair.text(part.content))
+        } else if isForm, type.hasPrefix("text/"), type != "text/css", part.fileName == nil {
+            content.blocks += try await blocks(of: part, TextReader(.plain))
         } else if type != "text/css" {
             content.attachments.append(part)
         }
@@ -89,8 +95,8 @@ extension DocumentParser {
 
     private func blocks(of part: MailPart, _ reader: some BlockReader) async throws -> [Block] {
         let content: [UInt8] = part.unwrappedContent
-        var encoding: TextEncoding? =
-            TextEncoding(markOf: Array(content.prefix(256))) ?? part.encoding?.corrected(for: content)
+        let isMarked: Bool = [[0xFF, 0xFE], [0xFE, 0xFF], [0xEF, 0xBB, 0xBF]].contains { content.starts(with: $0) }
+        var encoding: TextEncoding? = isMarked ? nil : part.encoding?.corrected(for: content)
         if encoding == nil { encoding = try await self.encoding(of: content) }
         var found: [Block] = []
         _ = try await read(.bytes(content), encoding, reader) { blocks in
@@ -105,10 +111,9 @@ extension DocumentParser {
         let name = part.fileName ?? (part.type == "message/rfc822" ? "mail.eml" : "")
         // Signatures, and the pictures in them, are no news.
         if part.type.hasSuffix("-signature") || part.type.hasPrefix("image/") && !part.isAttachment { return [] }
-        let folder = FileManager.default.temporaryDirectory.appending(path: "holdfast-\(runtime.randomHex(bytes: 8))")
+        let folder: URL = try ReadingPrograms.makeFolder(runtime)
         defer { try? FileManager.default.removeItem(at: folder) }
         do {
-            try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false)
             let path = folder.appending(path: "attachment").path
             try Data(part.content).write(to: URL(filePath: path))
             var heading = [Block(level: 2, text: "Attachment \(name.isEmpty ? part.type : name)")]
@@ -123,7 +128,8 @@ extension DocumentParser {
             }
             return summary.remark.map { ["\(name): \($0)"] } ?? []
         } catch let error as DocumentError where error.isOfReader {
-            return ["the attachment \(name) was left out: \(error.message)"]
+            let why: String = error.code == .missingProgram ? " \(Self.absence)" : ""
+            return ["the attachment \(name) was left out\(why): \(error.message)"]
         }
     }
 }

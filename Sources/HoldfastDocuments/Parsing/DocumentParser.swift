@@ -57,10 +57,15 @@ struct DocumentParser: Sendable {
         case .book:
             return try await read(.bytes(try BookText.html(try ZipArchive(path))), .utf8, HTMLReader(), take)
         case .office:
-            if try OfficeFile.isWorkbook(path, name: name, head: head, files: files) {
-                return try await readSheets(path, take)
+            switch try OfficeFile(path, name: name, head: head, files: files) {
+            case .workbook: return try await readSheets(path, take)
+            case .encrypted:
+                // Excel encrypts a protected workbook with a fixed password, which LibreOffice knows.
+                do { return try await readSheets(path, take) } catch let error as DocumentError where error.isOfReader {
+                    throw DocumentError.protected
+                }
+            case .other: return try await programs.pdf(ofOffice: path, runtime) { try await readPDF($0, take) }
             }
-            return try await programs.pdf(ofOffice: path, runtime) { try await readPDF($0, take) }
         case .mail:
             let bytes: [UInt8] = try await whole(try source(), "mail")
             return try await readMail(

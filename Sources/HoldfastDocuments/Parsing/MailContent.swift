@@ -11,12 +11,16 @@ struct MailContent {
         remarks += other.remarks
     }
 
-    /// Adds the paragraphs that have new words. The forms of a mail should say the same, but often one is only a stub.
+    /// Adds the paragraphs of which more than a tenth is new. The forms of a mail should say the same, but often one is
+    /// only a stub.
     mutating func add(otherForm: MailContent) {
         var form: MailContent = otherForm
         if !blocks.isEmpty {
             let known: Set<Substring> = Set(blocks.flatMap(Self.words))
-            form.blocks.removeAll { known.isSuperset(of: Self.words($0)) }
+            form.blocks.removeAll { block in
+                let words: [Substring] = Self.words(block)
+                return words.count { !known.contains($0) } * 10 <= words.count
+            }
         }
         add(form)
     }
@@ -29,7 +33,11 @@ struct MailContent {
         if !lines.isEmpty { blocks.append(Block(text: lines.joined(separator: "\n"))) }
     }
 
+    /// Scripts without spaces count letter by letter, because a line may end anywhere in them.
     private static func words(_ block: Block) -> [Substring] {
-        block.text.lowercased().split { !$0.isLetter && !$0.isNumber }
+        block.text.lowercased().split { !$0.isLetter && !$0.isNumber }.flatMap { word in
+            let isUnspaced: Bool = word.unicodeScalars.contains { $0.value >= 0x2E80 || 0x0E00...0x109F ~= $0.value }
+            return isUnspaced ? word.indices.map { word[$0...$0] } : [word]
+        }
     }
 }

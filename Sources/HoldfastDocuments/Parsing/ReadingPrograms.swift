@@ -4,9 +4,6 @@ import HoldfastRuntime
 
 /// The programs that read what is no text: each does so better than we could.
 struct ReadingPrograms: Sendable {
-    /// The words by which a stored remark tells that a program was missing.
-    static let absence: String = "reads such files and is not here"
-
     var libreOffice: String = "soffice"
     /// LibreOffice hangs on some files.
     var conversionLimit: Duration = .seconds(600)
@@ -15,7 +12,7 @@ struct ReadingPrograms: Sendable {
     func pdfText<Value: Sendable>(
         _ path: String, _ runtime: any Runtime, _ body: @escaping (ByteSource) async throws -> Value
     ) async throws -> Value {
-        try await run("pdftotext", ["-enc", "UTF-8", path, "-"], package: "poppler-utils", runtime, body)
+        try await run(Command("pdftotext", ["-enc", "UTF-8", path, "-"]), package: "poppler-utils", runtime, body)
     }
 
     /// Runs `body` with a PDF file that LibreOffice has made, in which the number of a slide is that of its page.
@@ -48,19 +45,17 @@ struct ReadingPrograms: Sendable {
     private func convert<Value: Sendable>(
         _ path: String, to format: String, _ runtime: any Runtime, _ body: ([URL]) async throws -> Value
     ) async throws -> Value {
-        let folder = FileManager.default.temporaryDirectory.appending(path: "holdfast-\(runtime.randomHex(bytes: 8))")
+        let folder: URL = try Self.makeFolder(runtime)
         defer { try? FileManager.default.removeItem(at: folder) }
-        do { try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false) } catch {
-            throw DocumentError(.storage, "no temporary directory: \(error.systemReason)")
-        }
         // A profile of its own: two processes cannot share one.
         let arguments = [
             "-env:UserInstallation=\(folder.appending(path: "profile").absoluteString)", "--headless", "--convert-to",
             format, "--outdir", folder.path, path,
         ]
-        let report: [UInt8] = try await run(
-            libreOffice, arguments, package: "libreoffice", limit: conversionLimit, runtime
-        ) { output in
+        var command: Command = Command(libreOffice, arguments)
+        command.environment = .inheritAnd(["TMPDIR": folder.path])
+        let report: [UInt8] = try await run(command, package: "libreoffice", limit: conversionLimit, runtime) {
+            output in
             var report: [UInt8] = []
             while let piece = try await output.next() { report += piece }
             return report
@@ -78,6 +73,16 @@ struct ReadingPrograms: Sendable {
         return try await body(made.sorted(by: <).map { folder.appending(path: $0.1) })
     }
 
+    /// A temporary folder that no other user can read. The caller removes it.
+    static func makeFolder(_ runtime: any Runtime) throws(DocumentError) -> URL {
+        let folder: URL = FileManager.default.temporaryDirectory.appending(
+            path: "holdfast-\(runtime.randomHex(bytes: 8))")
+        guard mkdir(folder.path, 0o700) == 0 else {
+            throw DocumentError(.storage, "no temporary directory: \(String(cString: strerror(errno)))")
+        }
+        return folder
+    }
+
     /// What uchardet recognises; nil if it is not installed, or does not know either.
     func encoding(of bytes: [UInt8]) async throws -> TextEncoding? {
         var command = Command("uchardet")
@@ -93,18 +98,23 @@ struct ReadingPrograms: Sendable {
     }
 
     private func run<Value: Sendable>(
-        _ program: String, _ arguments: [String], package: String, limit: Duration? = nil, _ runtime: any Runtime,
+        _ command: Command, package: String, limit: Duration? = nil, _ runtime: any Runtime,
         _ body: (ByteSource) async throws -> Value
     ) async throws -> Value {
-        var command = Command(program, arguments)
+        var command: Command = command
+        let program: String = command.executable
         (command.output, command.error) = (.pipe, .pipe)
         // LibreOffice works in a child of its own.
-        command.grouping = .ownGroup
+        (command.grouping, command.keepsGroup) = (.ownGroup, true)
         let child: ChildProcess
         do { child = try await ChildProcess.start(command) } catch {
             guard case .executableNotFound = error else { throw error }
-            throw DocumentError(.missingProgram, "\(program) \(Self.absence): install \(package)")
+            throw DocumentError(.missingProgram, "\(program) reads such files and is not here: install \(package)")
         }
+        defer { child.releaseGroup() }
+        // The time limit would die with this process.
+        let guardian: GroupGuard = GroupGuard()
+        if limit != nil { try? await guardian.protect(child) }
         let deadline: Instant? = limit.map { runtime.now.advanced(by: $0) }
         async let _: Void = Self.kill(child, at: deadline, runtime)
         let outcome = try await withThrowingTaskGroup(of: String.self) { group in
@@ -116,6 +126,7 @@ struct ReadingPrograms: Sendable {
             if case .failure = result { child.killGroup(.kill) }
             return (result, await child.wait(), try await group.next() ?? "")
         }
+        await guardian.release(child)
         let value = try outcome.0.get()
         guard outcome.1.isSuccess else {
             if let limit, let deadline, runtime.now >= deadline {

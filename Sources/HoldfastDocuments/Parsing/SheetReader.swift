@@ -4,6 +4,8 @@ struct SheetReader: BlockReader {
     /// Nil once it has become a heading. An empty sheet gets none.
     private var name: String?
     private var cells: [String] = []
+    /// The empty cells behind them. One far cell makes LibreOffice write millions.
+    private var blanks: Int = 0
     private var cell: [UInt8] = []
     private var isQuoted: Bool = false
     private var previous: UInt8 = 0
@@ -27,12 +29,15 @@ struct SheetReader: BlockReader {
     mutating func finish(into blocks: inout [Block]) { endRow(into: &blocks) }
 
     private mutating func endCell() {
-        cells.append(cell.isEmpty ? "" : String(decoding: cell, as: UTF8.self).trimmed)
+        if cell.isEmpty { return blanks += 1 }
+        cells += Array(repeating: "", count: blanks) + [String(decoding: cell, as: UTF8.self).trimmed]
+        blanks = 0
         cell.removeAll(keepingCapacity: true)
     }
 
     private mutating func endRow(into blocks: inout [Block]) {
         endCell()
+        blanks = 0
         defer { cells.removeAll(keepingCapacity: true) }
         guard let last = cells.lastIndex(where: { !$0.isEmpty }) else { return }
         if let heading = name.take() { blocks.append(Block(level: 1, text: heading)) }

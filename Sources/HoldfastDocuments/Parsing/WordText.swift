@@ -95,16 +95,20 @@ struct WordText {
 
     private func body(_ markup: inout XMLMarkup, until end: String) -> [UInt8] {
         var writer = HTMLWriter()
+        var equation: WordEquation = WordEquation()
         var isText = false
         while let part = markup.next() {
             switch part {
-            case .text(let text): if isText { writer.add(text) }
+            case .text(let text): if isText { writer.add(equation.opening().utf8 + text) }
             case .end(end): return writer.html
             case .end("t"): isText = false
-            case .end(let name): self.end(name, &writer)
+            case .end(let name):
+                if case let signs = equation.end(name), !signs.isEmpty { writer.add(signs) }
+                self.end(name, &writer)
             case .start(let tag) where Self.hidden.contains(tag.name): markup.skip(tag.name)
             case .start(let tag):
                 isText = tag.name == "t"
+                equation.begin(tag)
                 begin(tag, &writer)
             }
         }
@@ -124,11 +128,6 @@ struct WordText {
             if writer.element == "p" || writer.element == "li" { writer.element = tag["val"] == "0" ? "p" : "li" }
         case "r": writer.isRaised = false
         case "vertAlign": writer.isRaised = tag["val"] == "superscript"
-        // The parts of an equation.
-        case "num": writer.add("(")
-        case "den": writer.add("/(")
-        case "sup": writer.add("^(")
-        case "rad": writer.add("√(")
         case "tab", "ptab": writer.add(" ")
         case "br", "cr": writer.add("<br>")
         case "noBreakHyphen": writer.add("-")
@@ -142,7 +141,6 @@ struct WordText {
     private func end(_ name: String, _ writer: inout HTMLWriter) {
         switch name {
         case "p": writer.endParagraph()
-        case "num", "den", "sup", "rad": writer.add(")")
         case "txbxContent": writer.endAside()
         default: if let element = Self.elements[name] { writer.tag("/\(element)") }
         }
