@@ -75,13 +75,18 @@ extension RedisConfiguration {
 
     /// Foundation encodes characters such as `^` and `ä` by itself, but then the `%` of the escapes beside them too.
     private static func encodingCredentials(_ url: String) -> String {
-        guard let start = url.firstRange(of: "://")?.upperBound, let end = url.lastIndex(of: "@"), start < end else {
-            return url
-        }
-        let encoded: Substring = url[start..<end].replacing(/%(?![0-9A-Fa-f]{2})|[^A-Za-z0-9%:\/?#]/) { match in
+        guard let start = url.firstRange(of: "://")?.upperBound else { return url }
+        let end: String.Index = url[start...].lastIndex(of: "@") ?? start
+        let query: String.Index = url[end...].firstIndex(of: "?") ?? url.endIndex
+        return url[..<start] + encoded(url[start..<end]) + url[end..<query] + encoded(url[query...])
+    }
+
+    /// Escapes stay, unless they stand for no text: then their `%` is meant as it is.
+    private static func encoded(_ text: Substring) -> String {
+        let encoded: Substring = text.replacing(/%(?![0-9A-Fa-f]{2})|[^A-Za-z0-9%:\/?#&=+_]/) { match in
             match.output.utf8.map { ($0 < 16 ? "%0" : "%") + String($0, radix: 16) }.joined()
         }
-        return String(url[..<start] + encoded + url[end...])
+        return encoded.removingPercentEncoding == nil ? Self.encoded(text.replacing("%", with: "%25")) : String(encoded)
     }
 
     private static let encodingAdvice = "percent-encode @ : / ? # % in user and password"

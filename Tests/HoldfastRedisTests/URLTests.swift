@@ -83,8 +83,9 @@ import Testing
         #expect("\(configuration)" == "u:…@h:1/2")
     }
 
-    @Test(arguments: [("a%2Fb^c", "a/b^c"), ("x%40y!ä", "x@y!ä"), ("5%{%2f", "5%{/")])
+    @Test(arguments: [("a%2Fb^c", "a/b^c"), ("x%40y!ä", "x@y!ä"), ("5%{%2f", "5%{/"), ("y^7%aB9", "y^7%aB9")])
     func escapesAndRawCharactersMayBeMixedInAPassword(_ written: String, _ password: String) throws {
         #expect(try RedisConfiguration(url: "redis://me:\(written)@h").password == password)
+        #expect(try RedisConfiguration(url: "redis://h?db=1&password=\(written)").password == password)
     }
 }

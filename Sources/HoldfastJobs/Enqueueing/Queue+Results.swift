@@ -73,15 +73,15 @@ extension Queue {
         }
         let result = try Self.newest(of: id, entries: parts[2].array ?? [])
         let status: JobStatus? = parts[1].text.flatMap(JobStatus.init(rawValue:))
-        let isLive: Bool = status?.isFinal == false
+        // The result can be older than a requeue of the job.
+        let hasRun: Bool = status?.isFinal != false && status != .canceled
         let isOld: Bool = result?.isOfEarlierJob(status, createdAt: parts[4].text.flatMap(RQTime.parse)) == true
         let isFinal =
             switch result?.outcome {
             case nil, .retried: false
-            // Python can enqueue a finished job again.
-            case .successful: !isOld && (!isLive || parts[5].text != "")
-            // The result can be older than a requeue of the job.
-            case .failed, .stopped, .maximumRetriesExceeded: !isOld && !isLive
+            case .successful: hasRun || parts[5].text != "" && !isOld
+            // A success that is not kept removes the record, and leaves an earlier failure.
+            case .failed, .stopped, .maximumRetriesExceeded: hasRun && parts[0].integer == 1
             }
         return (parts[0].integer == 1, result, isFinal, Self.obstacle(id, status: parts[1].text, parts[3]))
     }

@@ -96,8 +96,10 @@ extension Lua {
             redis.pcall('ZREM', P .. ':' .. registry .. ':' .. (old[1] or ''), job)
           end
           if old[3] and old[3] ~= '' then redis.pcall('SREM', P .. ':group:' .. old[3], job) end
-          redis.call('UNLINK', hash, P .. ':results:' .. job, hash .. ':dependents',
-            P .. ':job::' .. job .. ':dependencies')
+          redis.call('UNLINK', hash, P .. ':results:' .. job, P .. ':job::' .. job .. ':dependencies')
+          -- Jobs that wait for this id now wait for its new job, as in RQ.
+          local waiting = hash .. ':dependents'
+          redis.call(redis.call('TYPE', waiting).ok == 'set' and 'PERSIST' or 'UNLINK', waiting)
           if old[2] then redis.call('HSET', hash, 'hf_token', old[2]) end
         end
         local function hold(key, job)

@@ -42,7 +42,13 @@ extension Lua {
               if other ~= job then
                 looked = looked + 1
                 local state = field(P .. ':job:' .. other, 'status')
-                if state ~= '' and state ~= 'finished' and not (state == 'failed' and tolerant) then return false end
+                if state ~= '' and state ~= 'finished' and not (state == 'failed' and tolerant) then
+                  -- A dependency that had finished may have been enqueued again, and knows nothing of this job.
+                  if state ~= 'failed' and state ~= 'stopped' and state ~= 'canceled' then
+                    call('SADD', P .. ':job:' .. other .. ':dependents', child)
+                  end
+                  return false
+                end
               end
             end
             if page[1] == '0' then return true end

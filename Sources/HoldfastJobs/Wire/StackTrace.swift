@@ -6,11 +6,21 @@ struct StackTrace {
         var lines = text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }
         if lines.last?.hasPrefix("Node.js v") == true { lines.removeLast() }
         if lines.last?.hasPrefix("(Use `node --trace-") == true { lines.removeLast() }
-        // Python reports errors of its clean-up behind the real one.
-        if let ignored = lines.firstIndex(where: { $0.hasPrefix("Exception ignored ") }), ignored > 1 {
-            lines.removeSubrange(ignored...)
+        self.lines = Self.withoutIgnored(lines)
+    }
+
+    /// Python reports errors in finalizers with a trace of their own, and goes on.
+    private static func withoutIgnored(_ lines: [Substring]) -> [Substring] {
+        var isIgnored: Bool = false
+        let kept: [Substring] = lines.filter { line in
+            if line.hasPrefix("Exception ignored ") {
+                isIgnored = true
+                return false
+            }
+            defer { if !line.isIndented, !line.hasPrefix("Traceback ") { isIgnored = false } }
+            return !isIgnored
         }
-        self.lines = lines
+        return kept.isEmpty ? lines : kept
     }
 
     /// The line that names the error.

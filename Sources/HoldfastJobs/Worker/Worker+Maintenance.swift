@@ -89,6 +89,13 @@ extension Worker {
         try await client.inPieces(limit: Self.piecesInTurn) { () throws(RedisError) in try await wakeSomeDependents() }
     }
 
+    /// Before an orderly end: if only Python's workers are left, nobody else would enqueue them.
+    func wakeLastDependents() async {
+        do {
+            while state.withLock({ $0.machine.phase != .stopping }), try await wakeDependents() {}
+        } catch { emit(.troubled(error)) }
+    }
+
     /// - Returns: Whether there are more.
     func wakeSomeDependents() async throws(RedisError) -> Bool {
         let reply = try await client.run(JobScripts.wake, keys: [], arguments: [prefix, ""])

@@ -70,6 +70,7 @@ extension Worker {
             if configuration.burst { await maintainOnce() }
             services.addTask { await self.maintain() }
             await withDiscardingTaskGroup { runners in await loop(&runners) }
+            await wakeLastDependents()
             services.cancelAll()
         }
         // A blocking take can bring jobs after the loop has ended. The second loop returns them to their queues.

@@ -60,11 +60,19 @@ import Testing
             _ = try await redis.text("XADD", "rq:results:\(again)", "99999999999999-0", "type", "1")
             _ = try await redis.text("XADD", "rq:results:\(canceled)", "1000-0", "type", "1")
             _ = try await administration.cancel(canceled)
-            for (id, code) in [(again, JobsError.Code.timedOut), (canceled, .wrongState)] {
+            let (requeued, gone) = (try await queue.enqueue("f"), try JobID("gone"))
+            for id in [requeued, gone] {
+                _ = try await redis.text("XADD", "rq:results:\(id)", "99999999999999-0", "type", "2")
+            }
+            _ = try await administration.cancel(requeued)
+            for (id, code) in [
+                (again, JobsError.Code.timedOut), (canceled, .wrongState), (requeued, .wrongState), (gone, .noSuchJob),
+            ] {
                 let error = await #expect(throws: JobsError.self) { try await queue.wait(for: id, patience: .zero) }
                 #expect(error?.code == code)
             }
             #expect(try await administration.details(of: canceled).result == nil)
+            _ = try await redis.text("DEL", "rq:results:gone")
         }
     }
 

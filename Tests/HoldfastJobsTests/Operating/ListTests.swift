@@ -119,6 +119,7 @@ import Testing
         ("the program p exited with 1:\n\(trace)KeyError: 1\nfatal: no password", "KeyError: 1 … fatal: no password"),
         ("the program p was ended by SIGKILL:\n\(trace)KeyError: 1", "the program p was ended by SIGKILL: KeyError: 1"),
         ("\(trace)KeyError: 1\nException ignored in: <f>\n\(trace)OSError: closed", "KeyError: 1"),
+        ("a\nb\nException ignored in: <f>\n\(trace)OSError: closed\n\(trace)KeyError: 1", "KeyError: 1"),
         ("\(trace)ValueError: \n  no such order", "ValueError: no such order"),
         ("throw 'no'\n^\nno\n(Use `node --trace-uncaught ...` to show where)\nNode.js v20", "no"),
     ])
