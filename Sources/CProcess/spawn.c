@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -55,6 +56,13 @@ _Noreturn void process_become(const struct cprocess_request *request, pid_t pare
         if (setsid() < 0) process_fail(report, CPROCESS_STAGE_GROUP);
     } else if (request->own_group) {
         if (setpgid(0, 0) != 0) process_fail(report, CPROCESS_STAGE_GROUP);
+    }
+    if (request->leaves_terminal) {
+        int terminal = open("/dev/tty", O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
+        if (terminal >= 0) {
+            ioctl(terminal, TIOCNOTTY);
+            close(terminal);
+        }
     }
 
     // First away from 0, 1, 2, so that no dup2 below overwrites a source that is still needed.

@@ -29,6 +29,7 @@ extension HoldfastCommand {
             // As a container's first process it gets the children of processes that have ended.
             let collector = try OrphanCollector()
             defer { withExtendedLifetime(collector) {} }
+            defer { for backlog in [OutputBacklog.standard, .error] { backlog.drain() } }
             try await withInterruption {
                 let arguments = try GivenArguments.texts(GivenArguments.words)
                 var command = try parseAsRoot(GivenArguments.prepared(arguments))
@@ -42,7 +43,6 @@ extension HoldfastCommand {
                     try command.run()
                 }
             }
-            Foundation.exit(ExitCode.ok.rawValue)
         } catch let ended as EndedBySignal {
             ended.signal.endThisProcess()
         } catch {
@@ -54,5 +54,6 @@ extension HoldfastCommand {
             if ending.code == .interrupted { Interruption.endByControlC() }
             Foundation.exit(ending.code.rawValue)
         }
+        Foundation.exit(ExitCode.ok.rawValue)
     }
 }

@@ -10,7 +10,7 @@ extension ChildProcess {
         var request = StartRequest(
             path: try Executable.find(words[0]), words: words, environment: command.environment.entries(),
             directory: command.directory, streams: [], grouping: command.grouping,
-            diesWithParent: command.diesWithParent)
+            diesWithParent: command.diesWithParent, leavesTerminal: command.leavesTerminal)
         try request.validate()
         var streams = StandardStreams()
         let started: cprocess_started

@@ -48,6 +48,9 @@ public struct Command: Sendable, Hashable {
     public var keepsGroup = false
     /// Whether the child gets SIGKILL as soon as this process ends, for whatever reason.
     public var diesWithParent = true
+    /// Whether the child cannot open `/dev/tty`. A question for a password then fails at once; in a background group it
+    /// would hang. A session of its own does the same, but its leader may not call setpgid(2), as some programs do.
+    package var leavesTerminal: Bool = false
 
     public init(_ executable: String, _ arguments: [String] = []) {
         self.executable = executable

@@ -16,6 +16,7 @@ struct StartRequest: Sendable {
     var streams: [Int32]
     var grouping = Command.Grouping.shared
     var diesWithParent = true
+    var leavesTerminal: Bool = false
     var supervision: cprocess_supervision?
 
     /// - Throws: `ProcessError.nulByte` for what no process can receive.
@@ -47,7 +48,8 @@ struct StartRequest: Sendable {
                             path: names[0], arguments: words, environment: environment,
                             directory: directory == nil ? nil : names[1],
                             streams: (streams[0], streams[1], streams[2]), own_group: grouping == .ownGroup,
-                            own_session: grouping == .ownSession, dies_with_parent: diesWithParent,
+                            own_session: grouping == .ownSession, leaves_terminal: leavesTerminal,
+                            dies_with_parent: diesWithParent,
                             supervision: supervision)
                         return cprocess_start(&request)
                     }

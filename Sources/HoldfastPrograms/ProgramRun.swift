@@ -34,8 +34,8 @@ struct ProgramRun: Sendable {
     func run() async throws -> Ending {
         var command = command
         (command.input, command.output, command.error) = (.pipe, .pipe, .pipe)
-        // Without a terminal, a question for a password fails at once. In a background group it would hang.
-        command.grouping = .ownSession
+        command.grouping = .ownGroup
+        command.leavesTerminal = true
         command.keepsGroup = true
         let child = try await ChildProcess.start(command)
         let ending: Result<Ending, any Error>

@@ -179,6 +179,8 @@ import Testing
         ("{properties: {b: {type: integer, maximum: '5 €'}}}", "never", "b.maximum: a number from"),
         ("{enum: [dev, prod]}", "{a: {enum: [production]}}", "the argument is never 'production'"),
         ("string", "{a: {enum: [“prod”]}}", "curly quotes"),
+        ("string", "{a: {enum: ”prod”}}", "curly quotes"),
+        ("{properties: {b: {type: integer, maximum: 5, default: 9}}}", "never", "b.default: "),
         ("{properties: {b: {optional: yes}}}", "never", "true or false is expected"),
         ("{enum: []}", "never", "at least one text"), ("integer", "{a: string}", "never of the type string"),
         ("string", "{a: {minimum: 5}}", "approve.a.minimum: this is for the type integer or number"),
@@ -196,9 +198,12 @@ import Testing
         #expect(found == ["3 instructions: it has no value; give one, or remove the field"])
     }
 
-    @Test func aListNeedsItsBrackets() throws {
-        let found = try problems("name: a\nmodel: openai:m\ntools:\n- ledger: main\n  approve: transfer, balance\n")
-        #expect(found.first?.contains("write a list as [transfer, balance]") == true, "\(found)")
+    @Test(arguments: [
+        ("transfer,balance", "write a list as"), ("\n  - a, b", "write a list as"), ("\n  - # a", "no value"),
+    ])
+    func aMistypedListIsRefused(_ list: String, _ reason: String) throws {
+        let found = try problems("name: a\nmodel: openai:m\ntools:\n- ledger: main\n  approve: \(list)\n")
+        #expect(found.contains { $0.contains(reason) }, "\(found)")
     }
 
     @Test func textsStayTextsAtAnyDepth() throws {

@@ -8,7 +8,7 @@ import Testing
     /// Stands for a worker; bash gives what it starts groups of their own after `set -m`, also without a terminal.
     ///
     /// Of its children one is the program of a job of its. The others are another worker's by their variables, no
-    /// job's (as the guard of groups is), or in the worker's own group.
+    /// job's, in a session of their own (as the guard of groups is), or in the worker's own group.
     private static let worker = """
         exec 3<&0
         export HOLDFAST_WORKER=w
@@ -17,6 +17,7 @@ import Testing
         HOLDFAST_JOB_ID=mine sh -c 'cat <&3 & echo $$; wait' &
         HOLDFAST_JOB_ID=hers HOLDFAST_WORKER=v sh -c 'echo ready; cat <&3' &
         sh -c 'echo ready; cat <&3' &
+        HOLDFAST_JOB_ID=guard setsid sh -c 'echo ready; cat <&3' &
         wait
         """
 
@@ -32,7 +33,7 @@ import Testing
         for try await line in try #require(worker.output).lines() {
             lines += 1
             program = program ?? Int32(line)
-            if lines == 4 { break }
+            if lines == 5 { break }
         }
         try await body(worker, try #require(program))
     }

@@ -4,6 +4,7 @@ import HoldfastCluster
 import HoldfastJobs
 import HoldfastLocks
 import HoldfastProcess
+import HoldfastRedis
 import TestWorld
 import Testing
 
@@ -206,6 +207,21 @@ import Testing
                 "$HF" worker q --max-jobs 1 --quiet & "$HF" enqueue q holdfast.echo 7 --wait --result-ttl 0; wait
                 """, cluster)
             #expect(outcome.output == "7\n", "\(outcome)")
+        }
+    }
+
+    /// The lines of these jobs are several times as long as a pipe.
+    @Test func aReaderThatPausesHoldsNoWorkerUp() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]))
+            let jobs = try (0..<1500).map { NewJob(try JobPayload(function: "holdfast.echo", arguments: [$0])) }
+            let last = try await Queue("q", client: client).enqueue(jobs)[1499]
+            await client.close()
+            let outcome = try await shell(
+                """
+                "$HF" worker q --burst --json | { "$HF" job wait \(last) --quiet </dev/null; grep -c '"finished"'; }
+                """, cluster)
+            #expect(outcome.output == "1499\n1501\n", "\(outcome)")
         }
     }
 }

@@ -7,7 +7,7 @@ import Testing
     @Test func programsHaveNoTerminalAndStopWithTheWorker() async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
             let file = cluster.directory + "/pid"
-            let program = "(read a </dev/tty) 2>/dev/null; echo $$ >\(file); exec sleep 1000"
+            let program = "(read a </dev/tty) 2>/dev/null; echo $$ >\(file); exec perl -e 'setpgrp or die; sleep 1000'"
             let store = ["--dir", cluster.directory]
             _ = try await holdfast(["enqueue", "q"] + store + ["--", "sh", "-c", program])
             try await TerminalSession.run { terminal in

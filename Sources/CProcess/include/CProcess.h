@@ -25,6 +25,7 @@ struct cprocess_request {
     int streams[3];                 // descriptors for 0, 1, 2; -1: /dev/null
     bool own_group;                 // leads a process group of its own
     bool own_session;               // leads a session of its own, away from any terminal
+    bool leaves_terminal;           // has no controlling terminal, even within this session
     bool dies_with_parent;          // SIGKILL as soon as the calling *thread* ends
     const struct cprocess_supervision *supervision;  // NULL: none
 };

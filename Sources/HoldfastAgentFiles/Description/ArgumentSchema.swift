@@ -62,6 +62,21 @@ enum ArgumentSchema {
         }
     }
 
+    /// Refuses a default that its own description would refuse.
+    static func checkDefaults(_ schema: JSONSchema, isDeep: Bool, at place: [String] = []) throws(Mistake) {
+        if let value = schema.defaultValue {
+            do { _ = try schema.checked(value, path: "the default") } catch {
+                throw Mistake(place: place + ["default"], message: "\(error)")
+            }
+        }
+        guard isDeep else { return }
+        if case .array(let element, _) = schema.shape {
+            try checkDefaults(element, isDeep: true, at: place + ["items"])
+        }
+        guard case .object(let fields) = schema.shape else { return }
+        for field in fields { try checkDefaults(field.schema, isDeep: true, at: place + ["properties", field.name]) }
+    }
+
     private static func shape(_ members: [String: JSONValue]) throws(Mistake) -> JSONSchema.Shape {
         let type = typeName(members)
         switch type {

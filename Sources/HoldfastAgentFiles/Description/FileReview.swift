@@ -77,10 +77,7 @@ struct FileReview {
                 let schema = try ArgumentSchema.read(value)
                 // Users cannot correct the OpenAPI document of a service, and its server checks the arguments.
                 if member != "openapi" { try ArgumentSchema.checkWords(value) }
-                guard let value = schema.defaultValue else { continue }
-                do { _ = try schema.checked(value, path: "the default") } catch {
-                    note(node, place, [member, name, "default"], "\(error)")
-                }
+                try ArgumentSchema.checkDefaults(schema, isDeep: member != "openapi")
             } catch {
                 note(node, place, [member, name] + error.place, error.message)
             }

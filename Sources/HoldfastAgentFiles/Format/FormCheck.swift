@@ -20,19 +20,13 @@ struct FormCheck {
             if words.contains(text) { return .string(text) }
             note(node, place, "'\(text)' is not known; \(Spelling.advice(for: text, in: words))")
             return nil
-        case (.list, .scalar(let text, isPlain: true)) where text.contains(", "):
-            note(node, place, "write a list as [\(text)], or put one text with a comma in quotes")
-            return nil
         case (.list(let form), .sequence(let elements)):
-            for element in elements {
-                guard case .scalar(let text, isPlain: true) = element.content, "“„‘".contains(text.first ?? " ") else {
-                    continue
-                }
-                note(element, place, "\(text) has curly quotes, which would be a part of the text; use straight ones")
-            }
+            for element in elements { checkName(element, place, isAlone: false) }
             return .array(
                 elements.enumerated().map { index, element in value(element, form, "\(place)[\(index)]") ?? .null })
-        case (.list(let form), _): return value(node, form, place).map { .array([$0]) }
+        case (.list(let form), _):
+            checkName(node, place, isAlone: true)
+            return value(node, form, place).map { .array([$0]) }
         case (.map(let form), .mapping(let members)):
             var values: [String: JSONValue] = [:]
             for member in members { values[member.name] = value(member.value, form, Self.join(place, member.name)) }
@@ -47,6 +41,19 @@ struct FormCheck {
         }
         note(node, place, "\(form.expectation) is expected\(Self.excerpt(node))")
         return nil
+    }
+
+    /// A wrong name in a list often fails silently: an approval rule never matches, or another lock is taken.
+    private mutating func checkName(_ node: FileNode, _ place: String, isAlone: Bool) {
+        guard case .scalar(let text, isPlain: true) = node.content else { return }
+        let isWord: Bool = place.hasSuffix(".command") || place.hasSuffix(".mcp")
+        if text.isEmpty, !isAlone {
+            note(node, place, "an element has no value; give one, or remove it")
+        } else if "“”„‘’".contains(text.first ?? " ") {
+            note(node, place, "\(text) has curly quotes, which would be a part of the text; use straight ones")
+        } else if text.contains(","), !isWord {
+            note(node, place, "write a list as [\(text)], or put one text with a comma in quotes")
+        }
     }
 
     private mutating func fields(

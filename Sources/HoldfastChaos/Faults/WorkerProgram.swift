@@ -7,14 +7,15 @@ struct WorkerProgram: Sendable, Hashable {
     let identity: ProcessIdentity
     let job: String
 
-    /// The programs of one worker: its children, each the leader of a group of its own, that were told by their
-    /// worker, of this name, which job they are for. Others are never taken for one: neither
+    /// The programs of one worker: its children, each the leader of a group of its own within the worker's session,
+    /// that were told by their worker, of this name, which job they are for. Others are never taken for one: neither
     /// what a program has started, nor the shell that guards the groups.
     static func running(below worker: Int32, as name: String) -> [WorkerProgram] {
+        let session = getsid(worker)
         let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
         return names.compactMap { Int32($0) }.sorted().compactMap { pid in
             guard let identity = ProcessIdentity(pid: pid), let stat = ProcessStat(pid: pid), stat.parent == worker,
-                stat.group == pid
+                stat.group == pid, getsid(pid) == session
             else { return nil }
             let variables = variables(of: pid)
             guard variables["HOLDFAST_WORKER"] == name, let job = variables["HOLDFAST_JOB_ID"], identity.isAlive

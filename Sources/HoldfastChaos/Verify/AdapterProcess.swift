@@ -87,6 +87,7 @@ struct AdapterProcess {
 
     private mutating func exchange(_ request: AdapterRequest, within limit: Duration) async throws -> String {
         let (process, runtime) = (process, runtime)
+        let deadline: Instant = runtime.now.advanced(by: limit)
         // Its end is the end of what is waited for.
         async let _: Void = {
             guard (try? await runtime.sleep(for: limit)) != nil else { return }
@@ -100,9 +101,13 @@ struct AdapterProcess {
             line = try await answers.next()
         } catch { line = nil }
         guard let line else {
+            if runtime.now >= deadline {
+                throw Broken(
+                    description: "the adapter did not answer \(request.op.rawValue) within \(limit), and was killed")
+            }
             // What ends closes its output first.
             for _ in 0..<100 where process.isRunning { try? await runtime.sleep(for: .milliseconds(10)) }
-            let state = process.exitStatus.map { "ended (\($0))" } ?? "closed its output or was too slow"
+            let state = process.exitStatus.map { "ended (\($0))" } ?? "closed its output"
             throw Broken(description: "the adapter \(state) instead of answering \(request.op.rawValue)")
         }
         return line

@@ -76,7 +76,7 @@ struct ChaosRunCommand: AsyncParsableCommand {
             if scenarios.contains(where: { $0.scenario.name == scenario.name }) {
                 scenario.name += ".\(scenarios.count + 1)"
             }
-            for mutant in hunts(in: scenario) + [mutant.flatMap(Mutant.init)].compactMap(\.self) {
+            for mutant in hunts(in: scenario) {
                 try scenario.check(mutant)
             }
             scenarios.append((try Scenario.source(file), scenario))
@@ -85,6 +85,10 @@ struct ChaosRunCommand: AsyncParsableCommand {
         {
             throw CommandFailure(
                 "none of these scenarios lists the mutant \(mutant); see 'holdfast chaos list --json'", code: .usage)
+        }
+        // Among many scenarios, some may not use the protection.
+        if let mutant = mutant.flatMap(Mutant.init), scenarios.allSatisfy({ (try? $0.scenario.check(mutant)) == nil }) {
+            try scenarios.first?.scenario.check(mutant)
         }
         var battery = try ChaosBattery(output: output, report: report, program: try OwnProgram.path())
         for (source, scenario) in scenarios {

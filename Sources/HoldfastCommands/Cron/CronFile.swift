@@ -51,9 +51,9 @@ struct CronFile {
                 "a schedule, a name, a queue and a function are needed, such as 0 3 * * * nightly reports tasks.build",
                 code: .usage)
         }
-        if words[length].wholeMatch(of: /[*?]|(?i:sun|mon|tue|wed|thu|fri|sat|[0-7])([-,]\w{1,3})*/) != nil,
-            length == 5, words.count > 8, words[8].contains(/^[A-Za-z_]\w*\./)
-        {
+        let field: Regex = /[*?](?:\/\d+)?|(?i:sun|mon|tue|wed|thu|fri|sat|[0-7]|20\d\d)(?:[-,\/]\w{1,4})*/
+        let extra: Int = words[length...].prefix(2).prefix { $0.wholeMatch(of: field) != nil }.count
+        if length == 5, extra > 0, words.dropFirst(7 + extra).first?.contains(/^[A-Za-z_]\w*\./) == true {
             throw CommandFailure("a schedule has five fields: leave out the seconds and the year", code: .usage)
         }
         let schedule = words[..<length].joined(separator: " ")
@@ -68,7 +68,7 @@ struct CronFile {
     /// `@daily`, `@every 1h 30m`, or five fields.
     private static func lengthOfSchedule(in words: [String]) -> Int {
         guard words[0].lowercased() == "@every" else { return words[0].first == "@" ? 1 : 5 }
-        let longer: [Int] = (3...9).filter { $0 + 3 <= words.count }
+        let longer: [Int] = (3...9).filter { $0 <= words.count }
         return longer.last { (try? CronSchedule(words[..<$0].joined(separator: " "), zone: "UTC")) != nil } ?? 2
     }
 

@@ -26,12 +26,12 @@ struct WorkerReport: Sendable {
         var url: String?
     }
 
-    /// A full disk must not stop the worker's jobs: their lines are dropped.
+    /// Neither a full disk nor a slow reader may stop the worker's jobs.
     @Sendable func observe(_ event: WorkerEvent) {
         guard let line = Self.line(event) else { return }
         if summaryOnly, line.worker == nil { return }
         if case .troubled(let error) = event, !news.isNews("\(error)") { return }
-        try? write(line, text: Self.text(line))
+        tell(line)
     }
 
     /// Explains to people why a worker that got a signal does not end yet.
@@ -41,8 +41,7 @@ struct WorkerReport: Sendable {
         let reason =
             "\(running.counted("job")) may finish within \(worker.configuration.grace.brief); another signal gives "
             + (running == 1 ? "it back" : "them back")
-        let line = Line(event: "stopping", reason: reason)
-        try? write(line, text: Self.text(line))
+        tell(Line(event: "stopping", reason: reason))
     }
 
     func summary(_ worker: String, _ counters: WorkerCounters) throws {
@@ -59,7 +58,13 @@ struct WorkerReport: Sendable {
             + "\(counters.recovered) recovered, \(counters.staleCompletionsRefused) stale outcomes refused"
     }
 
+    private func tell(_ line: Line) {
+        let text: String? = json ? try? Output.compact(line) : quiet ? nil : Self.text(line)
+        if let text { OutputBacklog.standard.write(text + "\n") }
+    }
+
     private func write(_ line: Line, text: String) throws {
+        OutputBacklog.standard.drain()
         if json { return try Output.standard.jsonLine(line) }
         if !quiet { try Output.standard.line(text) }
     }

@@ -10,7 +10,7 @@ enum GivenFunction {
             throw CommandFailure(
                 "\(function.prefix(80)) stands in the place of the function: a word before it is missing", code: .usage)
         }
-        if function.hasPrefix("/") || function.hasPrefix("./") {
+        if ["/", "./", "../", "~/"].contains(where: function.hasPrefix) {
             throw CommandFailure(
                 "\(function) is a path, and a function is expected, not a command. The function \(CommandJob.function) "
                     + "runs one: \(CommandJob.function) '\"\(function)\"'", code: .usage)

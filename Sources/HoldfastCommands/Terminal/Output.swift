@@ -64,10 +64,12 @@ struct Output: Sendable {
     }
 
     /// Writes a value as JSON on one line, with its keys in order.
-    func jsonLine(_ value: some Encodable) throws {
+    func jsonLine(_ value: some Encodable) throws { try line(try Self.compact(value)) }
+
+    static func compact(_ value: some Encodable) throws -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        try line(String(decoding: try encoder.encode(value), as: UTF8.self))
+        return String(decoding: try encoder.encode(value), as: UTF8.self)
     }
 
     /// Writes a value as indented JSON with its keys in order.

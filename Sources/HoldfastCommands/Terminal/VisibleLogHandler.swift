@@ -5,7 +5,7 @@ struct VisibleLogHandler: LogHandler {
     private var base: StreamLogHandler
 
     init(label: String, level: Logger.Level) {
-        base = StreamLogHandler.standardError(label: label)
+        base = StreamLogHandler(label: label, stream: OutputBacklog.error)
         base.logLevel = level
     }
 

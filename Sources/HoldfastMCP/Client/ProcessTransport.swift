@@ -28,8 +28,8 @@ final class ProcessTransport: Transport {
     ) async throws(MCPError) -> ProcessTransport {
         var command = command
         (command.input, command.output, command.error) = (.pipe, .pipe, .pipe)
-        // Without a terminal, a question for a password fails at once. In a background group it would hang.
-        command.grouping = .ownSession
+        command.grouping = .ownGroup
+        command.leavesTerminal = true
         command.keepsGroup = true
         do throws(ProcessError) {
             let child = try await ChildProcess.start(command)
