@@ -83,7 +83,7 @@ extension RedisConfiguration {
 
     /// Escapes stay, unless they stand for no text: then their `%` is meant as it is.
     private static func encoded(_ text: Substring) -> String {
-        let encoded: Substring = text.replacing(/%(?![0-9A-Fa-f]{2})|[^A-Za-z0-9%:\/?#&=+_]/) { match in
+        let encoded: Substring = text.replacing(/%(?![0-9A-Fa-f]{2})|[^A-Za-z0-9%:\/?#&=+_.\-]/) { match in
             match.output.utf8.map { ($0 < 16 ? "%0" : "%") + String($0, radix: 16) }.joined()
         }
         return encoded.removingPercentEncoding == nil ? Self.encoded(text.replacing("%", with: "%25")) : String(encoded)

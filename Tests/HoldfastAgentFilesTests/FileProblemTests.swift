@@ -199,7 +199,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("transfer,balance", "write a list as"), ("\n  - a, b", "write a list as"), ("\n  - # a", "no value"),
+        ("transfer,balance", "write a list as"), ("\n  - a, b", "its own line"), ("\n  - # a", "no value"),
     ])
     func aMistypedListIsRefused(_ list: String, _ reason: String) throws {
         let found = try problems("name: a\nmodel: openai:m\ntools:\n- ledger: main\n  approve: \(list)\n")
@@ -211,5 +211,9 @@ import Testing
         var check = FormCheck()
         #expect(
             check.value(node, ToolFormat.argument, "")?["properties"]?["a"]?["items"] == ["enum": ["0042", "3.10"]])
+    }
+
+    @Test func aChoiceMayHaveAComma() throws {
+        #expect(try problems("name: a\nmodel: openai:m\nanswer:\n  city:\n    enum:\n    - Paris, Texas\n") == [])
     }
 }

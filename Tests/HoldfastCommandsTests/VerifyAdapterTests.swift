@@ -42,10 +42,11 @@ struct VerifyAdapterTests {
     @Test func aLockThatIsNoneIsFound() async throws {
         try await withTemporaryCluster(nodes: 3, stores: 0) { cluster in
             let nodes = ["--nodes", cluster.nodeURLs.joined(separator: ",")]
-            let outcome = try await verify(Verified.adapter("broken"), nodes, ["--seconds", "5"])
+            let outcome = try await verify(Verified.adapter("broken"), nodes, ["--seconds", "5", "--faults", "delay"])
             let result = try Verified(outcome)
             #expect(outcome.status == .exited(1))
-            #expect(result.verdict(tenures) == "invalid" && result.verdict(updates) == "invalid")
+            #expect(
+                result.verdict(tenures) == "invalid" && result.verdict(updates) == "invalid", "\(result.judgements)")
             #expect(result.verdict("tokens are unique and grow") == nil, "it issues none")
             #expect(result.about.contains("broken (grants to everybody), without fencing tokens"))
         }

@@ -107,7 +107,8 @@ import Testing
     }
 
     @Test func aFormThatIsOnlyAStubHidesNoText() async throws {
-        let mail = Self.multipart("alternative", "\nSee the page.", "Content-Type: text/html\n\nSee the page<p>Oil it.")
+        let mail = Self.multipart(
+            "alternative", "\nSee the page.", "Content-Type: text/html\n\nSee the page<br>Oil it.")
         #expect(try await texts(mail) == ["See the page.", "Oil it."])
     }
 

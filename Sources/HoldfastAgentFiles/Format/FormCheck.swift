@@ -46,13 +46,17 @@ struct FormCheck {
     /// A wrong name in a list often fails silently: an approval rule never matches, or another lock is taken.
     private mutating func checkName(_ node: FileNode, _ place: String, isAlone: Bool) {
         guard case .scalar(let text, isPlain: true) = node.content else { return }
-        let isWord: Bool = place.hasSuffix(".command") || place.hasSuffix(".mcp")
+        // An argument's own choices are sentences at times, and a wrong one does not go unnoticed.
+        let mayHaveComma: Bool =
+            [".command", ".mcp"].contains(where: place.hasSuffix)
+            || !isAlone && (place.hasSuffix(".load") || place.hasSuffix(".enum") && !place.contains(".approve."))
         if text.isEmpty, !isAlone {
             note(node, place, "an element has no value; give one, or remove it")
         } else if "“”„‘’".contains(text.first ?? " ") {
             note(node, place, "\(text) has curly quotes, which would be a part of the text; use straight ones")
-        } else if text.contains(","), !isWord {
-            note(node, place, "write a list as [\(text)], or put one text with a comma in quotes")
+        } else if text.contains(","), !mayHaveComma {
+            let several: String = isAlone ? "write a list as [\(text)]" : "give each its own line"
+            note(node, place, "put '\(text)' in quotes if it is one text; if it is several, \(several)")
         }
     }
 

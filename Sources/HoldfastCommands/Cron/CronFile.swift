@@ -48,7 +48,9 @@ struct CronFile {
         let length: Int = lengthOfSchedule(in: words)
         guard words.count >= length + 3 else {
             throw CommandFailure(
-                "a schedule, a name, a queue and a function are needed, such as 0 3 * * * nightly reports tasks.build",
+                "a schedule, a name, a queue and a function are needed, such as 0 3 * * * nightly reports tasks.build"
+                    + (words[0].first == "@" && length > 2
+                        ? "; a name such as \(words[length - 1]) counts as a part of the interval" : ""),
                 code: .usage)
         }
         let field: Regex = /[*?](?:\/\d+)?|(?i:sun|mon|tue|wed|thu|fri|sat|[0-7]|20\d\d)(?:[-,\/]\w{1,4})*/

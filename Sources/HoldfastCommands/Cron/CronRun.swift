@@ -45,15 +45,15 @@ struct CronRun: AsyncParsableCommand {
         let news = NewsFilter(client.runtime)
         var scheduler = try CronScheduler(client: client, keys: .configured(), locks: locks) { event in
             if case .troubled(let reason) = event, !news.isNews(reason) { return }
-            // A full disk is no reason to stop enqueueing.
-            try? Self.tell(event, json: json, quiet: quiet)
+            Self.tell(event, json: json, quiet: quiet)
         }
         scheduler.logsEvents = output.logsEvents
         try await scheduler.run()
         try Task.checkCancellation()
     }
 
-    private static func tell(_ event: CronEvent, json: Bool, quiet: Bool) throws {
+    /// Neither a full disk nor a slow reader may stop the scheduler.
+    private static func tell(_ event: CronEvent, json: Bool, quiet: Bool) {
         let report: Report
         let line: String
         switch event {
@@ -69,7 +69,7 @@ struct CronRun: AsyncParsableCommand {
         case .troubled(let reason):
             (report, line) = (Report(event: "waiting", reason: reason), "waiting: \(reason)")
         }
-        if json { return try Output.standard.jsonLine(report) }
-        if !quiet { try Output.error.line(line.visible) }
+        if json { return OutputBacklog.standard.write(json: report) }
+        if !quiet { OutputBacklog.error.write(line.visible + "\n") }
     }
 }

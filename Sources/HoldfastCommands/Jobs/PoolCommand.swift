@@ -107,21 +107,22 @@ struct PoolReport: Sendable {
         var counters: WorkerCounters
     }
 
-    /// A full disk must not stop the workers: their lines are dropped.
+    /// Neither a full disk nor a slow reader may stop the workers.
     func tell(_ worker: String, _ line: WorkerReport.Line) {
         if output.quiet { return }
         var line = line
         line.worker = worker
         if output.json {
-            try? Output.standard.jsonLine(line)
+            OutputBacklog.standard.write(json: line)
         } else if line.counters == nil {
             // The worker's name stands in front of each line, not in it.
             line.worker = nil
-            try? Output.standard.line("\(worker): \(WorkerReport.text(line))")
+            OutputBacklog.standard.write("\(worker): \(WorkerReport.text(line))\n")
         }
     }
 
     func summary(_ name: String, workers: Int, _ summary: Pool.Summary) throws {
+        OutputBacklog.standard.drain()
         if output.json {
             return try Output.standard.jsonLine(
                 Line(

@@ -59,8 +59,8 @@ struct WorkerReport: Sendable {
     }
 
     private func tell(_ line: Line) {
-        let text: String? = json ? try? Output.compact(line) : quiet ? nil : Self.text(line)
-        if let text { OutputBacklog.standard.write(text + "\n") }
+        if json { return OutputBacklog.standard.write(json: line) }
+        if !quiet { OutputBacklog.standard.write(Self.text(line) + "\n") }
     }
 
     private func write(_ line: Line, text: String) throws {

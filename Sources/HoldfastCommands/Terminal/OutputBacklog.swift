@@ -1,7 +1,7 @@
 import Dispatch
 import Synchronization
 
-/// Lines that another thread writes, so that a reader who pauses does not stop a worker from renewing its leases.
+/// Lines that another thread writes, so that a reader who pauses does not stop a worker, a pool or a scheduler.
 final class OutputBacklog: TextOutputStream, Sendable {
     static let standard: OutputBacklog = OutputBacklog(.standard)
     static let error: OutputBacklog = OutputBacklog(.error)
@@ -10,7 +10,8 @@ final class OutputBacklog: TextOutputStream, Sendable {
     private static let limit: Int = 64 << 20
 
     private struct State {
-        var text: String = ""
+        var lines: [String] = []
+        var bytes: Int = 0
         var dropped: Int = 0
     }
 
@@ -23,19 +24,27 @@ final class OutputBacklog: TextOutputStream, Sendable {
     /// Takes a line with its line feed, and returns at once. A full disk drops the line.
     func write(_ line: String) {
         let isFirst: Bool = state.withLock { state in
-            let isFirst: Bool = state.text.isEmpty
-            if state.text.utf8.count < Self.limit { state.text += line } else { state.dropped += 1 }
-            return isFirst
+            guard state.bytes < Self.limit else {
+                state.dropped += 1
+                return false
+            }
+            state.lines.append(line)
+            state.bytes += line.utf8.count
+            return state.lines.count == 1
         }
         if isFirst { queue.async { self.flush() } }
     }
+
+    /// Takes a value as one line of JSON.
+    func write(json value: some Encodable) { if let text = try? Output.compact(value) { write(text + "\n") } }
 
     /// Blocks until all lines are written.
     func drain() { queue.sync {} }
 
     private func flush() {
         let taken: State = state.withLock { exchange(&$0, with: State()) }
-        try? output.write(taken.text)
+        // One by one, so that other writers of the same pipe do not tear a line.
+        for line in taken.lines { try? output.write(line) }
         if taken.dropped > 0 {
             try? Output.error.line(
                 "holdfast: \(taken.dropped.counted("line")) left out, because nobody read them in time")

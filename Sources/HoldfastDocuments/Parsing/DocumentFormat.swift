@@ -106,7 +106,8 @@ enum DocumentFormat: Sendable, Hashable {
         let isMIME: Bool = found.contains("mime-version") && names.contains("content-type")
         let isSent: Bool =
             !found.isDisjoint(with: ["message-id", "received", "return-path", "mime-version"])
-            || names.contains { $0.hasPrefix("content-") } || headers.contains { $0.contains("=?") }
+            || names.contains("content-type") || names.contains("content-transfer-encoding")
+            || headers.contains { $0.contains("=?") }
         if isMailbox { return found.count >= 3 ? .mailbox : .text }
         // Other lines would be lost as headers.
         let isHead: Bool = names.allSatisfy { !$0.contains(where: \.isWhitespace) }

@@ -86,7 +86,7 @@ extension DocumentParser {
             content.blocks += try await blocks(of: part, TextReader(.plain))
         } else if isForm, type == "text/calendar" {
             content.add(invitation: UTF8Repair.text(part.content))
-        } else if isForm, type.hasPrefix("text/"), type != "text/css", part.fileName == nil {
+        } else if isForm, type.hasPrefix("text/"), !["text/css", "text/rtf"].contains(type), part.fileName == nil {
             content.blocks += try await blocks(of: part, TextReader(.plain))
         } else if type != "text/css" {
             content.attachments.append(part)

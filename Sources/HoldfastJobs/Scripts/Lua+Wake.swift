@@ -44,8 +44,10 @@ extension Lua {
                 local state = field(P .. ':job:' .. other, 'status')
                 if state ~= '' and state ~= 'finished' and not (state == 'failed' and tolerant) then
                   -- A dependency that had finished may have been enqueued again, and knows nothing of this job.
-                  if state ~= 'failed' and state ~= 'stopped' and state ~= 'canceled' then
-                    call('SADD', P .. ':job:' .. other .. ':dependents', child)
+                  local record = P .. ':job:' .. other
+                  if call('SADD', record .. ':dependents', child) == 1 then
+                    local left = call('PTTL', record) or -1
+                    if left > 0 then call('PEXPIRE', record .. ':dependents', left) end
                   end
                   return false
                 end

@@ -91,6 +91,8 @@ extension Worker {
 
     /// Before an orderly end: if only Python's workers are left, nobody else would enqueue them.
     func wakeLastDependents() async {
+        // A server that is away must not delay the end.
+        guard (try? client.serverInfo()) != nil else { return }
         do {
             while state.withLock({ $0.machine.phase != .stopping }), try await wakeDependents() {}
         } catch { emit(.troubled(error)) }

@@ -334,7 +334,9 @@ import Testing
         }
     }
 
-    @Test(arguments: [["{}", "{", #""n":1}"#], [#"{"n""#, ":1}", #"{"n": 1}"#], [#"{"n":1}"#, "{}"]])
+    @Test(arguments: [
+        ["{}", "{", #""n":1}"#], [#"{"n""#, ":1}", #"{"n": 1}"#], [#"{"n":1}"#, "{}"], [#"{"n":1}"#, #""{\"n\":1}""#],
+    ])
     func placeholdersAndRepetitionsAreNoArguments(_ pieces: [String]) throws {
         let deltas = pieces.map { Self.call(#""index":0,"id":"a","#, "move", JSONValue.string($0).text) }
         let response = try assembled(deltas + [Self.call(#""index":0,"#, "move", #""""#)])
@@ -379,5 +381,12 @@ import Testing
             Self.call(#""index":0,"id":"a","#, "move", #""""#), Self.call(#""index":0,"# + id, more, #""{}""#),
         ])
         #expect(response.calls.map(\.tool) == ["move_all"])
+    }
+
+    @Test func aPieceUnderANewIndexContinuesAnIncompleteCall() throws {
+        let response = try assembled([
+            Self.call(#""index":0,"id":"a","#, "move", #""{\"n\"""#), Self.call(#""index":1,"#, "", #"":1}""#),
+        ])
+        #expect(response.calls.map(\.arguments) == [#"{"n":1}"#])
     }
 }

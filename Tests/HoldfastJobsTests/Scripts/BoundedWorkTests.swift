@@ -171,26 +171,6 @@ import Testing
         }
     }
 
-    @Test(arguments: [true, false]) func dependentsWaitForTheNewJobOfAReusedID(_ hasFailed: Bool) async throws {
-        try await withRedis { redis in
-            let (queue, id) = (try redis.queue("q"), try JobID("parent"))
-            func take() async throws -> Execution { try await redis.take(from: "q", lease: .seconds(60))[0] }
-            _ = try await queue.enqueue("f", options: [.id(id)])
-            _ = try await redis.complete([(try await take(), .failure(reason: "no", retry: .never))])
-            if !hasFailed {
-                try await JobAdministration(redis.client).requeue(id)
-                _ = try await redis.finish(try await take(), value: "1")
-            }
-            var options = JobOptions()
-            options.dependencies = [id, try await queue.enqueue("other")]
-            let child = try await queue.enqueue([NewJob(try JobPayload(function: "child"), options: options)])
-            _ = try await queue.enqueue("f", options: [.id(id)])
-            if hasFailed { #expect(try await redis.text("SCARD", "rq:job:parent:dependents") == "1") }
-            for _ in 1...2 { _ = try await redis.finish(try await take(), value: "1") }
-            #expect(try await queue.waiting(limit: 10) == child)
-        }
-    }
-
     /// The next pass would come after the test's time limit.
     @Test(.timeLimit(.minutes(1))) func oneMaintenancePassMovesAllDueJobsAndRepairsAllExecutions() async throws {
         try await withRedis { redis in

@@ -19,8 +19,10 @@ struct StreamedCalls {
 
         /// Gateways send `{}` before or after the arguments, or all arguments once more.
         mutating func append(_ text: String) {
-            if text.first == "{", isComplete {
-                let piece: JSONValue? = try? JSONValue(text: text)
+            if text.first == "{" || text.first == "\"", isComplete {
+                var piece: JSONValue? = try? JSONValue(text: text)
+                // LiteLLM encodes the repetition twice.
+                if let inner = piece?.string { piece = try? JSONValue(text: inner) }
                 if piece == [:] || piece == (try? JSONValue(text: arguments)) { return }
                 if arguments == "{}" { arguments = "" }
             }
@@ -40,11 +42,17 @@ struct StreamedCalls {
     mutating func add(_ piece: JSONValue) throws(ModelError) {
         let index = piece["index"]?.integer
         if let index, index < 0 { throw .malformedAnswer("a tool call has the index \(index)") }
+        // Nebius and Cerebras count some pieces of arguments as if they were calls.
+        let isOrphan: Bool =
+            (piece["id"]?.string ?? "").isEmpty && (piece["function"]?["name"]?.string ?? "").isEmpty
+            && calls.last.map { !$0.name.isEmpty && !$0.isComplete } == true
         let place: Int
         if let known = calls.lastIndex(where: { index == nil || $0.index == index }),
             !begins(piece, after: calls[known])
         {
             place = known
+        } else if isOrphan {
+            place = calls.count - 1
         } else {
             try append(index: index)
             place = calls.count - 1
