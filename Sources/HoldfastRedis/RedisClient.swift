@@ -208,7 +208,10 @@ public final class RedisClient: Sendable {
     public func subscriber() -> RedisSubscriber { subscriber { _, _ in } }
 
     package func subscriber(onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void) -> RedisSubscriber {
-        RedisSubscriber(configuration, transport: link.transport, runtime: runtime, onRefusal: onRefusal)
+        let subscriber: RedisSubscriber = RedisSubscriber(
+            configuration, transport: link.transport, runtime: runtime, onRefusal: onRefusal)
+        link.lead(subscriber.link)
+        return subscriber
     }
 
     /// The numbers of commands and batches written on the current connection. Their ratio shows how well commands are

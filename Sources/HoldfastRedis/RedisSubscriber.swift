@@ -20,7 +20,7 @@ public final class RedisSubscriber: Sendable {
     public static let bufferLimit = 1024
 
     private let core: Core
-    private let link: Link
+    let link: Link
 
     /// - Parameters:
     ///   - onRefusal: Called with a channel that the server refuses, for example because of an ACL; the channel's

@@ -102,6 +102,22 @@ import Testing
         }
     }
 
+    @Test func subscribersFollowToTheNewPrimary() async throws {
+        try await withServers { address, first, second in
+            try await withClient(address.configuration) { client in
+                let subscriber = client.subscriber()
+                var events = subscriber.messages(on: "c").makeAsyncIterator()
+                #expect(await events.next() == .subscribed)
+                try await client.ready()
+                try await failOver(address, from: first, to: second)
+                while (try? await client.send(RedisCommand("SET", "k", "2"))) == nil {}
+                #expect([await events.next(), await events.next()] == [.interrupted, .subscribed])
+                #expect(try await client.send(RedisCommand("PUBLISH", "c", "a")).integer == 1)
+                await subscriber.close()
+            }
+        }
+    }
+
     /// Some use a replica on purpose, and sometimes try to write.
     @Test func aServerThatIsAlwaysReadOnlyIsNotHammered() async throws {
         try await withServers { address, first, _ in

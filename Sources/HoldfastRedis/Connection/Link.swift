@@ -47,7 +47,10 @@ final class Link: @unchecked Sendable {
     /// Runs on the strand before anyone else may use a new connection.
     private let prepare: @Sendable (Pipeline) -> Void
 
+    private struct Follower { weak var link: Link? }
+
     // strand
+    private var followers: [Follower] = []
     private var attempt: Pipeline?
     private var backoff: Backoff
     /// When `attempt` became usable; nil before.
@@ -136,6 +139,11 @@ final class Link: @unchecked Sendable {
     /// See ``Pipeline/suspect(_:)``.
     func suspect(_ answer: String) { strand.execute { self.attempt?.suspect(answer) } }
 
+    /// Makes another link reconnect when this one suspects a failover. A subscriber sends no write that could tell it.
+    func lead(_ other: Link) {
+        strand.execute { self.followers = self.followers.filter { $0.link != nil } + [Follower(link: other)] }
+    }
+
     // MARK: - On the strand
 
     private func connect() {
@@ -180,6 +188,7 @@ final class Link: @unchecked Sendable {
 
     private func lost(_ error: RedisError) {
         timer?.cancel()
+        if attempt?.retirement != nil { for follower in followers { follower.link?.suspect("it is no primary") } }
         attempt = nil
         // A server that takes connections only to drop them must not be asked again at once, for ever.
         if let readySince, readySince.duration(to: runtime.now) >= configuration.maximumBackoff { backoff.reset() }

@@ -26,7 +26,7 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
     private var openedAt: Instant?
     private let maximumBackoff: Duration
     /// Why it takes no further commands, and ends when the last answer is there.
-    private var retirement: RedisError?
+    private(set) var retirement: RedisError?
     private var onOpen: (() -> Void)?
     private var onEnd: ((RedisError) -> Void)?
     /// Takes replies that answer no command; without it such a reply is a protocol violation.
