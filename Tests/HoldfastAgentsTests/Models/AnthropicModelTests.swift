@@ -253,4 +253,10 @@ import Testing
         _ = try answer.feed(#"{"type":"message_stop"}"#)
         #expect(try answer.response().calls.map(\.tool) == ["move", "look"])
     }
+
+    @Test func aReasonToStopEndsTheAnswer() throws {
+        var answer = AnthropicAnswer(model: "claude")
+        for event in Self.stream.dropLast() + ["[DONE]"] { _ = try answer.feed(event) }
+        #expect(try answer.response().calls.count == 2)
+    }
 }

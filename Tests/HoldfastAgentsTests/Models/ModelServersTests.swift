@@ -389,4 +389,9 @@ import Testing
         ])
         #expect(response.calls.map(\.arguments) == [#"{"n":1}"#])
     }
+
+    @Test func tokensThatAreNumbersStayInTheText() throws {
+        let deltas = [#""$""#, "120", #"".""#, "50", "null", #"" ""#, "true"].map { #"{"content":\#($0)}"# }
+        #expect(try assembled(deltas, finish: "stop").text == "$120.50 true")
+    }
 }

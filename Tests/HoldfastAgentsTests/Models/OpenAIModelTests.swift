@@ -359,6 +359,7 @@ import Testing
     @Test(arguments: [
         #"error: {"code":500,"message":"down"}"#, #"data: {"error_message":"down"}"#,
         #"data: {"x_groq":{"error":"over_capacity"}}"#, "event: error\ndata: upstream timed out",
+        #"data: {"object":"error","message":"down"}"#,
         #"data: {"choices":[{"finish_reason":"stop","provider_specific_fields":{"native_finish_reason":"error"}}]}"#,
     ])
     func aFailureAfterSomeTextIsTriedAgain(_ event: String) async throws {

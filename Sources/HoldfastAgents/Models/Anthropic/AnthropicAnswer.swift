@@ -33,6 +33,8 @@ struct AnthropicAnswer: AnswerAssembler {
     }
 
     mutating func feed(_ data: String) throws(ModelError) -> Bool {
+        // Gateways close the stream as that of chat completions, or without its last event.
+        if data == "[DONE]" { return true }
         let event = try AnswerText.json(data)
         switch event["type"]?.string {
         case "message_start": count(event["message"]?["usage"])
@@ -80,7 +82,7 @@ struct AnthropicAnswer: AnswerAssembler {
     }
 
     func response() throws(ModelError) -> ModelResponse {
-        guard isDone else { throw .endedEarly }
+        guard isDone || stop["stop_reason"] != nil else { throw .endedEarly }
         let content = blocks.sorted { $0.key < $1.key }.flatMap { (earlier[$0.key] ?? []) + [$0.value.json] }
         return try response(content, stop, usage)
     }

@@ -39,9 +39,10 @@ enum OpenAIAnswer {
     }
 
     /// The text of a message. Some servers send a list of parts, with the model's thoughts among them.
+    /// Cloudflare sends a token that is a number as a number.
     static func text(_ content: JSONValue?) -> String? {
-        if let text = content?.string { return text }
-        guard let parts = content?.array else { return nil }
+        guard let content, content != .null else { return nil }
+        guard let parts = content.array else { return content.string ?? content.text }
         let texts = parts.compactMap { $0.string ?? ($0["type"] == "text" ? $0["text"]?.string : nil) }
         return texts.isEmpty ? nil : texts.joined()
     }

@@ -29,6 +29,7 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         for error in [root["error"], root["error_message"], root["x_groq"]?["error"]] where error != "" {
             try ReportedError.check(error)
         }
+        if root["object"] == "error" { try ReportedError.check(root) }
         if let counts = root["usage"], counts != .null { usage = OpenAIAnswer.usage(counts) }
         // The last event before [DONE] has the token usage and no choice.
         guard let choice = root["choices"]?[0] else { return false }
