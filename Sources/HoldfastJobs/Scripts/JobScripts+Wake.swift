@@ -34,8 +34,7 @@ extension JobScripts {
               end
               if #back > 0 and call('EXISTS', hash) == 1 then
                 call('SADD', hash .. ':dependents', unpack(back))
-                local left = call('PTTL', hash) or -1
-                if left > 0 then call('PEXPIRE', hash .. ':dependents', left) end
+                expire(job, state)
               end
               local first = call('HINCRBY', tally, 'enqueued', enqueued) or 0
               local second = call('HINCRBY', tally, 'waiting', #back) or 0

@@ -20,12 +20,19 @@ extension Lua {
     ///   hash `rq:hf:wakes:<job>`, with the status that counts for it.
     /// - `overrule(job)` makes these entries count as a success, even if the job's record is deleted next. It returns
     ///   their names.
+    /// - `expire(job, state)` lets the dependents of an ended job expire with its record. A waiting job's time to live
+    ///   is not theirs: it ends when the job starts.
     /// - `abandoned[job]` is true for a canceled job that counts as finished. It leaves the dependencies of its
     ///   dependents, because it would hold them up when their other dependencies finish.
     ///
     /// Needs push.
     static let wake = """
         local looked, abandoned = 0, {}
+        local function expire(job, state)
+          if state ~= 'finished' and state ~= 'failed' and state ~= 'stopped' then return end
+          local left = call('PTTL', P .. ':job:' .. job) or -1
+          if left > 0 then call('PEXPIRE', P .. ':job:' .. job .. ':dependents', left) end
+        end
         local function met(child, job, tolerant)
           local hash, set = P .. ':job:' .. child, P .. ':job::' .. child .. ':dependencies'
           local function scan(cursor) return call('SSCAN', set, cursor, 'COUNT', 16) or { '0', {} } end
@@ -44,11 +51,7 @@ extension Lua {
                 local state = field(P .. ':job:' .. other, 'status')
                 if state ~= '' and state ~= 'finished' and not (state == 'failed' and tolerant) then
                   -- A dependency that had finished may have been enqueued again, and knows nothing of this job.
-                  local record = P .. ':job:' .. other
-                  if call('SADD', record .. ':dependents', child) == 1 then
-                    local left = call('PTTL', record) or -1
-                    if left > 0 then call('PEXPIRE', record .. ':dependents', left) end
-                  end
+                  if call('SADD', P .. ':job:' .. other .. ':dependents', child) == 1 then expire(other, state) end
                   return false
                 end
               end

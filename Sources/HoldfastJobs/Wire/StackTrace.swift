@@ -5,7 +5,7 @@ struct StackTrace {
     init(_ text: String) {
         var lines = text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }
         if lines.last?.hasPrefix("Node.js v") == true { lines.removeLast() }
-        if lines.last?.hasPrefix("(Use `node --trace-") == true { lines.removeLast() }
+        while lines.count > 1, lines.last?.isClosingHint == true { lines.removeLast() }
         self.lines = Self.withoutIgnored(lines)
     }
 
@@ -71,6 +71,11 @@ struct StackTrace {
 
 extension Substring {
     fileprivate var isIndented: Bool { first?.isWhitespace == true }
+
+    /// What Node.js and the usual Unix tools write below an error, and the end of a colour.
+    fileprivate var isClosingHint: Bool {
+        contains(/^\(Use `node --trace-|--help.* for more information|^Usage: |Error is not recoverable|^\x1B\[0?m$/)
+    }
 
     fileprivate var isCall: Bool {
         isIndented && ["at ", "from "].contains(where: drop(while: \.isWhitespace).hasPrefix)

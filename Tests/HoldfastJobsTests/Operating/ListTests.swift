@@ -120,6 +120,7 @@ import Testing
         ("the program p was ended by SIGKILL:\n\(trace)KeyError: 1", "the program p was ended by SIGKILL: KeyError: 1"),
         ("\(trace)KeyError: 1\nException ignored in: <f>\n\(trace)OSError: closed", "KeyError: 1"),
         ("a\nb\nException ignored in: <f>\n\(trace)OSError: closed\n\(trace)KeyError: 1", "KeyError: 1"),
+        ("ls: unrecognized option\nTry 'ls --help' for more information.\n\u{1B}[0m", "ls: unrecognized option"),
         ("\(trace)ValueError: \n  no such order", "ValueError: no such order"),
         ("throw 'no'\n^\nno\n(Use `node --trace-uncaught ...` to show where)\nNode.js v20", "no"),
     ])

@@ -43,4 +43,16 @@ import Testing
             #expect(try await queue.waiting(limit: 10) == [child])
         }
     }
+
+    @Test func theTimeThatAParentMayWaitIsNotThatOfItsDependents() async throws {
+        try await withRedis { redis in
+            let (queue, id) = (try redis.queue("q"), try JobID("parent"))
+            _ = try await queue.enqueue("f", options: [.id(id)])
+            _ = try await redis.finish(try await redis.take(from: "q", lease: .seconds(60))[0], value: "1")
+            _ = try await queue.enqueue("child", options: [.after(id), .after(try await queue.enqueue("other"))])
+            _ = try await queue.enqueue("f", options: [.id(id), .queueTTL(.seconds(600))])
+            _ = try await redis.finish(try await redis.take(from: "q", lease: .seconds(60))[0], value: "1")
+            #expect(try await redis.text("TTL", "rq:job:parent:dependents") == "-1")
+        }
+    }
 }
