@@ -84,4 +84,11 @@ import Testing
             until grep -q 'lock nodes' out; do sleep 0.05; done; kill $!; wait; cat out; "$HF" cluster down --dir two
             """, says: "an odd number is best", "--maximum-ttl has no effect", "2 lock nodes, ")
     }
+
+    @Test func fileNamesThatAreNotUTF8AreNamed() async throws {
+        try await expect(
+            #"""
+            mkdir f; echo a >f/$'M\xfcller'; echo b >f/$'M\xf6ller'; "$HF" documents add m f
+            """#, says: "is not UTF-8", "is not UTF-8")
+    }
 }

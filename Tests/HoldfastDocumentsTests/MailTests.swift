@@ -106,10 +106,13 @@ import Testing
         try await parse(Array(mail.utf8), name).0.dropFirst().map(\.text)
     }
 
-    @Test func aFormThatIsOnlyAStubHidesNoText() async throws {
-        let mail = Self.multipart(
-            "alternative", "\nSee the page.", "Content-Type: text/html\n\nSee the page<br>Oil it.")
-        #expect(try await texts(mail) == ["See the page.", "Oil it."])
+    @Test(arguments: [
+        ("Open your 2 items.", "Cable<p>2<p>Oil it.", ["Cable", "2", "Oil it."]),
+        ("Come to the red door today.", "Come to the red door<p>today<br>7391", ["today\n7391"]),
+    ])
+    func thePlainFormHidesNoText(_ plain: String, _ html: String, _ added: [String]) async throws {
+        let mail = Self.multipart("alternative", "\n\(plain)", "Content-Type: text/html\n\n\(html)")
+        #expect(try await texts(mail) == [plain] + added)
     }
 
     @Test func anInvitationHasItsTimeAndPlace() async throws {

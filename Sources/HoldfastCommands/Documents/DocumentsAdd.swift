@@ -74,7 +74,9 @@ struct DocumentsAdd: AsyncParsableCommand {
             try Output.error.line("skipped \(link), a link out of its folder: name it to add it".visible)
         }
         let files = found.files
-        if files.isEmpty { throw CommandFailure("there is no file in \(paths.joined(separator: ", "))", code: .usage) }
+        if files.isEmpty, found.unreadable.isEmpty {
+            throw CommandFailure("there is no file in \(paths.joined(separator: ", "))", code: .usage)
+        }
         let collection = try await library.collection(collection, embeddings: settings)
         let report = DocumentsReport(output)
         for (folder, reason) in found.unreadable { report.fail(folder, reason) }

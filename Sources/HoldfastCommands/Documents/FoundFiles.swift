@@ -31,7 +31,11 @@ struct FoundFiles {
             if type == S_IFREG { files.append(path) }
             guard type == S_IFDIR else { continue }
             for entry in entries(of: path).sorted(by: >) {
-                if (try? FileManager.default.destinationOfSymbolicLink(atPath: entry)) == nil {
+                var status: stat = stat()
+                // Foundation has replaced the bytes of such a name.
+                if entry.contains("\u{FFFD}"), lstat(entry, &status) != 0 {
+                    unreadable.append((entry, "its name is not UTF-8: rename it, for example with convmv"))
+                } else if (try? FileManager.default.destinationOfSymbolicLink(atPath: entry)) == nil {
                     plain.append(entry)
                 } else if !FileManager.default.fileExists(atPath: entry) {
                     // A broken link has no text that could be missed.

@@ -11,16 +11,16 @@ struct MailContent {
         remarks += other.remarks
     }
 
-    /// Adds the lines that have new words. The forms of a mail should say the same, but often one is only a stub.
+    /// Adds another form of the same text. It should say the same, but often one form is only a stub. A paragraph with
+    /// a new word stays whole, because text that is stored twice does less harm than text that is lost.
     mutating func add(otherForm: MailContent) {
         var form: MailContent = otherForm
         if !blocks.isEmpty {
-            let known: Set<Substring> = Set(blocks.flatMap { Self.words($0.text[...]) })
-            for index in form.blocks.indices {
-                form.blocks[index].text = form.blocks[index].text.split(separator: "\n")
-                    .filter { !known.isSuperset(of: Self.words($0)) }.joined(separator: "\n")
-            }
-            form.blocks.removeAll(where: \.text.isEmpty)
+            let known: Set<Substring> = Set(blocks.flatMap(Self.words))
+            let words: [Substring] = form.blocks.flatMap(Self.words)
+            // Beside a stub, a paragraph such as "2" is new although its word is known.
+            let isRepetition: Bool = words.count(where: known.contains) * 4 >= words.count * 3
+            if isRepetition { form.blocks.removeAll { known.isSuperset(of: Self.words($0)) } }
         }
         add(form)
     }
@@ -34,8 +34,8 @@ struct MailContent {
     }
 
     /// Scripts without spaces count letter by letter, because a line may end anywhere in them.
-    private static func words(_ text: Substring) -> [Substring] {
-        text.lowercased().split { !$0.isLetter && !$0.isNumber }.flatMap { word in
+    private static func words(_ block: Block) -> [Substring] {
+        block.text.lowercased().split { !$0.isLetter && !$0.isNumber }.flatMap { word in
             let isUnspaced: Bool = word.unicodeScalars.contains { $0.value >= 0x2E80 || 0x0E00...0x109F ~= $0.value }
             return isUnspaced ? word.indices.map { word[$0...$0] } : [word]
         }
