@@ -30,14 +30,29 @@ struct ClusterState: Codable, Equatable {
             if access(path, F_OK) != 0, errno == ENOENT || errno == ENOTDIR { return nil }
             throw .unreadableState(path: path, reason: "it cannot be opened")
         }
-        let state: ClusterState
+        var state: ClusterState
         do { state = try JSONDecoder().decode(ClusterState.self, from: data) } catch {
             throw .unreadableState(path: path, reason: "it is not what this program writes")
         }
         guard state.version == currentVersion else {
             throw .unreadableState(path: path, reason: "it has version \(state.version), not \(currentVersion)")
         }
+        for (index, member) in state.members.enumerated() {
+            if let process = member.process, isOfAnother(process, than: directory) {
+                state.members[index].process = nil
+            }
+        }
         return state
+    }
+
+    /// A copy of a running cluster's directory names the servers of the original. Each works in `NAME/data`.
+    private static func isOfAnother(_ process: ProcessIdentity, than directory: String) -> Bool {
+        let home: String = "/proc/\(process.pid)/cwd/../.."
+        var (its, ours): (stat, stat) = (stat(), stat())
+        guard access(path(in: home), F_OK) == 0, stat(home, &its) == 0, stat(directory, &ours) == 0 else {
+            return false
+        }
+        return (its.st_dev, its.st_ino) != (ours.st_dev, ours.st_ino)
     }
 
     /// Replaces the file as one step that survives a power failure: new file, fsync, rename, fsync of the directory.

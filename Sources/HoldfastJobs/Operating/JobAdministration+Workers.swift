@@ -50,6 +50,10 @@ extension JobAdministration {
     }
 
     private func publish(_ message: RemoteCommand, to worker: String) async throws(JobsError) -> Bool {
+        // Channels are the same in all databases of a server, so a worker of another one would hear it.
+        guard try await send(RedisCommand("EXISTS", RedisArgument(keys.worker(worker)))).integer == 1 else {
+            return false
+        }
         let reply = try await send(
             RedisCommand("PUBLISH", RedisArgument(keys.pubsub(worker)), RedisArgument(message.encoded)))
         return (reply.integer ?? 0) > 0
