@@ -91,4 +91,20 @@ import Testing
             mkdir f; echo a >f/$'M\xfcller'; echo b >f/$'M\xf6ller'; "$HF" documents add m f
             """#, says: "is not UTF-8", "is not UTF-8")
     }
+
+    @Test func aCopyOfAClusterHasNoServers() async throws {
+        try await expect(
+            """
+            mkdir copy; cp -a cluster.json store-1 copy; "$HF" enqueue q @a --dir copy; echo status $?
+            """, says: "warning: @a stands in the place", "status 69")
+    }
+
+    @Test func aWorkerOfAnotherDatabaseIsLeftAlone() async throws {
+        try await expect(
+            """
+            "$HF" worker q --name w --store "$url/1" >out & until grep -q started out; do sleep 0.05; done
+            until redis-cli -u "$url" pubsub channels | grep -q w; do sleep 0.05; done
+            "$HF" workers shutdown w; "$HF" workers shutdown w --store "$url/1"; wait
+            """, says: "no worker named w", "told w")
+    }
 }

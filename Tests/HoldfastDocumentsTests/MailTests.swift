@@ -108,7 +108,7 @@ import Testing
 
     @Test(arguments: [
         ("Open your 2 items.", "Cable<p>2<p>Oil it.", ["Cable", "2", "Oil it."]),
-        ("Come to the red door today.", "Come to the red door<p>today<br>7391", ["today\n7391"]),
+        ("We are at 2 High Street for 30 days.", "Cable<p>2<p>We are at 2 High Street for 30 days.", ["Cable", "2"]),
     ])
     func thePlainFormHidesNoText(_ plain: String, _ html: String, _ added: [String]) async throws {
         let mail = Self.multipart("alternative", "\n\(plain)", "Content-Type: text/html\n\n\(html)")

@@ -64,7 +64,9 @@ struct CronFile {
             arguments.insert(contentsOf: ["--zone", zone], at: arguments.firstIndex(of: "--") ?? arguments.count)
         }
         let whole = EnqueueCommand.protectingNumbers(in: ["cron", "set"] + arguments)
-        return try CronSet.parse(Array(whole.dropFirst(2))).entry()
+        let command: CronSet = try CronSet.parse(Array(whole.dropFirst(2)))
+        if let doubt = GivenFunction.doubt(about: command.function) { throw CommandFailure(doubt, code: .usage) }
+        return try command.entry()
     }
 
     /// `@daily`, `@every 1h 30m`, or five fields.

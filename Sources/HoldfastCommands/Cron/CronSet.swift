@@ -54,6 +54,7 @@ struct CronSet: AsyncParsableCommand {
     }
 
     func run() async throws {
+        try GivenFunction.warn(about: function)
         let entry = try entry()
         try await connection.withJobsClient { try await CronTable(client: $0, keys: .configured()).define(entry) }
         try output.done("\(name): \(entry.schedule)", ["name": name, "schedule": "\(entry.schedule)"])
@@ -62,7 +63,8 @@ struct CronSet: AsyncParsableCommand {
     func entry() throws -> CronEntry {
         var options = JobOptions(timeout: timeout.duration > .zero ? timeout.duration : nil)
         if retries > 0 { options.retry = RetryPolicy(maximum: retries) }
-        let payload = try GivenFunction.payload(function, arguments: arguments, keywords: kwargs)
+        let payload = try JobPayload(
+            function: function, argumentsJSON: arguments.map(GivenJSON.text), keywordsJSON: kwargs.map(GivenJSON.text))
         return try CronEntry(
             name, try CronSchedule(schedule, zone: zone), queue: try QueueName(queue), NewJob(payload, options: options)
         )

@@ -95,7 +95,9 @@ struct EnqueueCommand: AsyncParsableCommand {
     private func payload() throws -> JobPayload {
         if let function {
             // Behind -- a negative number is not taken for an option.
-            return try GivenFunction.payload(function, arguments: arguments + wordsBehind, keywords: kwargs)
+            return try JobPayload(
+                function: function, argumentsJSON: (arguments + wordsBehind).map(GivenJSON.text),
+                keywordsJSON: kwargs.map(GivenJSON.text))
         }
         guard kwargs == nil else {
             throw CommandFailure("--kwargs is for functions; put a command's arguments after --", code: .usage)
@@ -104,6 +106,7 @@ struct EnqueueCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        try function.map(GivenFunction.warn)
         let payload = try payload()
         var options = try enqueue.options()
         options.limit = limits.value

@@ -15,7 +15,9 @@ enum OutputFile {
         }
     }
 
-    static func write(_ text: String, to path: String) throws(CommandFailure) {
+    static func write(_ text: String, to path: String) throws {
+        // Opening them again would empty a log that they are redirected to.
+        if let stream = ["/dev/stdout": Output.standard, "/dev/stderr": .error][path] { return try stream.write(text) }
         do { try Data(text.utf8).write(to: URL(filePath: path)) } catch {
             throw CommandFailure("cannot write \(path): \(error.systemReason)")
         }

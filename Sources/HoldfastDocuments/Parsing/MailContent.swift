@@ -17,10 +17,12 @@ struct MailContent {
         var form: MailContent = otherForm
         if !blocks.isEmpty {
             let known: Set<Substring> = Set(blocks.flatMap(Self.words))
-            let words: [Substring] = form.blocks.flatMap(Self.words)
-            // Beside a stub, a paragraph such as "2" is new although its word is known.
-            let isRepetition: Bool = words.count(where: known.contains) * 4 >= words.count * 3
-            if isRepetition { form.blocks.removeAll { known.isSuperset(of: Self.words($0)) } }
+            let isRepetition: Bool = form.blocks.allSatisfy { known.isSuperset(of: Self.words($0)) }
+            // Beside new text, a short paragraph such as "2" may be new although its words are known.
+            form.blocks.removeAll { block in
+                let words: [Substring] = Self.words(block)
+                return isRepetition || words.count >= 8 && known.isSuperset(of: words)
+            }
         }
         add(form)
     }

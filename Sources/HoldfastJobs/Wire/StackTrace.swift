@@ -5,7 +5,9 @@ struct StackTrace {
     init(_ text: String) {
         var lines = text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }
         if lines.last?.hasPrefix("Node.js v") == true { lines.removeLast() }
-        while lines.count > 1, lines.last?.isClosingHint == true { lines.removeLast() }
+        while lines.count > 1, lines.last?.isClosingHint == true, !lines[lines.count - 2].contains("the program ") {
+            lines.removeLast()
+        }
         self.lines = Self.withoutIgnored(lines)
     }
 
@@ -74,7 +76,7 @@ extension Substring {
 
     /// What Node.js and the usual Unix tools write below an error, and the end of a colour.
     fileprivate var isClosingHint: Bool {
-        contains(/^\(Use `node --trace-|--help.* for more information|^Usage: |Error is not recoverable|^\x1B\[0?m$/)
+        starts(with: /\(Use `node --trace-|(?i:(\S+: )?try .*--help.* for more info)|tar: Error is not rec|\x1B\[0?m$/)
     }
 
     fileprivate var isCall: Bool {
