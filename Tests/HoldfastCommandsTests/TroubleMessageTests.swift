@@ -107,4 +107,14 @@ import Testing
             "$HF" workers shutdown w; "$HF" workers shutdown w --store "$url/1"; wait
             """, says: "no worker named w", "told w")
     }
+
+    @Test func reportsToStandardOutputKeepALog() async throws {
+        try await expect(
+            nodes: 1,
+            """
+            "$HF" cluster init --quiet; echo earlier >log
+            "$HF" verify --seconds 5 --clients 2 --rate 5 --faults delay --force \\
+                --junit /dev/stdout --history /dev/fd/1 >>log; cat log
+            """, says: "earlier", "<testsuite", #""invoke""#)
+    }
 }

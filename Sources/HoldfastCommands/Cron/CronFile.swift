@@ -66,6 +66,9 @@ struct CronFile {
         let whole = EnqueueCommand.protectingNumbers(in: ["cron", "set"] + arguments)
         let command: CronSet = try CronSet.parse(Array(whole.dropFirst(2)))
         if let doubt = GivenFunction.doubt(about: command.function) { throw CommandFailure(doubt, code: .usage) }
+        guard command.connection.store == nil, command.connection.dir == nil else {
+            throw CommandFailure("all entries go to one store: give --store or --dir to 'cron load'", code: .usage)
+        }
         return try command.entry()
     }
 

@@ -16,11 +16,19 @@ enum OutputFile {
     }
 
     static func write(_ text: String, to path: String) throws {
-        // Opening them again would empty a log that they are redirected to.
-        if let stream = ["/dev/stdout": Output.standard, "/dev/stderr": .error][path] { return try stream.write(text) }
+        // Opening it again would empty a log that the stream is redirected to.
+        if let stream = [Output.standard, .error].first(where: { isSame(path, as: $0) }) {
+            return try stream.write(text)
+        }
         do { try Data(text.utf8).write(to: URL(filePath: path)) } catch {
             throw CommandFailure("cannot write \(path): \(error.systemReason)")
         }
+    }
+
+    private static func isSame(_ path: String, as stream: Output) -> Bool {
+        var (named, open): (stat, stat) = (stat(), stat())
+        return stat(path, &named) == 0 && fstat(stream.descriptor, &open) == 0
+            && (named.st_dev, named.st_ino) == (open.st_dev, open.st_ino)
     }
 
     private static func obstacle(to path: String) -> String? {

@@ -129,7 +129,7 @@ struct VerifyCommand: AsyncParsableCommand {
         }
         if let junit { try OutputFile.write(outcome.junit, to: junit) }
         if let html { try OutputFile.write(outcome.page(command: repetition), to: html) }
-        if let history { try outcome.history.write(to: history) }
+        if let history { try OutputFile.write(try outcome.history.text(), to: history) }
         try shown.get()
         if outcome.result.verdict != .valid { throw ArgumentParser.ExitCode(outcome.result.verdict.exitStatus) }
     }

@@ -50,11 +50,19 @@ public struct History: Sendable, Hashable {
 
     /// Writes the events to a file, one per line.
     public func write(to path: String) throws(HistoryError) {
-        var data = Data()
-        for event in events { data.append(try HistoryLine.encode(event)) }
+        let data: Data = try encoded()
         do { try data.write(to: URL(fileURLWithPath: path)) } catch {
             throw HistoryError("cannot write \(path): \(error)")
         }
+    }
+
+    /// The events, one per line.
+    package func text() throws(HistoryError) -> String { String(decoding: try encoded(), as: UTF8.self) }
+
+    private func encoded() throws(HistoryError) -> Data {
+        var data = Data()
+        for event in events { data.append(try HistoryLine.encode(event)) }
+        return data
     }
 
     /// The operations of one function.

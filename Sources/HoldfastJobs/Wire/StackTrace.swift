@@ -5,8 +5,12 @@ struct StackTrace {
     init(_ text: String) {
         var lines = text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }
         if lines.last?.hasPrefix("Node.js v") == true { lines.removeLast() }
-        while lines.count > 1, lines.last?.isClosingHint == true, !lines[lines.count - 2].contains("the program ") {
-            lines.removeLast()
+        // grep writes its usage between the error and the hint. Without a hint, the usage is the error.
+        var isAboveHint: Bool = false
+        while lines.count > 1, !lines[lines.count - 2].contains("the program "), let last = lines.last,
+            last.isClosingHint || isAboveHint && last.hasPrefix("Usage: ")
+        {
+            isAboveHint = lines.removeLast().contains("--help")
         }
         self.lines = Self.withoutIgnored(lines)
     }
@@ -27,9 +31,17 @@ struct StackTrace {
 
     /// The line that names the error.
     var reason: String {
-        let error: String = String(ofPython ?? ofPanic ?? aboveCalls ?? lines.last ?? "")
+        let error: String = String(ofPython ?? ofPanic ?? aboveCalls ?? lastWords ?? "")
         // The last words of a program that was killed may have nothing to do with it.
         return isOfProgram && lines[0].contains(" was ended by ") ? "\(lines[0]) \(error)" : error
+    }
+
+    /// A program's indented line continues the one above it, as the hints of PostgreSQL's tools do.
+    private var lastWords: Substring? {
+        guard isOfProgram, let last = lines.last, last.isIndented,
+            let head = lines.dropFirst().last(where: { !$0.isIndented })
+        else { return lines.last }
+        return "\(head) … \(last.drop(while: \.isWhitespace))"
     }
 
     private var isOfProgram: Bool { lines.count > 1 && lines[0].contains("the program ") }
@@ -76,7 +88,7 @@ extension Substring {
 
     /// What Node.js and the usual Unix tools write below an error, and the end of a colour.
     fileprivate var isClosingHint: Bool {
-        starts(with: /\(Use `node --trace-|(?i:(\S+: )?try .*--help.* for more info)|tar: Error is not rec|\x1B\[0?m$/)
+        starts(with: /\(Use `node --trace-|(?i:(\S+: )*try .*--help.* for more info)|tar: Error is not rec|\x1B\[0?m$/)
     }
 
     fileprivate var isCall: Bool {

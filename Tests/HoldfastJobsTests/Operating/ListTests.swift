@@ -122,6 +122,8 @@ import Testing
         ("a\nb\nException ignored in: <f>\n\(trace)OSError: closed\n\(trace)KeyError: 1", "KeyError: 1"),
         ("ls: unrecognized option\nTry 'ls --help' for more information.\n\u{1B}[0m", "ls: unrecognized option"),
         ("connecting\nNo token. See --help for more information.", "No token. See --help for more information."),
+        ("grep: no option\nUsage: grep\npg: hint: Try \"pg --help\" for more information.", "grep: no option"),
+        ("the program p exited with 1:\npg: refused\n\tIs it running?", "pg: refused … Is it running?"),
         ("old config\nUsage: backup SRC", "Usage: backup SRC"),
         ("\(trace)ValueError: \n  no such order", "ValueError: no such order"),
         ("throw 'no'\n^\nno\n(Use `node --trace-uncaught ...` to show where)\nNode.js v20", "no"),
