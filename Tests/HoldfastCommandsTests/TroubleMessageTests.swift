@@ -117,4 +117,10 @@ import Testing
                 --junit /dev/stdout --history /dev/fd/1 >>log; cat log
             """, says: "earlier", "<testsuite", #""invoke""#)
     }
+
+    @Test func aListThatEndsEarlySaysWhereToGoOn() async throws {
+        try await expect(
+            #""$HF" enqueue q f --id b; "$HF" job cancel gone b c; echo status $?"#, says: "no job gone",
+            "Not tried: 2 jobs, from b on.", "status 1")
+    }
 }

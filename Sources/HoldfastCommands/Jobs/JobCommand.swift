@@ -7,7 +7,8 @@ struct JobCommand: AsyncParsableCommand {
             Each change is atomic: if a worker takes the job at the same time, the job is either taken or changed, \
             never both.
 
-            Exit status: 1 if there is no such job or its state does not allow the change; then nothing was changed.
+            Exit status: 1 if there is no such job or its state does not allow the change. That job stays as it \
+            is, and the ids behind it are not tried.
 
             Examples:
               holdfast job show report-2026

@@ -22,8 +22,14 @@ private struct Targets: ParsableArguments {
     ) async throws {
         let ids = try GivenList.words(ids).map { try JobID(existing: $0) }
         try await connection.withJobsClient { client in
-            for id in ids {
-                let dependents = try await body(JobAdministration(client, keys: .configured()), id)
+            for (index, id) in ids.enumerated() {
+                let dependents: JobAdministration.Dependents?
+                do { dependents = try await body(JobAdministration(client, keys: .configured()), id) } catch {
+                    guard let error = error as? JobsError, index + 1 < ids.count else { throw error }
+                    let rest: String =
+                        "Not tried: \((ids.count - index - 1).counted("job")), from \(ids[index + 1]) on."
+                    throw CommandFailure("\(error.sentence)\n\(rest)", code: error.exitCode)
+                }
                 if output.json {
                     try Output.standard.jsonLine(Report(id: id.text, done: done, dependents: dependents))
                 } else if !output.quiet {

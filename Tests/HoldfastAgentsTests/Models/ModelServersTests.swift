@@ -394,4 +394,10 @@ import Testing
         let deltas = [#""$""#, "120", #"".""#, "50", "null", #"" ""#, "true"].map { #"{"content":\#($0)}"# }
         #expect(try assembled(deltas, finish: "stop").text == "$120.50 true")
     }
+
+    @Test func aLaterStopHidesNoLimit() throws {
+        var assembler = OpenAIStreamAssembler()
+        for reason in ["length", "stop"] { _ = try assembler.feed(#"{"choices":[{"finish_reason":"\#(reason)"}]}"#) }
+        #expect(try assembler.response().finishReason == .length)
+    }
 }

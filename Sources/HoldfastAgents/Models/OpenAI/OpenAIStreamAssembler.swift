@@ -35,7 +35,10 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         guard let choice = root["choices"]?[0] else { return false }
         sawChoice = true
         try ReportedError.check(choice["error"])
-        if let reason = OpenAIAnswer.finish(of: choice), !reason.isEmpty { finish = reason }
+        // A gateway's closing `stop` must not hide that the answer was cut.
+        if let reason = OpenAIAnswer.finish(of: choice), !reason.isEmpty, finish == nil || reason != "stop" {
+            finish = reason
+        }
         guard let delta = choice["delta"] else { return false }
         if let piece = OpenAIAnswer.text(delta["content"]) {
             if text == nil { text = piece } else { text?.append(piece) }
