@@ -181,7 +181,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [408, 409, 429, 500, 502, 503, 529])
+    @Test(arguments: [408, 409, 429, 498, 500, 502, 503, 529])
     func retriesAreBoundedAndJittered(_ status: Int) async throws {
         let runtime = RecordingRuntime(skipping: .seconds(100))
         let answers = Array(repeating: Self.sends(status, #"{"error":{"message":"later"}}"#), count: 9)
@@ -422,6 +422,17 @@ import Testing
             call.echo = ["message": ["reasoning_content": "hm"]]
             _ = try await model.complete(ModelRequest(messages: [.assistant(text: nil, calls: [call])]))
             #expect(log.all.map { $0.contains("reasoning_content") } == [true, false])
+        }
+    }
+
+    @Test(arguments: [64, 65]) func aCallThatUsesUpTheLimitIsCut(_ limit: Int) async throws {
+        let call = #"{"tool_calls":[{"id":"a","function":{"name":"move","arguments":"{}"}}]}"#
+        let event = #"{"choices":[{"delta":\#(call),"finish_reason":"tool_calls"}],"usage":{"completion_tokens":64}}"#
+        try await play(streams: true, [Self.streams([event])]) { model, _ in
+            var request = request
+            request.maxOutputTokens = limit
+            let response = try await model.complete(request)
+            #expect(response.finishReason == (limit == 64 ? .length : .toolCalls))
         }
     }
 }

@@ -4,7 +4,7 @@ import Logging
 
 /// Asks a model's server, and asks again when another try may succeed.
 ///
-/// A request has no effect but its cost, so it is repeated: after the statuses 408, 409, 429 and 5xx, when the
+/// A request has no effect but its cost, so it is repeated: after the statuses 408, 409, 429, 498 and 5xx, when the
 /// connection fails, when an answer takes too long or is cut off, and after failures that the server reports inside an
 /// answer. The wait is what the server's `Retry-After` asks for, up to a limit, or else an exponential back-off with
 /// jitter. A ``UselessAnswer`` is asked for again too. An answer that breaks the protocol is final, because another one
@@ -177,7 +177,7 @@ extension ModelError {
         switch self {
         case .transport, .endedEarly: true
         case .refused(let status, _, _):
-            !isTooLong && ([408, 409, 429].contains(status) || (500..<600).contains(status))
+            !isTooLong && ([408, 409, 429, 498].contains(status) || (500..<600).contains(status))
         case .malformedAnswer, .emptyAnswer, .script, .cancelled: false
         }
     }

@@ -4,7 +4,7 @@ public import Logging
 
 /// A model behind the OpenAI chat-completions API, which most model servers support.
 ///
-/// A request has no effect but its cost, so it is retried: after the statuses 408, 409, 429 and 5xx, when the
+/// A request has no effect but its cost, so it is retried: after the statuses 408, 409, 429, 498 and 5xx, when the
 /// connection fails, and when an answer takes too long. ``retry`` says how often. The wait is what the server's
 /// `Retry-After` asks for, up to a limit, or else an exponential back-off with jitter. So are answers that are cut off,
 /// and failures that the server reports inside an answer. Other 4xx statuses are not retried. An answer that breaks the
@@ -62,7 +62,11 @@ public struct OpenAIModel: Model {
             client: client, runtime: runtime, logger: logger, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
         var dialect = dialects[baseURL] ?? OpenAIDialect(baseURL: baseURL)
         var body = JSONValue.null
-        return try await exchange.ask(request, OpenAIStreamAssembler(), onText: onText) { request in
+        var assembler: OpenAIStreamAssembler = OpenAIStreamAssembler()
+        assembler.outputLimit =
+            (options["max_tokens"] ?? options["max_completion_tokens"])?.integer
+            ?? request.maxOutputTokens.map(Int64.init)
+        return try await exchange.ask(request, assembler, onText: onText) { request in
             body = OpenAIWire.body(request, model: name, streams: streams, dialect).adding(options)
             return .toModel(
                 baseURL, "/chat/completions", dialect.authorize(headers, apiKey), body, streams: streams,
