@@ -1,6 +1,6 @@
 import HoldfastHistory
 
-/// What a scenario asks for and its workload cannot give.
+/// Checks that a scenario's workload can give what the scenario asks for.
 extension Scenario {
     /// - Throws: ``ChaosError`` for a protection that the workload does not use. Its absence could never be found.
     package func check(_ mutant: Mutant) throws(ChaosError) {

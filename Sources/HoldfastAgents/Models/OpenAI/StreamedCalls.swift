@@ -42,22 +42,24 @@ struct StreamedCalls {
     mutating func add(_ piece: JSONValue) throws(ModelError) {
         let index = piece["index"]?.integer
         if let index, index < 0 { throw .malformedAnswer("a tool call has the index \(index)") }
-        // Nebius and Cerebras count some pieces of arguments as if they were calls.
-        let isOrphan: Bool =
-            (piece["id"]?.string ?? "").isEmpty && (piece["function"]?["name"]?.string ?? "").isEmpty
-            && calls.last.map { !$0.name.isEmpty && !$0.isComplete } == true
         let place: Int
         if let known = calls.lastIndex(where: { index == nil || $0.index == index }),
             !begins(piece, after: calls[known])
         {
             place = known
-        } else if isOrphan {
+        } else if continuesLastCall(piece) {
             place = calls.count - 1
         } else {
             try append(index: index)
             place = calls.count - 1
         }
         merge(piece, into: place)
+    }
+
+    /// Nebius and Cerebras count some pieces of arguments as if they were calls.
+    private func continuesLastCall(_ piece: JSONValue) -> Bool {
+        (piece["id"]?.string ?? "").isEmpty && (piece["function"]?["name"]?.string ?? "").isEmpty
+            && calls.last.map { !$0.name.isEmpty && !$0.isComplete } == true
     }
 
     /// Whether the piece is the first one of another call, although it has the same index.
