@@ -35,7 +35,7 @@ extension HoldfastCommand {
                 var command = try parseAsRoot(GivenArguments.prepared(arguments))
                 // That command hands its signals on.
                 let suspension: SignalHandler? =
-                    command is LockCommand ? nil : try GroupGuard.suspendingWithThisProcess()
+                    command is LockCommand ? nil : try SignalHandler.suspendingKeptGroups()
                 defer { suspension?.remove() }
                 if var asynchronous = command as? any AsyncParsableCommand {
                     try await CommandTracing.around { try await asynchronous.run() }

@@ -9,7 +9,7 @@ extension ChildProcess {
         let words = ([command.executable] + command.arguments).map { Array($0.utf8) }
         var request = StartRequest(
             path: try Executable.find(words[0]), words: words, environment: command.environment.entries(),
-            directory: command.directory, streams: [], grouping: command.grouping,
+            directory: command.directory, streams: [], grouping: command.grouping, keepsGroup: command.keepsGroup,
             diesWithParent: command.diesWithParent, leavesTerminal: command.leavesTerminal)
         try request.validate()
         var streams = StandardStreams()

@@ -95,6 +95,7 @@ public final class ChildProcess: Sendable {
             guard case .ended(let status, .some(let pidfd)) = state else { return }
             var signalled = false
             var value: Int32 = 0
+            ProcessThread.shared.remove(keptGroup: pid)
             _ = cprocess_reap(pidfd, false, &signalled, &value)
             ProcessThread.shared.remove(child: pid)
             close(pidfd)

@@ -1,7 +1,3 @@
-import CProcess
-import Glibc
-import Synchronization
-
 /// Kills process groups when this process ends, for whatever reason, even after SIGKILL.
 ///
 /// `Command.diesWithParent` reaches a child, but not the processes that the child has started. The guard is a shell in
@@ -13,26 +9,7 @@ public actor GroupGuard {
     private var shells: [ChildProcess] = []
     private var groups: Set<Int32> = []
 
-    /// The groups of all guards in this process.
-    private static let everyGroup: Mutex<Set<Int32>> = Mutex([])
-
     public init() {}
-
-    /// Makes control-Z suspend the protected groups together with this process. They would go on without anybody who
-    /// renews their leases or ends them at their time limits.
-    ///
-    /// - Returns: nil if this process ignores control-Z.
-    package static func suspendingWithThisProcess() throws(ProcessError) -> SignalHandler? {
-        let suspend: Signal = Signal(rawValue: SIGTSTP)
-        if suspend.wasIgnored { return nil }
-        return try SignalHandler(suspend) {
-            everyGroup.withLock { groups in
-                for group in groups { kill(-group, SIGSTOP) }
-                cprocess_raise_by_default(SIGTSTP)
-                for group in groups { kill(-group, SIGCONT) }
-            }
-        }
-    }
 
     private static let script = """
         live=' '
@@ -60,13 +37,11 @@ public actor GroupGuard {
             groups.remove(child.pid)
             throw error
         }
-        _ = Self.everyGroup.withLock { $0.insert(child.pid) }
     }
 
     /// Ends the protection of a group. Call it before `ChildProcess.releaseGroup()`.
     public func release(_ child: ChildProcess) {
         guard groups.remove(child.pid) != nil else { return }
-        _ = Self.everyGroup.withLock { $0.remove(child.pid) }
         // A guard that is gone has nothing to forget.
         for shell in shells { try? shell.input?.offer(Array("- \(child.pid)\n".utf8)) }
     }

@@ -16,6 +16,8 @@ final class ProcessThread: Sendable {
         var handlers: [Int32: @Sendable () -> Void] = [:]
         /// The processes that this one has started and not collected.
         var children: Set<Int32> = []
+        /// Those of the children whose groups are kept.
+        var keptGroups: Set<Int32> = []
     }
 
     private let events: Int32
@@ -74,9 +76,20 @@ final class ProcessThread: Sendable {
         _ = state.withLock { $0.handlers.removeValue(forKey: descriptor) }
     }
 
-    func add(child pid: Int32) { state.withLock { _ = $0.children.insert(pid) } }
+    func add(child pid: Int32, keepsGroup: Bool) {
+        state.withLock { state in
+            state.children.insert(pid)
+            if keepsGroup { state.keptGroups.insert(pid) }
+        }
+    }
 
     func remove(child pid: Int32) { state.withLock { _ = $0.children.remove(pid) } }
+
+    /// Call it before the group's leader is collected: after that, the number may be another's.
+    func remove(keptGroup pid: Int32) { state.withLock { _ = $0.keptGroups.remove(pid) } }
+
+    /// No group is released while `body` runs.
+    func withKeptGroups(_ body: (Set<Int32>) -> Void) { state.withLock { body($0.keptGroups) } }
 
     /// Collects the ended children that nobody here has started, see `OrphanCollector`. Runs on the thread, so that no
     /// child is started meanwhile.

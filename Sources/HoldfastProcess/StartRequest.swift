@@ -15,6 +15,7 @@ struct StartRequest: Sendable {
     /// For 0, 1 and 2; -1 is /dev/null.
     var streams: [Int32]
     var grouping = Command.Grouping.shared
+    var keepsGroup: Bool = false
     var diesWithParent = true
     var leavesTerminal: Bool = false
     var supervision: cprocess_supervision?
@@ -32,7 +33,9 @@ struct StartRequest: Sendable {
     func start() async throws(ProcessError) -> cprocess_started {
         let started = await ProcessThread.shared.perform {
             let started = call()
-            if started.failed == CPROCESS_STAGE_NONE { ProcessThread.shared.add(child: started.pid) }
+            if started.failed == CPROCESS_STAGE_NONE {
+                ProcessThread.shared.add(child: started.pid, keepsGroup: keepsGroup)
+            }
             return started
         }
         guard started.failed == CPROCESS_STAGE_NONE else { throw failure(started) }

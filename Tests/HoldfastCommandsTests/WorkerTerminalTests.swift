@@ -1,29 +1,31 @@
+import Foundation
 import HoldfastCluster
 import HoldfastProcess
 import TestWorld
 import Testing
 
 @Suite("Jobs on a terminal", .timeLimit(.minutes(2))) struct WorkerTerminalTests {
+    /// The program sends the signal of control-Z itself, as its first act: the worker may not have heard of its start
+    /// yet.
     @Test func programsHaveNoTerminalAndStopWithTheWorker() async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
             let file = cluster.directory + "/pid"
-            let program = "(read a </dev/tty) 2>/dev/null; echo $$ >\(file); exec perl -e 'setpgrp or die; sleep 1000'"
-            let store = ["--dir", cluster.directory]
-            _ = try await holdfast(["enqueue", "q"] + store + ["--", "sh", "-c", program])
+            let program = """
+                echo $$ >\(file); kill -TSTP $PPID; (read a </dev/tty) 2>/dev/null
+                exec perl -e 'setpgrp or die; open F, ">", "\(file).ready"; sleep 1000'
+                """
+            _ = try await holdfast(["enqueue", "q", "--dir", cluster.directory, "--", "sh", "-c", program])
             try await TerminalSession.run { terminal in
                 try await terminal.type(
-                    "\(CommandLineTests.path) worker q --allow-commands --max-jobs 1 --dir \(cluster.directory) &\n")
-                try await terminal.type(
-                    "until test -s \(file); do sleep 0.05; done; echo pi\"\"d $(cat \(file)).; fg\n")
+                    "\(CommandLineTests.path) worker q --allow-commands --max-jobs 1 --dir \(cluster.directory)\n")
+                try await terminal.shows("Stopped")
+                try await terminal.type("echo pi\"\"d $(cat \(file)).\n")
                 try await terminal.shows("pid ")
                 let pid = try #require(Int32(try await terminal.shows(".")))
                 let process = try #require(ProcessIdentity(pid: pid))
-                try await terminal.shows("worker q")
-                try await terminal.type("\u{1A}")
-                try await terminal.shows("Stopped")
                 try await eventually { process.isStopped }
                 try await terminal.type("bg\n")
-                try await eventually { !process.isStopped }
+                try await eventually { !process.isStopped && FileManager.default.fileExists(atPath: file + ".ready") }
                 try await terminal.type("kill \(pid); wait; echo en\"\"ded\n")
                 try await terminal.shows("ended")
             }
