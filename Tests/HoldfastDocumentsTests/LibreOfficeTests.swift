@@ -39,8 +39,14 @@ import Testing
     }
 
     @Test(.enabled(if: isInstalled)) func oldWordFiles() async throws {
-        let bytes = try await saved(#"{\rtf1\ansi 12 kg\par}"#, source: "rtf", as: "doc")
-        #expect(try await parse(bytes).0.map(\.text) == ["12 kg"])
+        let bytes = try await saved(#"{\rtf1\ansi 10{\super 6} kg\par}"#, source: "rtf", as: "doc")
+        #expect(try await parse(bytes).0.map(\.text) == ["10^6 kg"])
+    }
+
+    @Test(.enabled(if: isInstalled)) func flatTextsKeepTheirHeadings() async throws {
+        let file = Self.flat("text", #"<text:h text:outline-level="1">Care</text:h><text:p>Oil it.</text:p>"#)
+        #expect(
+            try await parse(Array(file.utf8), "a.fodt").0 == [Block(level: 1, text: "Care"), Block(text: "Oil it.")])
     }
 
     @Test(.enabled(if: isInstalled), arguments: ["xlsx", "xls"])

@@ -4,8 +4,9 @@ import Testing
 
 /// Mails and mailboxes as mail programs and scripts write them.
 @Suite("Mails", .timeLimit(.minutes(1))) struct MailTests {
-    @Test(arguments: ["mail.eml", "no-suffix"]) func mail(_ name: String) async throws {
-        let (blocks, summary) = try await parse(Array(SampleFiles.mail.replacing("\n", with: "\r\n").utf8), name)
+    @Test(arguments: ["mail.eml", "no-suffix"], ["\r\n", "\r"]) func mail(_ name: String, lineEnd: String) async throws
+    {
+        let (blocks, summary) = try await parse(Array(SampleFiles.mail.replacing("\n", with: lineEnd).utf8), name)
         #expect(summary.title == "Angebot für Pumpen")
         #expect(
             blocks.map(\.text) == [

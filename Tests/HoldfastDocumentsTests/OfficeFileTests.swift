@@ -141,12 +141,15 @@ import Testing
         #expect(try await texts(bytes).last == "10^6 litres")
     }
 
-    @Test func equationsKeepTheirParts() async throws {
+    @Test(arguments: [
+        ("docx", "(1)/(2)+√(x^(3))+√[3](y)+(n) over (k)"), ("odt", "(1)/(2)+√(x^(3))+(y)^(1/3)+((n) over (k))"),
+    ])
+    func equationsKeepTheirParts(_ format: String, _ line: String) async throws {
         let bytes = try await withTemporaryDirectory {
             try await SampleFiles.office(
-                #"$\frac{1}{2} + \sqrt{x^3} + \sqrt[3]{y} + \binom{n}{k}$"#, format: "docx", in: $0)
+                #"$\frac{1}{2} + \sqrt{x^3} + \sqrt[3]{y} + \binom{n}{k}$"#, format: format, in: $0)
         }
-        #expect(try await texts(bytes).last == "(1)/(2)+√(x^(3))+√[3](y)+(n) over (k)")
+        #expect(try await texts(bytes).last == line)
     }
 
     @Test func textInAShapeEndsNoParagraph() async throws {

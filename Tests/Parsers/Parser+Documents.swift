@@ -30,10 +30,12 @@ extension Parser {
             "open-document",
             [
                 "<?xml?><!-- a --><t><text:p a='>'>b<![CDATA[<]]><text:s/>"
-                    + "<text:note-body><text:p>c</text:p></text:note-body>"
+                    + "<text:note-body><text:p>c</text:p></text:note-body><draw:object href='o'/>",
+                "<math><mfrac><mn>1</mn><msqrt><mi>x</mi></msqrt></mfrac><annotation>a</annotation></math>",
             ]
         ) { bytes in
-            _ = try OpenDocumentText.html(bytes)
+            _ = try OpenDocumentText.html(bytes) { _ in [] }
+            _ = try MathML.line(bytes)
             return nil
         },
         Parser("mail", [mail], mail),

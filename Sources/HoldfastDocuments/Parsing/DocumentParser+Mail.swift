@@ -14,6 +14,8 @@ extension DocumentParser {
 
     /// Apple Mail (`.emlx`) writes the length of a mail before it, and its own notes behind it.
     static func unwrapped(_ bytes: [UInt8]) -> ArraySlice<UInt8> {
+        // Old Macs end lines with CR alone.
+        let bytes: [UInt8] = bytes.contains(0x0A) ? bytes : bytes.map { $0 == 0x0D ? 0x0A : $0 }
         let line: ArraySlice<UInt8> = bytes.prefix(32).prefix { $0 != 0x0A }
         guard let length = UInt32(String(decoding: line, as: UTF8.self).trimmed) else { return bytes[...] }
         return bytes.dropFirst(line.count + 1).prefix(Int(length))

@@ -59,6 +59,10 @@ struct DocumentParser: Sendable {
         case .office:
             switch try OfficeFile(path, name: name, head: head, files: files) {
             case .workbook: return try await readSheets(path, take)
+            case .text:
+                return try await programs.openDocument(ofOffice: path, runtime) { file in
+                    try await readOffice(file, take) { try OpenDocumentText.html(try ZipArchive(file)) }
+                }
             case .encrypted:
                 // Excel encrypts a protected workbook with a fixed password, which LibreOffice knows.
                 do { return try await readSheets(path, take) } catch let error as DocumentError where error.isOfReader {

@@ -3,6 +3,7 @@ import Foundation
 /// The kinds of files that LibreOffice reads.
 enum OfficeFile {
     case workbook
+    case text
     /// Encrypted by Microsoft Office, so its kind is not known.
     case encrypted
     case other
@@ -13,7 +14,7 @@ enum OfficeFile {
             let isWorkbook: Bool =
                 files.contains { $0.hasPrefix("xl/") } || head.prefix(2048).contains("opendocument.spreadsheet".utf8)
                 || head.prefix(2048).contains("\"Excel.Sheet\"".utf8) || name.lowercased().hasSuffix(".fods")
-            self = isWorkbook ? .workbook : .other
+            self = isWorkbook ? .workbook : name.lowercased().hasSuffix(".fodt") ? .text : .other
             return
         }
         let file: Data = try Data(contentsOf: URL(filePath: path), options: .alwaysMapped)
@@ -30,6 +31,7 @@ enum OfficeFile {
         let isWorkbook: Bool =
             has("Workbook", "Book")
             && (name.lowercased().hasSuffix(".xls") || !has("WordDocument", "PowerPoint Document"))
-        self = has("EncryptedPackage") ? .encrypted : isWorkbook ? .workbook : .other
+        let isText: Bool = has("WordDocument") && (name.lowercased().hasSuffix(".doc") || !has("PowerPoint Document"))
+        self = has("EncryptedPackage") ? .encrypted : isWorkbook ? .workbook : isText ? .text : .other
     }
 }

@@ -22,15 +22,20 @@ enum OpenDocumentText {
         guard let content = try archive.content(of: "content.xml") else {
             throw DocumentError(.unreadable, "it has no text")
         }
-        return try html(content)
+        return try html(content) { folder in
+            let name: Substring = folder.trimmingPrefix("./")
+            return try archive.content(of: name + (name.hasSuffix("/") ? "" : "/") + "content.xml") ?? []
+        }
     }
 
-    static func html(_ content: [UInt8]) throws(DocumentError) -> [UInt8] {
+    /// - Parameter object: The content of an embedded object, by the name of its folder.
+    static func html(_ content: [UInt8], object: (String) throws -> [UInt8]) throws -> [UInt8] {
         var markup = try XMLMarkup(content)
         var writer = HTMLWriter()
         var style: String?
         var raised: Set<String?> = []
         var outer: [Bool] = []
+        var objects: Set<String> = []
         while let part = markup.next() {
             switch part {
             case .text(let text): writer.add(text)
@@ -42,6 +47,9 @@ enum OpenDocumentText {
                 outer.append(writer.isRaised)
                 if raised.contains(tag["style-name"]) { writer.isRaised = true }
             case .end("span"): writer.isRaised = outer.popLast() ?? false
+            case .start(let tag) where tag.name == "object":
+                guard let folder = tag["href"], objects.insert(folder).inserted else { continue }
+                writer.add(try MathML.line(try object(folder)))
             case .start(let tag): begin(tag, &writer)
             case .end(let name): end(name, &writer)
             }

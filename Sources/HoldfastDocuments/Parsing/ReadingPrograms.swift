@@ -23,6 +23,13 @@ struct ReadingPrograms: Sendable {
         return try await convert(path, to: format, runtime) { try await body($0[0].path) }
     }
 
+    /// Runs `body` with an `.odt` file that LibreOffice has made. A printed text would lose its headings and exponents.
+    func openDocument<Value: Sendable>(
+        ofOffice path: String, _ runtime: any Runtime, _ body: (String) async throws -> Value
+    ) async throws -> Value {
+        try await convert(path, to: "odt", runtime) { try await body($0[0].path) }
+    }
+
     /// Runs `body` with the name and a CSV file of each sheet. A printed sheet would lack what does not fit its cells.
     func sheets(of path: String, _ runtime: any Runtime, _ body: (_ name: String, _ csv: String) async throws -> Void)
         async throws
