@@ -70,7 +70,8 @@ extension Parser {
         let request = ModelRequest(messages: [.assistant(text: answer.text, calls: answer.calls)])
         _ = OpenAIWire.body(request, model: "m", streams: true, OpenAIDialect(baseURL: "http://a.example"))
         _ = ResponsesWire(model: "m", streams: true, unknown: []).body(request)
-        _ = AnthropicWire(model: "m", streams: true, outputLimit: 9, dialect: AnthropicDialect()).body(request)
+        _ = AnthropicWire(model: "m", streams: true, outputLimit: 9, dialect: AnthropicDialect(baseURL: "")).body(
+            request)
         let event = RunEvent.answered(answer, heard: 0)
         return changes(event, try RunEvent(kind: event.kind, json: event.json))
     }

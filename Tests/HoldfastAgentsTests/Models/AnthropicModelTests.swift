@@ -120,7 +120,8 @@ import Testing
             #expect(
                 sent == [
                     "model": "claude", "max_tokens": 32000, "stream": true, "thinking": ["type": "adaptive"],
-                    "system": [["type": "text", "text": "Be brief."]],
+                    "system": .array(
+                        ["Be brief.", request.output?.order ?? ""].map { ["type": "text", "text": .string($0)] }),
                     "messages": [
                         ["role": "user", "content": [["type": "text", "text": "Move 5 credits."]]],
                         [
@@ -142,7 +143,6 @@ import Testing
                     ],
                     "tool_choice": ["type": "any", "disable_parallel_tool_use": true],
                     "cache_control": ["type": "ephemeral"],
-                    "output_config": ["format": ["type": "json_schema", "schema": request.output?.json ?? .null]],
                 ])
         }
     }
@@ -258,5 +258,24 @@ import Testing
         var answer = AnthropicAnswer(model: "claude")
         for event in Self.stream.dropLast() + ["[DONE]"] { _ = try answer.feed(event) }
         #expect(try answer.response().calls.count == 2)
+    }
+
+    /// With a format, vLLM lets the model write nothing else, so it never calls a tool.
+    @Test(arguments: [(AnthropicModel.defaultBaseURL, true), ("http://localhost:8000/v1", false)])
+    func onlyAnthropicGetsAFormatTogetherWithTools(_ url: String, _ isFormatted: Bool) {
+        var request = ModelRequest(messages: Self.question, tools: [AnyTool(TransferTool(log: CallLog()))])
+        request.output = .object([.required("total", .integer())])
+        let wire = AnthropicWire(model: "m", streams: true, outputLimit: 9, dialect: AnthropicDialect(baseURL: url))
+        let format: JSONValue = ["type": "json_schema", "schema": request.output?.json ?? .null]
+        #expect((wire.body(request)["output_config"]?["format"] == format) == isFormatted)
+    }
+
+    @Test(arguments: [7, 8]) func aCallThatUsesUpTheLimitIsCut(_ limit: Int) async throws {
+        try await PlayedServer.run([PlayedServer.sends(200, Self.message([Self.look], stop: "tool_use"))]) {
+            url, client, _ in
+            let model = AnthropicModel(name: "m", baseURL: url, client: client)
+            let response = try await model.complete(ModelRequest(messages: Self.question, maxOutputTokens: limit))
+            #expect(response.finishReason == (limit == 7 ? .length : .toolCalls))
+        }
     }
 }

@@ -11,6 +11,7 @@ import Testing
         {"choices":[{"message":{"role":"assistant","content":"hi"},"finish_reason":"stop"}],\
         "usage":{"prompt_tokens":12,"completion_tokens":3}}
         """
+    private static let stop = #"{"choices":[{"delta":{},"finish_reason":"stop"}]}"#
     private let request = ModelRequest(messages: [.system("be brief"), .user("hello")])
 
     /// Runs `body` with a model whose server answers the tries with `answers`, one after the other.
@@ -265,7 +266,7 @@ import Testing
             #expect(error == .endedEarly)
         }
         // Another try gets the whole answer.
-        try await play(streams: true, [cut, Self.streams([start, "[DONE]"])]) { model, log in
+        try await play(streams: true, [cut, Self.streams([start, Self.stop, "[DONE]"])]) { model, log in
             let text = try await model.complete(request).text
             #expect(text == "He" && log.all.count == 2)
         }
@@ -305,7 +306,7 @@ import Testing
         let refusal = #"{"detail":[{"type":"extra_forbidden","loc":["body","stream_options"]}]}"#
         let newer = #"{"error":{"message":"Unsupported parameter: 'max_tokens'. Use 'max_completion_tokens'."}}"#
         let thinking = #"{"error":{"message":"'temperature' does not support 0 with this model."}}"#
-        let answer = Self.streams([#"{"choices":[{"delta":{"content":"hi"}}]}"#, "[DONE]"])
+        let answer = Self.streams([#"{"choices":[{"delta":{"content":"hi"}}]}"#, Self.stop, "[DONE]"])
         try await play(
             streams: true,
             [Self.sends(422, refusal), Self.sends(400, newer), Self.sends(400, thinking), answer, answer]
@@ -433,6 +434,29 @@ import Testing
             request.maxOutputTokens = limit
             let response = try await model.complete(request)
             #expect(response.finishReason == (limit == 64 ? .length : .toolCalls))
+        }
+    }
+
+    /// Gateways send `[DONE]` also after the model's server has cut the stream.
+    @Test(arguments: [
+        #"{"content":"The refund is 1"}"#, #"{"tool_calls":[{"id":"a","function":{"name":"refund"}}]}"#,
+        #"{"tool_calls":[{"id":"a","function":{"name":"refund","arguments":"{\"cents\":1"}}]}"#,
+    ])
+    func aStreamWithoutAReasonIsCut(_ delta: String) async throws {
+        let cut = Self.streams([#"{"choices":[{"delta":\#(delta)}]}"#, "[DONE]"])
+        let whole = Self.streams([#"{"choices":[{"delta":{"content":"hi"}}]}"#, Self.stop, "[DONE]"])
+        // Once the server has given a reason, a second cut is not believed either.
+        try await play(streams: true, [cut, whole, cut, cut, whole]) { model, log in
+            let texts = [try await model.complete(request).text, try await model.complete(request).text]
+            #expect(texts == ["hi", "hi"] && log.all.count == 5)
+        }
+    }
+
+    @Test func aServerThatNeverGivesAReasonIsAskedTwiceOnlyOnce() async throws {
+        let answer = Self.streams([#"{"choices":[{"delta":{"content":"hi"}}]}"#, "[DONE]"])
+        try await play(streams: true, [answer, answer, answer]) { model, log in
+            let answers = [try await model.complete(request), try await model.complete(request)]
+            #expect(answers == [ModelResponse(text: "hi"), ModelResponse(text: "hi")] && log.all.count == 3)
         }
     }
 }

@@ -260,4 +260,13 @@ import Testing
             #expect(response.text == "4")
         }
     }
+
+    /// Ollama says `completed` although the limit has cut the answer.
+    @Test(arguments: [7, 8]) func aTextThatUsesUpTheLimitIsCut(_ limit: Int) async throws {
+        try await PlayedServer.run([PlayedServer.sends(200, Self.answer([Self.said]).text)]) { url, client, _ in
+            let model = OpenAIResponsesModel(name: "m", baseURL: url, client: client)
+            let response = try await model.complete(ModelRequest(messages: Self.question, maxOutputTokens: limit))
+            #expect(response.finishReason == (limit == 7 ? .length : .stop))
+        }
+    }
 }

@@ -59,12 +59,14 @@ public struct AnthropicModel: Model {
         if let apiKey { headers["x-api-key"] = apiKey.secret }
         let authorized = headers
         let place = "\(baseURL) \(name)"
-        var dialect = dialects[place] ?? AnthropicDialect()
+        var dialect = dialects[place] ?? AnthropicDialect(baseURL: baseURL)
+        var body: JSONValue = .null
         return try await exchange.ask(request, AnthropicAnswer(model: name), onText: onText) { request in
             let wire = AnthropicWire(model: name, streams: streams, outputLimit: maxOutputTokens, dialect: dialect)
-            return .toModel(
-                baseURL, "/messages", authorized, wire.body(request).adding(options: options), streams: streams,
-                silence: timeout)
+            body = wire.body(request).adding(options: options)
+            return .toModel(baseURL, "/messages", authorized, body, streams: streams, silence: timeout)
+        } check: { response in
+            response.cut(at: body["max_tokens"])
         } learn: { status, message in
             guard dialect.learn(status: status, refusal: message) else { return false }
             dialects[place] = dialect

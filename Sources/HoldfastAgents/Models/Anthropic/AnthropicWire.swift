@@ -19,7 +19,7 @@ struct AnthropicWire {
             if !dialect.unknown.contains("cache_control") { body["cache_control"] = ["type": "ephemeral"] }
         }
         if let output = request.output {
-            if dialect.unknown.contains("output_config") {
+            if dialect.unknown.contains("output_config") || !(request.tools.isEmpty || dialect.formatsLastAnswerOnly) {
                 system.append(output.order)
             } else {
                 body["output_config"] = ["format": ["type": "json_schema", "schema": output.json]]
@@ -104,31 +104,5 @@ struct AnthropicWire {
             case .tool(let name): ["type": "tool", "name": .string(name)]
             }
         return .object(members).adding(isParallel || choice == .none ? [:] : ["disable_parallel_tool_use": true])
-    }
-}
-
-/// The limits of a model, learned from its refusals.
-struct AnthropicDialect: Sendable {
-    /// Members of a request that it does not know, or refuses because it thinks.
-    private(set) var unknown: Set<String> = []
-    /// The most tokens that it can write.
-    private(set) var outputLimit: Int?
-
-    /// - Returns: whether another request may be accepted.
-    mutating func learn(status: Int, refusal: String) -> Bool {
-        guard status == 400 else { return false }
-        // max_tokens: 32000 > 8192, which is the maximum allowed number of output tokens for …
-        if let match = refusal.firstMatch(of: /max_tokens: \d+ > (\d+)/), let limit = Int(match.1), limit > 0,
-            limit < outputLimit ?? .max
-        {
-            outputLimit = limit
-            return true
-        }
-        let names = [
-            "output_config": ["output_config", "output format", "tructured output"], "cache_control": [],
-            "temperature": [],
-        ]
-        let refused = names.first { name, others in ([name] + others).contains { refusal.contains($0) } }
-        return refused.map { unknown.insert($0.key).inserted } ?? false
     }
 }

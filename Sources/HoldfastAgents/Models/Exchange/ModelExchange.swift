@@ -20,10 +20,11 @@ struct ModelExchange: Sendable {
 
     /// - Parameters:
     ///   - write: Makes the HTTP request of each try.
+    ///   - check: Corrects an answer by what is known of the server. Returns nil if it may have been cut.
     ///   - learn: Gets a refusal. Returns whether the next request differs, so that it may be accepted.
     func ask(
         _ request: ModelRequest, _ assembler: some AnswerAssembler, onText: (String) -> Void,
-        write: (ModelRequest) -> HTTPRequest,
+        write: (ModelRequest) -> HTTPRequest, check: (ModelResponse) -> ModelResponse?,
         learn: (_ status: Int, _ message: String) -> Bool
     ) async throws(ModelError) -> ModelResponse {
         var attempt = 1
@@ -31,11 +32,12 @@ struct ModelExchange: Sendable {
         var usage: TokenUsage = TokenUsage()
         while true {
             let failure: Failure
-            do {
-                let written: ModelResponse = try await once(write(request), assembler, attempt, onText)
-                var response: ModelResponse = WrittenCalls.found(in: WrittenThoughts.removed(from: written), request)
+            do throws(Failure) {
+                let sent: ModelResponse = try await once(write(request), assembler, attempt, onText)
                 // Useless answers are billed too.
-                usage += response.usage
+                usage += sent.usage
+                guard let written = check(sent) else { throw Failure(error: .endedEarly, isRetryable: true) }
+                var response: ModelResponse = WrittenCalls.found(in: WrittenThoughts.removed(from: written), request)
                 response.usage = usage
                 let isStrict: Bool = attempt == 1 && retry.attempts > 1
                 guard let reason = UselessAnswer.reason(response, to: request, isStrict: isStrict) else {

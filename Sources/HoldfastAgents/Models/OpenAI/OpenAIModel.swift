@@ -32,6 +32,7 @@ public struct OpenAIModel: Model {
     private let logger: Logger
     /// What was learned about the server at ``baseURL``.
     private let dialects = Learned<OpenAIDialect>()
+    private let ends: Learned<StreamEnds> = Learned()
 
     public static let defaultBaseURL = "https://api.openai.com/v1"
 
@@ -62,15 +63,16 @@ public struct OpenAIModel: Model {
             client: client, runtime: runtime, logger: logger, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
         var dialect = dialects[baseURL] ?? OpenAIDialect(baseURL: baseURL)
         var body = JSONValue.null
-        var assembler: OpenAIStreamAssembler = OpenAIStreamAssembler()
-        assembler.outputLimit =
-            (options["max_tokens"] ?? options["max_completion_tokens"])?.integer
-            ?? request.maxOutputTokens.map(Int64.init)
-        return try await exchange.ask(request, assembler, onText: onText) { request in
+        return try await exchange.ask(request, OpenAIStreamAssembler(), onText: onText) { request in
             body = OpenAIWire.body(request, model: name, streams: streams, dialect).adding(options)
             return .toModel(
                 baseURL, "/chat/completions", dialect.authorize(headers, apiKey), body, streams: streams,
                 silence: timeout)
+        } check: { response in
+            var known: StreamEnds = ends[baseURL] ?? .unknown
+            defer { ends[baseURL] = known }
+            return known.whole(response, canAskAgain: retry.attempts > 1)?
+                .cut(at: body["max_tokens"] ?? body["max_completion_tokens"])
         } learn: { status, message in
             guard dialect.learn(status: status, refusal: message, sent: body) else { return false }
             dialects[baseURL] = dialect

@@ -54,12 +54,14 @@ public struct OpenAIResponsesModel: Model {
         let dialect: OpenAIDialect = OpenAIDialect(baseURL: baseURL)
         let authorized = dialect.authorize(headers, apiKey)
         var unknown = learned[baseURL] ?? []
+        var body: JSONValue = .null
         return try await exchange.ask(request, ResponsesAnswer(model: name), onText: onText) { request in
             let wire = ResponsesWire(
                 model: name, streams: streams, unknown: unknown, formatsLastAnswerOnly: dialect.formatsLastAnswerOnly)
-            return .toModel(
-                baseURL, "/responses", authorized, wire.body(request).adding(options: options), streams: streams,
-                silence: timeout)
+            body = wire.body(request).adding(options: options)
+            return .toModel(baseURL, "/responses", authorized, body, streams: streams, silence: timeout)
+        } check: { response in
+            response.cut(at: body["max_output_tokens"], alsoText: true)
         } learn: { status, message in
             guard let name = ResponsesWire.refused(status, message), unknown.insert(name).inserted else { return false }
             learned[baseURL] = unknown

@@ -1,7 +1,5 @@
 /// Assembles a streamed chat completion from its deltas. A state machine without effects.
 struct OpenAIStreamAssembler: AnswerAssembler {
-    /// The most tokens that the request allows.
-    var outputLimit: Int64?
     private var text: String?
     private var refusal = ""
     private var thoughts: String = ""
@@ -61,10 +59,11 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         for name in ["reasoning_details", "thinking_blocks"] {
             if let fragments = echo[name]?.array { echo[name] = .array(ReasoningDetails.joined(fragments)) }
         }
-        // vLLM says `tool_calls` although the limit has cut a call, and completes its arguments with `{}`.
-        let finish: String? = finish == "tool_calls" && Int64(usage.output) == outputLimit ? "length" : finish
-        return try OpenAIAnswer.response(
+        var response: ModelResponse = try OpenAIAnswer.response(
             text: text, refusal: refusal, thoughts: thoughts, calls, echo: echo, finish: finish, usage: usage)
+        if finish == nil, !response.finishReason.isIncomplete { response.finishReason = .missing }
+        return response
     }
+
     func response(_ whole: [UInt8]) throws(ModelError) -> ModelResponse { try OpenAIAnswer.response(whole) }
 }

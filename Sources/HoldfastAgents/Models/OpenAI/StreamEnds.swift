@@ -1,0 +1,32 @@
+/// Whether a server gives the reason why its streams end, learned from its answers.
+///
+/// Gateways close a stream with `[DONE]` also when the model's server has cut it. Only the missing reason shows that,
+/// but a few servers never give one.
+enum StreamEnds: Sendable {
+    case unknown
+    case withoutReason
+    case withReason
+
+    /// - Parameter canAskAgain: Whether a first answer without a reason can be compared with a second one.
+    /// - Returns: the answer with a reason, or nil if it may have been cut.
+    mutating func whole(_ response: ModelResponse, canAskAgain: Bool) -> ModelResponse? {
+        guard response.finishReason == .missing else {
+            self = .withReason
+            return response
+        }
+        let isUsual: Bool = self == .withoutReason || self == .unknown && !canAskAgain
+        if self == .unknown { self = .withoutReason }
+        // A call that was cut after its name has `{}` here.
+        let endsWithCall: Bool =
+            response.calls.last.flatMap { try? JSONValue(text: $0.arguments) }?.object?.isEmpty == false
+        guard isUsual || endsWithCall else { return nil }
+        var response: ModelResponse = response
+        response.finishReason = response.calls.isEmpty ? .stop : .toolCalls
+        return response
+    }
+}
+
+extension ModelResponse.FinishReason {
+    /// A stream has ended without a reason. ``StreamEnds`` replaces it.
+    static let missing: Self = .other("")
+}
