@@ -42,7 +42,7 @@ public struct HTTPHeaders: Sendable, Hashable, ExpressibleByDictionaryLiteral {
 extension HTTPHeaders.Field {
     /// Why the field may not be sent, or nil. A CR, LF or NUL would let a value write headers of its own, and the
     /// body's framing is the client's to decide.
-    var refusal: String? {
+    package var refusal: String? {
         if name.isEmpty { return "the name is empty" }
         if !name.utf8.allSatisfy(Self.isToken) { return "the name has a character that is not allowed in one" }
         if value.utf8.contains(where: { ($0 < 0x20 && $0 != 0x09) || $0 == 0x7F }) {

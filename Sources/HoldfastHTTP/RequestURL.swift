@@ -20,11 +20,20 @@ struct RequestURL: Sendable {
         let scheme = Self.part(handle, CURLUPART_SCHEME) ?? ""
         guard scheme == "http" || scheme == "https" else { throw refuse("its scheme is \(scheme)") }
         guard let host = Self.part(handle, CURLUPART_HOST), !host.isEmpty else { throw refuse("it names no host") }
-        self.text = text
+        self.text = Self.encodingQuery(of: text)
         for secret in [CURLUPART_USER, CURLUPART_PASSWORD, CURLUPART_OPTIONS, CURLUPART_QUERY, CURLUPART_FRAGMENT] {
             curl_url_set(handle, secret, nil, 0)
         }
         printable = Self.part(handle, CURLUPART_URL) ?? "\(scheme)://\(host)"
+    }
+
+    /// libcurl encodes what is not ASCII in a path, but sends a query as it is.
+    private static func encodingQuery(of text: String) -> String {
+        guard let start = text.utf8.firstIndex(of: UInt8(ascii: "?")) else { return text }
+        let query: [UInt8] = text.utf8[start...].flatMap { byte in
+            byte < 0x80 ? [byte] : Array("%\(String(byte, radix: 16, uppercase: true))".utf8)
+        }
+        return String(decoding: text.utf8[..<start] + query, as: UTF8.self)
     }
 
     private static func part(_ handle: OpaquePointer, _ part: CURLUPart) -> String? {

@@ -216,4 +216,26 @@ import Testing
     @Test func aChoiceMayHaveAComma() throws {
         #expect(try problems("name: a\nmodel: openai:m\nanswer:\n  city:\n    enum:\n    - Paris, Texas\n") == [])
     }
+
+    @Test(arguments: [
+        ("job: billing send\n  queue: q", "job: "), ("job: a\n  queue: “mail”", "curly quotes"),
+        ("http: GET http://a/\n  headers:\n    X-Channel: #sales", "X-Channel: it has no value"),
+        ("http: GET http://a/\n  headers: {Reply To: a}", "headers.Reply To: "),
+    ])
+    func whatCanNeverWorkIsRefused(_ fields: String, _ expected: String) throws {
+        let found = try problems(
+            "name: a\nmodel: openai:m\ntools:\n- name: t\n  description: “T” does it.\n  \(fields)\n")
+        #expect(found.count == 1 && found[0].contains(expected), "\(found)")
+    }
+
+    @Test(arguments: [("temperature: 0,7", 1), ("temperature:0.7", 1), ("a: {b:1}", 1), ("stop: null", 0)])
+    func anOptionNeedsAValue(_ options: String, _ count: Int) throws {
+        #expect(try problems("name: a\nmodel: {name: m, options: {\(options)}}\n").count == count)
+    }
+
+    @Test func onlyProseKeepsTheLineFeedOfABlock() throws {
+        let node = try #require(try FileNode.parse("description: >\n  Money.\nenum:\n- >\n  EUR\n"))
+        var check = FormCheck()
+        #expect(check.value(node, ToolFormat.argument, "") == ["description": "Money.\n", "enum": ["EUR"]])
+    }
 }

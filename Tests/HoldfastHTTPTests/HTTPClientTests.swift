@@ -14,9 +14,9 @@ import Testing
             } _: { server in
                 try await withClient { client in
                     let response = try await client.send(
-                        HTTPRequest(method, server.url + "/a?b=c", headers: ["X-Mine": "é"], body: body))
+                        HTTPRequest(method, server.url + "/a?b=Köln", headers: ["X-Mine": "é"], body: body))
                     #expect(response.status == 201)
-                    #expect(response.headers["X-SEEN"] == "\(method.rawValue) /a?b=c é")
+                    #expect(response.headers["X-SEEN"] == "\(method.rawValue) /a?b=K%C3%B6ln é")
                     #expect(response.body == body ?? [])
                 }
             }

@@ -73,6 +73,11 @@ extension FileReview {
                 note(node, place, [tool.jobs == nil ? "queue" : "jobs"], "\(error)")
             }
         }
+        if let function = tool.job {
+            do { _ = try JobPayload(function: function, argumentsJSON: []) } catch {
+                note(node, place, ["job"], error.message)
+            }
+        }
         if let agent = tool.agent, AgentFile.isPath(agent) { tool.described = described(agent, node, place) }
         return tool
     }
@@ -209,6 +214,9 @@ extension FileReview {
         let lowered = name.lowercased()
         if ["idempotency-key", "fencing-token", "content-length", "transfer-encoding", "host"].contains(lowered) {
             return note(node, place, ["headers", name], "Holdfast sets this header itself; leave it out")
+        }
+        if let reason = HTTPHeaders.Field(name: name, value: value).refusal {
+            return note(node, place, ["headers", name], reason)
         }
         do {
             let template = try Template(value)

@@ -5,11 +5,11 @@ enum AgentFormat {
     static let file = Form.record(
         Form.Record([
             .required("name", .text, "The agent's name, 1 to 64 of a-z, A-Z, 0-9, _ and -."),
-            Form.Field("description", .text, "What the agent does, for other agents that may ask it."),
+            Form.Field("description", .prose, "What the agent does, for other agents that may ask it."),
             .required(
                 "model", .either(.text, or: model),
                 "openai:NAME for chat completions, openai-responses:NAME, anthropic:NAME, or scripted:FILE."),
-            Form.Field("instructions", .text, "What the model is told before everything else."),
+            Form.Field("instructions", .prose, "What the model is told before everything else."),
             Form.Field("tools", .list(.kinds(ToolFormat.kinds)), "What the model may do."),
             Form.Field("limits", limits, "The bounds of a run."),
             Form.Field("price", price, "What the model costs for a million tokens, for the limit 'cost'."),

@@ -4,7 +4,7 @@ extension Form {
     /// The form as JSON Schema, for editors.
     var schema: JSONValue {
         switch self {
-        case .text: ["type": ["string", "number", "boolean"]]
+        case .text, .prose: ["type": ["string", "number", "boolean"]]
         case .integer(let range):
             ["type": "integer", "minimum": .integer(range.lowerBound), "maximum": .integer(range.upperBound)]
         case .number(let range):

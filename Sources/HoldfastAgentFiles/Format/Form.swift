@@ -3,7 +3,10 @@ import HoldfastAgents
 /// What may stand in a place of an agent file. The check of a file, its messages and the schema for editors all follow
 /// from it.
 indirect enum Form: Sendable {
+    /// A name, an address or the like.
     case text
+    /// A text for a model or for people, which stays exactly as it is written.
+    case prose
     case integer(ClosedRange<Int64>)
     case number(ClosedRange<Double>)
     case boolean
@@ -59,7 +62,7 @@ extension Form {
     /// What is expected, for a message.
     var expectation: String {
         switch self {
-        case .text: "a text"
+        case .text, .prose: "a text"
         case .integer(let range): "a whole number from \(range.lowerBound) to \(range.upperBound)"
         case .number(let range): "a number from \(range.lowerBound) to \(range.upperBound)"
         case .boolean: "true or false"

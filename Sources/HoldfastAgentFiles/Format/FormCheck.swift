@@ -8,7 +8,14 @@ struct FormCheck {
     /// - Returns: nil if the value is of no use.
     mutating func value(_ node: FileNode, _ form: Form, _ place: String) -> JSONValue? {
         switch (form, node.content) {
-        case (.text, .scalar(let text, _)): return .string(text)
+        case (.prose, .scalar(let text, _)): return .string(text)
+        case (.text, .scalar(var text, let isPlain)):
+            if isPlain, "“”„‘’".contains(text.first ?? " ") {
+                note(node, place, "\(text) has curly quotes, which would be a part of the text; use straight ones")
+            }
+            // YAML's `>` and `|` keep the line feed at the end.
+            while text.last == "\n" { text.removeLast() }
+            return .string(text)
         case (.integer(let range), .scalar(let text, _)):
             if let number = Int64(text.replacing("_", with: "")), range.contains(number) { return .integer(number) }
         case (.number(let range), .scalar(let text, _)):
@@ -29,18 +36,31 @@ struct FormCheck {
             return value(node, form, place).map { .array([$0]) }
         case (.map(let form), .mapping(let members)):
             var values: [String: JSONValue] = [:]
-            for member in members { values[member.name] = value(member.value, form, Self.join(place, member.name)) }
+            for member in members { values[member.name] = value(of: member, form, place) }
             return .object(values)
         case (.record(let record), .mapping(let members)): return fields(node, members, record, place)
         case (.kinds(let kinds), .mapping(let members)): return kind(node, members, kinds, place)
         case (.either(let form, _), .scalar): return value(node, form, place)
         case (.either(_, let form), _): return value(node, form, place)
         case (.named(_, let form), _): return value(node, form(), place)
+        case (.anything, .mapping): return value(node, .map(.anything), place)
         case (.anything, _): return Self.json(node)
         default: break
         }
         note(node, place, "\(form.expectation) is expected\(Self.excerpt(node))")
         return nil
+    }
+
+    /// Nothing, `null` and `~` are no texts. Somebody has probably commented the value out.
+    private mutating func value(of member: FileNode.Member, _ form: Form, _ place: String) -> JSONValue? {
+        let path: String = Self.join(place, member.name)
+        let value: JSONValue? = value(member.value, form, path)
+        if case .scalar(let text, _) = member.value.content, Self.json(member.value) == .null, let value,
+            (value[0] ?? value).string != nil || text.isEmpty
+        {
+            note(member.value, path, "it has no value; give one, or remove the field")
+        }
+        return value
     }
 
     /// A wrong name in a list often fails silently: an approval rule never matches, or another lock is taken.
@@ -52,8 +72,6 @@ struct FormCheck {
             || !isAlone && (place.hasSuffix(".load") || place.hasSuffix(".enum") && !place.contains(".approve."))
         if text.isEmpty, !isAlone {
             note(node, place, "an element has no value; give one, or remove it")
-        } else if "“”„‘’".contains(text.first ?? " ") {
-            note(node, place, "\(text) has curly quotes, which would be a part of the text; use straight ones")
         } else if text.contains(","), !mayHaveComma {
             let several: String = isAlone ? "write a list as [\(text)]" : "give each its own line"
             note(node, place, "put '\(text)' in quotes if it is one text; if it is several, \(several)")
@@ -72,14 +90,7 @@ struct FormCheck {
                     FileProblem(line: member.line, place: path, message: "there is no such field; \(advice)"))
                 continue
             }
-            let value: JSONValue? = value(member.value, field.form, path)
-            values[member.name] = value
-            // Nothing, `null` and `~` are no texts. Somebody has probably commented the value out.
-            if case .scalar = member.value.content, Self.json(member.value) == .null,
-                (value?[0] ?? value)?.string != nil
-            {
-                note(member.value, path, "it has no value; give one, or remove the field")
-            }
+            values[member.name] = value(of: member, field.form, place)
         }
         for field in record.fields where field.isRequired && !members.contains(where: { $0.name == field.name }) {
             note(node, place, "'\(field.name)' is missing: \(field.summary)")

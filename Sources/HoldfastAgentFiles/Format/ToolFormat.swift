@@ -75,7 +75,7 @@ enum ToolFormat {
 
     private static let named = [
         Form.Field.required("name", .text, "What the model calls it, 1 to 64 of a-z, A-Z, 0-9, _ and -."),
-        .required("description", .text, "Tells the model what it does and when to use it."),
+        .required("description", .prose, "Tells the model what it does and when to use it."),
         Form.Field(
             "approve", .either(.choice(["always", "never"]), or: .map(anyArgument)),
             "Which calls need a person's permission: always, never, or those whose arguments fit all of these."),
@@ -121,7 +121,7 @@ enum ToolFormat {
     private static let fields: Form = .record(
         Form.Record([
             Form.Field("type", .choice(types), "Its type; string if not given."),
-            Form.Field("description", .text, "For the model."),
+            Form.Field("description", .prose, "For the model."),
             Form.Field("optional", .boolean, "Whether it may be left out."),
             Form.Field("default", .anything, "Its value if it is left out."),
             Form.Field("enum", .list(.text), "The only texts that it may be."),

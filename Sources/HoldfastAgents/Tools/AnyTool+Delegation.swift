@@ -20,7 +20,12 @@ extension AnyTool {
             var options = options
             options.id = id
             options.resultTTL = options.resultTTL ?? .span(.seconds(7 * 86_400))
-            let payload = try JobPayload(function: function, argumentsJSON: [], keywordsJSON: call.text)
+            let payload: JobPayload
+            do throws(JobsError) {
+                payload = try JobPayload(function: function, argumentsJSON: [], keywordsJSON: call.text)
+            } catch {
+                throw ToolError.refused(error.message)
+            }
             _ = try await queue.enqueueOnce(NewJob(payload, options: options))
             throw ToolWait.job(id, queue: queue.name)
         }
