@@ -11,6 +11,8 @@ public struct JobGroup: Sendable {
     public let keys: RQKeys
 
     private static let page = 1000
+    /// How many jobs a wait looks at each time.
+    private static let watched: Int = 100
 
     public init(_ name: GroupName, client: RedisClient, keys: RQKeys = .standard) {
         self.name = name
@@ -37,23 +39,41 @@ public struct JobGroup: Sendable {
         let deadline = runtime.now.advanced(by: patience)
         while true {
             let (status, members) = try await look(until: deadline)
-            guard let live = members.first(where: { !$0.1.isFinal })?.0 else { return status }
-            let rest = runtime.now.duration(to: deadline)
-            guard rest > .zero else {
+            if status.live == 0 { return status }
+            guard runtime.now < deadline else {
                 throw JobsError(.timedOut, "\(status.live) jobs of the group \(name) are still live after \(patience)")
             }
-            do {
-                // Waits a second at most, because a job that is canceled ends without a result.
+            // The whole group is read again only when these have ended, so the work does not grow with the wait.
+            let live: [JobID] = members.filter { !$0.1.isFinal }.map(\.0)
+            for start in stride(from: 0, to: live.count, by: Self.watched) {
+                try await wait(for: Array(live[start...].prefix(Self.watched)), until: deadline)
+            }
+        }
+    }
+
+    /// Returns when none of the jobs is live, or at the deadline.
+    private func wait(for ids: [JobID], until deadline: Instant) async throws(JobsError) {
+        let runtime: any Runtime = client.runtime
+        var live: [JobID] = ids
+        while runtime.now < deadline {
+            // Waits a second at most, because a job that is canceled ends without a result.
+            let span: Duration = min(runtime.now.duration(to: deadline), .seconds(1))
+            do throws(JobsError) {
+                live = try await JobsError.wrapping { [live] () async throws(RedisError) in try await states(live) }
+                    .filter { !$0.1.isFinal }.map(\.0)
+                guard let first = live.first else { return }
                 _ = try await Queue(QueueName(unchecked: "any"), client: client, keys: keys)
-                    .wait(for: live, patience: min(rest, .seconds(1)))
-                // A job that repeats has a result but is still live.
-                try await pause(runtime, .milliseconds(50))
+                    .wait(for: first, patience: span)
             } catch  where error.code == .wrongState {
                 // The job waits for one that has failed. That one can still be requeued.
-                try await pause(runtime, min(rest, .seconds(1)))
-            } catch  where error.code == .timedOut || error.code == .noSuchJob || error.redis?.isPassing == true {
-                continue
+                try await pause(runtime, span)
+            } catch {
+                guard error.code == .timedOut || error.code == .noSuchJob || error.redis?.isPassing == true else {
+                    throw error
+                }
             }
+            // A job that repeats has a result but is still live.
+            try await pause(runtime, .milliseconds(50))
         }
     }
 

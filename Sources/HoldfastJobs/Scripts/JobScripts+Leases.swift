@@ -25,7 +25,10 @@ extension JobScripts {
             local function renew(queue, job, execution, claimed)
               local member = job .. ':' .. execution
               local mine = call('ZSCORE', P .. ':wip:' .. queue, member)
-              if not mine then return 0 end
+              if not mine then
+                call('SREM', P .. ':claims:' .. worker, member)
+                return 0
+              end
               if call('EXISTS', P .. ':job:' .. job) == 0 then
                 release(queue, job, execution, worker)
                 return 0
@@ -75,7 +78,7 @@ extension JobScripts {
     static let repair = RedisScript(
         name: "repair",
         Lua.prelude + Lua.lenient + Lua.attempt + Lua.runs + Lua.release + Lua.push + Lua.retain + Lua.span
-            + Lua.record + Lua.wake + Lua.follow + Lua.prune + Lua.fail + Lua.unix + """
+            + Lua.record + Lua.wake + Lua.follow + Lua.prune + Lua.fail + Lua.unix + Lua.strayed + """
                 forgive()
                 local left, tolerance, reason, out = tonumber(ARGV[2]), tonumber(ARGV[3]), ARGV[4], { '', 0 }
                 local old = \(maximumExpired)
@@ -97,7 +100,7 @@ extension JobScripts {
                   if started == '' then started = unix(field(hash, 'started_at')) end
                   release(queue, job, execution, worker)
                   local what, crashes = 'dropped', 0
-                  if field(hash, 'status') == 'started' and not runs(job, queue) then
+                  if unfinished(job, queue) and not runs(job, queue) then
                     crashes = call('HINCRBY', hash, 'hf_crashes', 1) or (call('HSET', hash, 'hf_crashes', 1) and 1)
                     if crashes >= tolerance then
                       fail(queue, job, worker, execution, started, reason)
@@ -126,8 +129,9 @@ extension JobScripts {
                   end
                 end
                 forget(P .. ':workers')
-                for at = 5, #ARGV do
-                  local queue = ARGV[at]
+                for turn = 5, #ARGV do
+                  -- Calls begin at different queues, so that a backlog in one holds no other up.
+                  local queue = ARGV[5 + (turn + USEC) % (#ARGV - 4)]
                   forget(P .. ':workers:' .. queue)
                   for _, registry in ipairs(call('LLEN', P .. ':queue:' .. queue) and { 'lease', 'wip' } or {}) do
                     local late = call('ZRANGEBYSCORE', P .. ':' .. registry .. ':' .. queue, '-inf', NOW,

@@ -11,6 +11,9 @@ extension JobScripts {
     /// When the dependencies of a job are met, RQ moves it to `rq:ready:<queue>`, and then into its queue. If the
     /// worker dies between the two steps, RQ's maintenance does the second one, and so does this script.
     ///
+    /// Scheduled jobs are left to Python's scheduler while it has the queue's lock. It reads them and enqueues them in
+    /// two steps, so a job that this script moved in between would run twice.
+    ///
     /// Atomic, so two workers never enqueue a job twice. A job that is no longer in the right state only loses its
     /// entry. If a queue's key has the wrong type, its jobs stay scheduled until it can take jobs again.
     static let promote = RedisScript(
@@ -20,7 +23,11 @@ extension JobScripts {
             local moved, left = 0, tonumber(ARGV[2])
             local function move(queue, registry, from)
               local key = P .. ':' .. registry .. ':' .. queue
-              for _, job in ipairs(call('ZRANGEBYSCORE', key, '-inf', NOW, 'LIMIT', 0, left) or {}) do
+              local due = call('ZRANGEBYSCORE', key, '-inf', NOW, 'LIMIT', 0, left) or {}
+              if #due > 0 and from == 'scheduled' and call('EXISTS', P .. ':scheduler-lock:' .. queue) == 1 then
+                return
+              end
+              for _, job in ipairs(due) do
                 left = left - (call('ZREM', key, job) or 0)
                 local hash = P .. ':job:' .. job
                 if field(hash, 'status') == from then
@@ -31,10 +38,12 @@ extension JobScripts {
                 end
               end
             end
-            for at = 3, #ARGV do
-              if left > 0 and call('LLEN', P .. ':queue:' .. ARGV[at]) then
-                move(ARGV[at], 'scheduled', 'scheduled')
-                if left > 0 then move(ARGV[at], 'ready', 'ready_to_enqueue') end
+            for turn = 3, #ARGV do
+              -- Calls begin at different queues, so that a backlog in one holds no other up.
+              local queue = ARGV[3 + (turn + USEC) % (#ARGV - 2)]
+              if left > 0 and call('LLEN', P .. ':queue:' .. queue) then
+                move(queue, 'scheduled', 'scheduled')
+                if left > 0 then move(queue, 'ready', 'ready_to_enqueue') end
               end
             end
             return { trouble, moved, left > 0 and 0 or 1 }

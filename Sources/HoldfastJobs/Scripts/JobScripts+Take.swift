@@ -29,16 +29,17 @@ extension JobScripts {
     ///
     /// A job waits if its status is queued, created or missing (a minimal record written by hand). It also waits if its
     /// status is `started` but no execution is registered, and if it has ended but has not been started since it was
-    /// enqueued: Python leaves such a record if it enqueues a job again while it runs. All other ids were taken before
-    /// through another entry of the list, or were canceled. A call ends after it has skipped 1000 such ids, or when its
-    /// jobs carry ``maximumTakenBytes``, because the worker must hold the whole reply in memory.
+    /// enqueued: Python leaves such a record if it enqueues a job again while it runs. It waits too if it has
+    /// ``Lua/strayed``. All other ids were taken before through another entry of the list, or were canceled. A call
+    /// ends after it has skipped 1000 such ids, or when its jobs carry ``maximumTakenBytes``, because the worker must
+    /// hold the whole reply in memory.
     ///
     /// RQ's records of the execution (`rq:execution:…`, `rq:executions:…`, `rq:worker:…:executions`) are created by the
     /// first renewal, because most jobs end before it. Until then two records of Holdfast's own name the execution: the
     /// job's field `hf_execution` and the worker's `rq:claims:…`.
     static let take = RedisScript(
         name: "take", minimumVersion: minimumVersion, feature: feature,
-        Lua.prelude + Lua.lenient + Lua.span + Lua.runs + """
+        Lua.prelude + Lua.lenient + Lua.span + Lua.runs + Lua.strayed + """
             local worker, lease, margin, want = ARGV[2], tonumber(ARGV[3]) / 1000, tonumber(ARGV[4]), tonumber(ARGV[5])
             local closed, pauses = {}, { P .. ':suspended' }
             for at = 10, #ARGV do pauses[at - 8] = P .. ':paused:' .. ARGV[at] end
@@ -64,7 +65,7 @@ extension JobScripts {
             local function waits(queue, job, status)
               if status == 'queued' or status == 'created' or not status then return true end
               if ended[status] then return field(records .. job, 'started_at') == '' end
-              return status == 'started' and not runs(job, queue)
+              return (status == 'started' or strayed(job, queue, status)) and not runs(job, queue)
             end
             local function look(queue, job)
               if seen[job] or not string.find(job, '^%C+$') then return nil end
@@ -199,7 +200,7 @@ extension JobScripts {
     /// cannot take a job back, the job waits until its lease has expired.
     static let returnLostTakes = RedisScript(
         name: "returnLostTakes",
-        Lua.prelude + Lua.lenient + Lua.release + Lua.push + """
+        Lua.prelude + Lua.lenient + Lua.release + Lua.push + Lua.strayed + """
             local worker, lost, returned = ARGV[2], {}, 0
             forgive()
             for at = 3, #ARGV do lost[ARGV[at]] = true end
@@ -211,7 +212,7 @@ extension JobScripts {
                   and call('LLEN', P .. ':queue:' .. queue)
                 then
                   release(queue, job, execution, worker)
-                  if field(P .. ':job:' .. job, 'status') == 'started' then push(queue, job, true) end
+                  if unfinished(job, queue) then push(queue, job, true) end
                   returned = returned + 1
                 end
                 call('SREM', P .. ':claims:' .. worker, member)

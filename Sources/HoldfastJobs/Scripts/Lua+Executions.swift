@@ -18,6 +18,31 @@ extension Lua {
 
         """
 
+    /// Python's `job.save()` writes the status that its object last saw, so a record can say that a job waits in a
+    /// place that it has left.
+    /// - `strayed(job, queue, status)`: whether that is so. It searches only the ends of a long queue: a second entry
+    ///   does no harm, because ``JobScripts/take`` skips it.
+    /// - `unfinished(job, queue)`: whether a job whose execution has ended without an outcome must run again.
+    static let strayed = """
+        local function strayed(job, queue, status)
+          local hash = P .. ':job:' .. job
+          local origin = field(hash, 'origin')
+          if origin ~= '' then queue = origin end
+          local place = status == 'scheduled' and 'scheduled:' .. queue or status == 'deferred' and 'deferred:' .. queue
+            or status == 'ready_to_enqueue' and 'ready:' .. queue
+            or status == 'rate_limited' and 'rl:' .. field(hash, 'rate_limit_key') .. ':rate_limited'
+          if place then return not call('ZSCORE', P .. ':' .. place, job) end
+          local list = P .. ':queue:' .. queue
+          return status == 'queued' and not call('LPOS', list, job, 'MAXLEN', 1000)
+            and not call('LPOS', list, job, 'RANK', -1, 'MAXLEN', 1000)
+        end
+        local function unfinished(job, queue)
+          local status = field(P .. ':job:' .. job, 'status')
+          return status == 'started' or strayed(job, queue, status)
+        end
+
+        """
+
     /// `release(queue, job, execution, worker)` removes all records of an execution. The job is then in no registry.
     package static let release = """
         local function release(queue, job, execution, worker)

@@ -7,6 +7,8 @@ extension Lua {
     static let outcome = """
         local alone, finished, dropped, marks, failures = false, {}, {}, {}, 0
         local function past(job, execution)
+          -- A repair does not know the worker if Python has overwritten the job's record.
+          lenient('SREM', P .. ':claims:' .. worker, job .. ':' .. execution)
           -- A broken record must not end the script: the other outcomes would be lost.
           local known = lenient('HMGET', P .. ':job:' .. job, 'hf_completed_by', 'status') or {}
           if known[1] == execution then return known[2] == 'stopped' and 'stopped' or 'repeated' end
@@ -15,7 +17,7 @@ extension Lua {
         end
         local function back(queue, job, begun)
           local hash = P .. ':job:' .. job
-          if field(hash, 'status') == 'started' then push(queue, job, true) end
+          if unfinished(job, queue) then push(queue, job, true) end
           if begun == '0' then call('HINCRBY', hash, 'hf_executions', -1) end
           return 'returned'
         end

@@ -86,6 +86,7 @@ extension Lua {
                 ends[2 * n - 1], ends[2 * n] = score, job
               end
               if keep == '0' then
+                for place = section.first, section.last, 4 do hashes[#hashes + 1] = results .. ARGV[place] end
                 call('DEL', unpack(hashes))
                 remember(section.members)
               else

@@ -21,6 +21,7 @@ extension Lua {
           if plain == 0 and alone then
             mark(job, execution)
             dropped[#dropped + 1] = hash
+            dropped[#dropped + 1] = P .. ':results:' .. job
             return 'finished'
           end
           call('HSET', hash, 'status', 'finished', 'ended_at', ISO, 'hf_completed_by', execution)
@@ -30,6 +31,8 @@ extension Lua {
           end
           if keep == 0 then
             mark(job, execution)
+            -- An earlier failure would pass for the job's outcome.
+            call('UNLINK', P .. ':results:' .. job)
           elseif value == '' then
             record(job, keep, 'type', '1', 'worker_name', ARGV[2], 'execution_id', execution,
               'execution_started_at', started, 'execution_ended_at', STAMP)

@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastRuntime
 
 extension JobPayload {
     /// The arguments of a call, as the JSON text that the producer wrote. Numbers are not rounded.
@@ -16,6 +17,9 @@ extension JobPayload {
         guard let whole = try? JSONSerialization.jsonObject(with: Data(json)) as? [Any], whole.count == 4,
             whole[2] is [Any], whole[3] is [String: Any], let parts = JSONParts.elements(json[...]), parts.count == 4
         else {
+            do throws(TextError) { try JSONSyntax.check(String(decoding: json, as: UTF8.self)) } catch {
+                throw JobsError(.unreadable, "the job's data cannot be read as JSON: \(error)")
+            }
             throw JobsError(.unreadable, "the job's data is not RQ's [function, null, arguments, keywords] in JSON")
         }
         return Call(arguments: Array(parts[2]), keywords: Array(parts[3]))

@@ -181,7 +181,10 @@ import Testing
             #expect(try await queue.counts().failed == 1100)
             try await redis.client.send(RedisCommand("DEL", RedisArgument("rq:job:\(ids[7])")))
             let administration = JobAdministration(redis.client)
+            try await redis.client.send(RedisCommand("CONFIG", "RESETSTAT"))
             let tally = try await administration.requeueFailed(queue.name)
+            // In pieces, between which other clients are served.
+            #expect(try await redis.text("INFO", "commandstats")?.contains(/cmdstat_evalsha:calls=1[1-3],/) == true)
             #expect(tally.requeued == 1099 && tally.vanished == 1)
             #expect(Set(try await queue.waiting(limit: 2000)) == Set(ids).subtracting([ids[7]]))
             #expect(try await queue.counts().failed == 0)

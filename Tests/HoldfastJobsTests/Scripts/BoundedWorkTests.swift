@@ -161,6 +161,36 @@ import Testing
         }
     }
 
+    /// A call begins at either queue, so 40 calls that all begin at the first are as good as impossible.
+    @Test func aBacklogOfDueJobsHoldsNoOtherQueueUp() async throws {
+        try await withRedis { redis in
+            for (name, count) in [("bulk", 41), ("mail", 1)] {
+                let due = try (0..<count).map { try NewJob("f", $0, options: [.delay(.seconds(600))]) }
+                for id in try await redis.queue(name).enqueue(due) {
+                    _ = try await redis.text("ZADD", RedisArgument("rq:scheduled:\(name)"), "1", RedisArgument(id.text))
+                }
+            }
+            for _ in 0..<40 {
+                _ = try await redis.client.run(JobScripts.promote, keys: [], arguments: ["rq", 1, "bulk", "mail"])
+            }
+            #expect(try await redis.queue("mail").counts().queued == 1)
+        }
+    }
+
+    @Test func aWaitForAGroupDoesNotReadAllOfItAgainAndAgain() async throws {
+        try await withRedis { redis in
+            let group = JobGroup(try GroupName("g"), client: redis.client)
+            _ = try await redis.queue("q").enqueue(
+                (0..<2000).map { try NewJob("f", $0, options: [.group(group.name)]) })
+            let once = try await redis.commands { _ = try await group.status() }
+            let waiting = try await redis.commands {
+                await #expect(throws: JobsError.self) { try await group.wait(patience: .seconds(3)) }
+            }
+            // Once at the start, and once for the message.
+            #expect(waiting < 3 * once)
+        }
+    }
+
     @Test func aWorkerThatEndsInOrderLeavesNoDependentsAside() async throws {
         try await withRedis { redis in
             let (_, queue) = try await family(redis)

@@ -112,6 +112,20 @@ import Testing
         }
     }
 
+    /// A callback makes the job take the long way through the script.
+    @Test(arguments: [false, true]) func aSuccessThatIsNotKeptLeavesNoEarlierFailure(isTold: Bool) async throws {
+        try await withRedis { redis in
+            let gone = JobOption.resultTTL(.span(.zero))
+            let options: JobOptions = isTold ? [gone, .onSuccess("told")] : [gone]
+            let id = try await redis.queue("q").enqueue("f", options: options)
+            let results = RedisArgument("rq:results:\(id)")
+            _ = try await redis.text("XADD", results, "*", "type", "2")
+            let taken = try await redis.take(from: "q", lease: .seconds(60))
+            #expect(try await redis.complete(taken.map { ($0, .success(nil)) }) == ["finished"])
+            #expect(try await redis.text("EXISTS", results) == "0")
+        }
+    }
+
     @Test func resultsThatAreNotKeptCostTheBatchAlone() async throws {
         try await withRedis { redis in
             let options = JobOptions(resultTTL: .span(.zero))

@@ -1,0 +1,75 @@
+import HoldfastRedis
+import Testing
+
+@testable import HoldfastJobs
+
+/// What Python's producers and schedulers write while Holdfast's workers use the same jobs.
+@Suite(.timeLimit(.minutes(1))) struct SharedWithPythonTests {
+    private static let waiting = ["queued", "scheduled", "deferred", "rate_limited", "ready_to_enqueue"]
+
+    /// As `job.save()` does with an object that was made before the job moved on.
+    private func save(_ id: JobID, _ status: String, _ redis: Fixture) async throws {
+        _ = try await redis.text(
+            "HSET", RedisArgument("rq:job:\(id)"), "status", RedisArgument(status), "started_at", "", "worker_name", "")
+    }
+
+    @Test(arguments: waiting, [true, false]) func anOldStatusLosesNoRunningJob(_ status: String, crashes: Bool)
+        async throws
+    {
+        try await withRedis { redis in
+            let id = try await redis.queue("q").enqueue("f")
+            let taken = try await redis.take(from: "q", lease: crashes ? .zero : .seconds(60))
+            try await save(id, status, redis)
+            if crashes { #expect(try await redis.repair("q").count == 1) }
+            let verdicts = try await redis.complete([(taken[0], .unfinished(begun: true))])
+            #expect(verdicts == [crashes ? "stale" : "returned"])
+            #expect(try await redis.take(from: "q", lease: .seconds(60)).map(\.job) == [id])
+        }
+    }
+
+    @Test(arguments: waiting) func anOldStatusLosesNoQueuedJob(_ status: String) async throws {
+        try await withRedis { redis in
+            let id = try await redis.queue("q").enqueue("f")
+            try await save(id, status, redis)
+            #expect(try await redis.take(from: "q", lease: .seconds(60)).map(\.job) == [id])
+        }
+    }
+
+    @Test(arguments: ["queued", "scheduled"]) func aJobThatReallyWaitsAgainStaysWhereItIs(_ status: String) async throws
+    {
+        try await withRedis { redis in
+            let id = try await redis.queue("q").enqueue("f")
+            let taken = try await redis.take(from: "q", lease: .seconds(60))
+            try await save(id, status, redis)
+            _ =
+                status == "queued"
+                ? try await redis.text("RPUSH", "rq:queue:q", RedisArgument(id.text))
+                : try await redis.text("ZADD", "rq:scheduled:q", "9999999999", RedisArgument(id.text))
+            _ = try await redis.complete([(taken[0], .unfinished(begun: true))])
+            #expect(try await redis.text("LLEN", "rq:queue:q") == (status == "queued" ? "1" : "0"))
+        }
+    }
+
+    @Test func dueJobsAreLeftToASchedulerThatHasTheLock() async throws {
+        try await withRedis { redis in
+            let id = try await redis.queue("q").enqueue("f", options: [.delay(.seconds(600))])
+            _ = try await redis.text("ZADD", "rq:scheduled:q", "1", RedisArgument(id.text))
+            _ = try await redis.text("SET", "rq:scheduler-lock:q", "python", "EX", "61")
+            #expect(try await redis.promote("q") == 0)
+            _ = try await redis.text("DEL", "rq:scheduler-lock:q")
+            #expect(try await redis.promote("q") == 1)
+        }
+    }
+
+    @Test func anIntegerThatIsTooLargeIsNamed() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let id = try await queue.enqueue("f")
+            let data = #"["f", null, [\#(String(repeating: "9", count: 700))], {}]"#
+            _ = try await redis.text("HSET", RedisArgument("rq:job:\(id)"), "data", RedisArgument(data))
+            let record = try #require(try await queue.fetch(id))
+            let error = #expect(throws: JobsError.self) { try record.payload().call() }
+            #expect(error?.message.contains("a number beyond 1.8e308") == true)
+        }
+    }
+}
