@@ -1,7 +1,7 @@
 /// What a server reports about itself when a connection is made.
 public struct ServerInfo: Sendable, Hashable {
     /// The incarnation of the server process: 40 hexadecimal digits, new at every start. A lock node with a new
-    /// incarnation may have forgotten its promises. Empty if the user may not call INFO.
+    /// incarnation may have forgotten its promises. Empty if the server does not tell it.
     public var runID: String
     /// The version of Redis, or of a compatible server, such as `7.0.15`. Empty if the server does not tell it.
     public var version: String
@@ -12,10 +12,14 @@ public struct ServerInfo: Sendable, Hashable {
 
     /// Parses the reply to `INFO server`; nil if it contains no run id.
     public init?(info text: String) {
-        let fields = Self.fields(of: text)
-        guard let runID = fields["run_id"], !runID.isEmpty, let version = fields["redis_version"], !version.isEmpty
-        else { return nil }
-        self.runID = runID
+        self.init(fields: Self.fields(of: text))
+        if runID.isEmpty { return nil }
+    }
+
+    /// Nil without a version. Some compatible servers have no run id, which only lock nodes need.
+    init?(fields: [String: String]) {
+        guard let version = fields["redis_version"], !version.isEmpty else { return nil }
+        runID = fields["run_id"] ?? ""
         self.version = version
         uptime = .seconds(fields["uptime_in_seconds"].flatMap { Int64($0) } ?? 0)
         // Valkey 8 and later call it `server_mode`.

@@ -176,6 +176,9 @@ import Testing
                 export HOLDFAST_NODES="redis://locks:PASSWORD@${url#*//}"
                 "$HF" cluster init >&2; "$HF" lock a -- echo locked
                 "$HF" enqueue q holdfast.echo 7 --id a; "$HF" worker q --burst --quiet; "$HF" job wait a; "$HF" info >&2
+                echo '{"turns": [{"calls": [{"tool": "accounts"}]}, {"say": "Done."}]}' >'\(cluster.directory)/script'
+                "$HF" agent run --model 'scripted:\(cluster.directory)/script' go >&2
+                redis-cli acl log | grep -A1 -x object | grep : || true
                 """, cluster)
             #expect(outcome.output == "OK\nOK\nlocked\na\n7\n" && outcome.status == .exited(0), "\(outcome)")
         }

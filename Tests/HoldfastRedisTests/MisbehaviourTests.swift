@@ -100,7 +100,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("-NOAUTH Authentication required.\r\n", "requires a password"), ("$5\r\nhello\r\n", "run_id"),
+        ("-NOAUTH Authentication required.\r\n", "requires a password"), ("$5\r\nhello\r\n", "redis_version"),
         ("-DENIED Redis is running in protected mode\r\n", "INFO was refused"),
         ("HTTP/1.1 400 Bad Request\r\n\r\n", "not a Redis reply"),
     ])

@@ -132,7 +132,7 @@ import Testing
 
     @Test func refusalsSaySo() {
         #expect(verdict([.error("NOAUTH Authentication required.")])?.message.contains("requires a password") == true)
-        #expect(verdict([.bytes(Array("hello".utf8))])?.message.contains("run_id") == true)
+        #expect(verdict([.bytes(Array("hello".utf8))])?.message.contains("redis_version") == true)
         #expect(verdict([.integer(1)])?.code == .handshakeRefused)
         #expect(verdict([.bytes(Array(ImpostorServer.infoText.utf8))]) == nil)
     }
@@ -187,6 +187,13 @@ import Testing
         for reply in [RedisReply.error("NOPERM"), .status("d1")] { _ = handshake.receive(reply) }
         let verdict = handshake.receive(.array(["server", "redis", "version", "6.0.16"].map { .status($0) }))
         #expect("\(verdict)".contains("has version 6.0.16"))
+    }
+
+    @Test(arguments: [false, true]) func onlyLockNodesNeedARunID(_ isNeeded: Bool) {
+        let script = RedisScript(name: "a", needsRunID: isNeeded, "return 1")
+        var handshake = Handshake(RedisConfiguration(address: .unix(path: "/x")), scripts: [script])
+        _ = handshake.receive(.status("redis_version:7.4.0\r\n"))
+        #expect("\(handshake.receive(.status("d1")))".contains(isNeeded ? "has no run_id" : "ready("))
     }
 
     @Test func valkeysModeIsKnown() {

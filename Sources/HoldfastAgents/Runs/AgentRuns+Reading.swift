@@ -101,17 +101,27 @@ extension AgentRuns {
                     continue
                 }
             }
-            while true {
-                let entries = try await entries(of: run, after: last, limit: 100)
-                for entry in entries {
-                    last = entry.number
-                    guard try await body(entry) else { return }
-                    if case .finished = entry.event, try await info(run)?.status.isOver != false { return }
-                }
-                if entries.count < 100 { break }
-            }
+            guard try await pass(run, after: &last, to: body) else { return }
         }
         try Task.checkCancellation()
+        // The subscription was refused, because the store's user lacks the channel.
+        while try await pass(run, after: &last, to: body) { try await client.runtime.sleep(for: .milliseconds(250)) }
+    }
+
+    /// Passes on the entries that the journal has now.
+    /// - Returns: whether more are wanted, and may come.
+    private func pass(_ run: String, after last: inout Int, to body: (RunEntry) async throws -> Bool) async throws
+        -> Bool
+    {
+        while true {
+            let entries: [RunEntry] = try await entries(of: run, after: last, limit: 100)
+            for entry in entries {
+                last = entry.number
+                guard try await body(entry) else { return false }
+                if case .finished = entry.event, try await info(run)?.status.isOver != false { return false }
+            }
+            if entries.count < 100 { return true }
+        }
     }
 
     /// Waits for the end of a run.

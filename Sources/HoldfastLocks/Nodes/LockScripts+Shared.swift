@@ -114,7 +114,7 @@ extension LockScripts {
         \(now)
         \(dropReaders)
         local mark = redis.call('ZSCORE', KEYS[place], 'writer')
-        if redis.call('ZCARD', KEYS[place]) == (mark and 1 or 0) then redis.call('PUBLISH', ARGV[2], '') end
+        if redis.call('ZCARD', KEYS[place]) == (mark and 1 or 0) then redis.pcall('PUBLISH', ARGV[2], '') end
         \(expireWithTheLast)
         return 1
         """)
@@ -130,7 +130,7 @@ extension LockScripts {
         name: "withdraw",
         """
         for place, key in ipairs(KEYS) do
-            if redis.pcall('ZREM', key, 'writer') == 1 then redis.call('PUBLISH', ARGV[place], '') end
+            if redis.pcall('ZREM', key, 'writer') == 1 then redis.pcall('PUBLISH', ARGV[place], '') end
         end
         return 0
         """)

@@ -172,7 +172,7 @@ package enum LockScripts {
         for place, key in ipairs(KEYS) do
             if redis.pcall('GET', key) == ARGV[1] then
                 redis.call('DEL', key)
-                redis.call('PUBLISH', ARGV[1 + place], '')
+                redis.pcall('PUBLISH', ARGV[1 + place], '')
                 freed = freed + 1
             end
         end

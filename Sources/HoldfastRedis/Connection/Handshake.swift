@@ -77,8 +77,8 @@ struct Handshake {
             info = .untold
         case (.info, .error(let text)): return refuse("INFO was refused: \(text)")
         case (.info, _):
-            guard let info = reply.text.flatMap({ ServerInfo(info: $0) }) else {
-                return refuse("it answers, but is not a Redis server: its INFO has no run_id")
+            guard let info = reply.text.flatMap({ ServerInfo(fields: ServerInfo.fields(of: $0)) }) else {
+                return refuse("it answers, but is not a Redis server: its INFO has no redis_version")
             }
             self.info = info
         case (.hello, _):
@@ -86,6 +86,9 @@ struct Handshake {
             for case .script(let script) in steps where isTooOld(for: script) { return refuseVersion(for: script) }
         case (.script(let script), _) where isTooOld(for: script): return refuseVersion(for: script)
         case (.script(let script), _) where script.needsRunID && info?.runID.isEmpty == true:
+            guard info == .untold else {
+                return refuse("its INFO has no run_id, which shows that a server was restarted: use Redis or Valkey")
+            }
             return refuse(
                 "it does not allow INFO, which shows that a server was restarted: allow it, in an ACL with +info")
         case (.script, .error) where info?.mode == "sentinel":

@@ -28,7 +28,8 @@ enum RunLua {
               local status = field(run(id), 'status')
               return status ~= '' and not over[status] and id or nil
             end
-            local function tell(id) call('PUBLISH', P .. ':hf:watch:' .. id, '') end
+            -- A user without the channel is refused, and that must not end a script in the middle.
+            local function tell(id) redis.pcall('PUBLISH', P .. ':hf:watch:' .. id, '') end
             local function move(id, status)
               local old = field(run(id), 'status')
               if old ~= '' then call('ZREM', P .. ':hf:runs:' .. old, id) end
