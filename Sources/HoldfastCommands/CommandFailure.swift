@@ -74,7 +74,8 @@ extension LockError: ExplainedFailure {
 
     var exitCode: ExitCode {
         switch self {
-        case .invalid: .usage
+        // The released library reports a missing node with this case.
+        case .invalid(let sentence): sentence.hasPrefix(LockCluster.missingNode) ? .unavailable : .usage
         case .unavailable: .unavailable
         case .cancelled: .interrupted
         case .held: .notAcquired

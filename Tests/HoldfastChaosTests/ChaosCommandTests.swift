@@ -62,6 +62,38 @@ import Testing
             try Data("rubbish\n".utf8).write(to: URL(fileURLWithPath: "\(report)/history.jsonl"))
             let unreadable = try await ChaosProgram.run(["chaos", "report", report], scratch: directory)
             #expect(unreadable.status == .exited(2) && unreadable.errors.contains("line 1 of "), "\(unreadable.errors)")
+            // A missing file is noticed before the history is read, which can take minutes.
+            try FileManager.default.removeItem(atPath: "\(report)/scenario.yml")
+            let missing = try await ChaosProgram.run(["chaos", "report", report], scratch: directory)
+            #expect(missing.status == .exited(2) && missing.errors.contains("scenario.yml"), "\(missing.errors)")
+        }
+    }
+
+    private static let browser = "/usr/bin/chromium"
+
+    /// A frame stands for the phone, because the browser has no window so narrow.
+    @Test(.enabled(if: FileManager.default.fileExists(atPath: browser)), .timeLimit(.minutes(3)))
+    func aReportFitsAPhone() async throws {
+        try await ChaosProgram.withDirectory { directory in
+            _ = try await run("counter", directory, ["--seconds", "4"])
+            let page = """
+                <iframe style="width: 320px; border: 0" src="report/counter-1/report.html" onload="document.title =
+                Math.max(...[...contentDocument.querySelectorAll('html, table, svg')].map(
+                    part => Math.max(part.scrollWidth, Math.round(part.getBoundingClientRect().right))))"></iframe>
+                """
+            try page.write(toFile: directory + "/phone.html", atomically: true, encoding: .utf8)
+            var command = Command(
+                Self.browser,
+                [
+                    "--headless", "--no-sandbox", "--disable-background-networking", "--allow-file-access-from-files",
+                    "--hide-scrollbars", "--user-data-dir=\(directory)/profile", "--dump-dom",
+                    directory + "/phone.html",
+                ])
+            (command.output, command.error) = (.pipe, .null)
+            let child = try await ChildProcess.start(command)
+            let shown = String(decoding: try await #require(child.output).readAll(), as: UTF8.self)
+            _ = await child.wait()
+            #expect(shown.contains("<title>320</title>"), "\(shown)")
         }
     }
 

@@ -153,6 +153,19 @@ import Testing
         #expect(try Scenario(yaml: yaml, name: "x", file: "x.yml", hasRun: true).faults.count == 1)
     }
 
+    @Test(arguments: [("9s", 0), ("15s", 1)]) func aLeaseThatOutlastsTheRecoveryIsNamed(_ ttl: String, _ count: Int)
+        throws
+    {
+        let scenario = try read(
+            """
+            about: A long lease.
+            workload: {kind: counter, lock-ttl: \(ttl)}
+            faults: [{fault: kill, on: worker, every: 1s}]
+            guarantees: [liveness]
+            """)
+        #expect(scenario.doubts.count == count)
+    }
+
     @Test func whatTheWorkloadCannotShowIsNamed() throws {
         #expect(complaint(Self.minimal + "sometimes: [job-recovered]")?.contains("never happens") == true)
         let late = "faults: [{fault: kill, on: node, at: [30s]}]"

@@ -48,6 +48,7 @@ import Testing
         ("\nCRON_TZ=Mars/Base", "line 2"), ("TZ=Europe/Berlin", "write CRON_TZ=Europe/Berlin"),
         ("0 0 3 * * * nightly reports tasks.build", "leave out the seconds"),
         ("0 0 3 * * ? 2027 a q t.f", "leave out the seconds"), ("@every 1h 30m q t.f", "a name, a queue"),
+        ("0 9 * * mon, wed n q f.g", "remove the one after mon,"),
         ("@daily a q f --dir other", "all entries go to one store"),
         ("0 3 * * * root cd /srv && make", "not a command"),
     ])

@@ -200,15 +200,20 @@ struct JobsCommandTests {
         #expect(news.isNews("refused"))
     }
 
-    @Test func whoWaitsLearnsThatNobodyServesTheQueue() async throws {
+    @Test(arguments: [
+        (false, "no worker serves the queue nobody."),
+        (true, "the queue nobody is paused, until 'holdfast queue resume nobody'."),
+    ])
+    func aWaitNamesWhatHoldsTheQueueUp(isPaused: Bool, reason: String) async throws {
         try await withStore { url in
+            if isPaused { _ = try await holdfast("queue", "pause", "nobody", "--store", url) }
             var command = Command(CommandLineTests.path, ["enqueue", "nobody", "f", "--wait", "--store", url])
             command.error = .pipe
             let child = try await ChildProcess.start(command)
             defer { child.signal(.kill) }
             var lines = try #require(child.error).lines().makeAsyncIterator()
             let hint = try #require(try await lines.next())
-            #expect(hint.hasPrefix("The job ") && hint.hasSuffix(" waits: no worker serves the queue nobody."))
+            #expect(hint.hasPrefix("The job ") && hint.hasSuffix(" waits: \(reason)"))
         }
     }
 

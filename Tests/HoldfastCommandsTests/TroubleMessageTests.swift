@@ -123,4 +123,31 @@ import Testing
             #""$HF" enqueue q f --id b; "$HF" job cancel gone b c; echo status $?"#, says: "no job gone",
             "Not tried: 2 jobs, from b on.", "status 1")
     }
+
+    /// A new user of Redis 7 has no channels.
+    @Test func aUserWithoutChannelsLosesOnlyNotifications() async throws {
+        try await expect(
+            nodes: 1,
+            """
+            r acl setuser app on '>s' '~*' resetchannels +@all; unset HOLDFAST_DIR
+            export HOLDFAST_STORE="redis://app:s@${url#*//}"; export HOLDFAST_NODES="$HOLDFAST_STORE"
+            "$HF" cluster init --quiet; echo '{"turns": [{"say": "Done."}]}' >pay
+            for turn in 1 2; do "$HF" lock a --and b -- echo locked $turn; done
+            "$HF" agent run --model scripted:pay --run-id r go; echo status $?; "$HF" agent watch r; echo status $?
+            """, says: "locked 2", "status 0", "Run r: 1 turn", "status 0")
+    }
+
+    @Test func aNodeThatIsInTheWayIsNamed() async throws {
+        try await expect(
+            nodes: 3,
+            """
+            "$HF" cluster init --quiet; node=$(sed -n 's/^port //p' node-2/redis.conf)
+            redis-cli -p "$node" config set maxmemory 1gb; redis-cli -p "$node" config set maxmemory-policy allkeys-lru
+            "$HF" verify
+            """, says: "such as: node-2 (127.0.0.1:", "allkeys-lru")
+    }
+
+    @Test func repeatedKeywordArgumentsAreNotDroppedSilently() async throws {
+        try await expect(#""$HF" enqueue q f --kwargs '{"a":1}' --kwargs '{"b":2}'"#, says: "only the last --kwargs")
+    }
 }

@@ -12,7 +12,7 @@ extension Scenario {
             isUsage: true)
     }
 
-    /// Why a run as the file describes it will probably end undecided.
+    /// Why a run as the file describes it will probably end undecided, or with a violation that is the file's own.
     package var doubts: [String] {
         var doubts: [String] = faults.compactMap { fault in
             guard case .at(let times) = fault.rhythm, times.allSatisfy({ $0 >= .seconds(budget.seconds) }) else {
@@ -22,6 +22,10 @@ extension Scenario {
         }
         if workload.kind == .counter, guarantees.contains(.leases) {
             doubts.append("leases needs renewals, and the workload counter holds its locks too briefly; use readers")
+        }
+        let killsHolders: Bool = workload.kind != .jobs && faults.contains { $0.kind == .kill && $0.target == .worker }
+        if killsHolders, guarantees.contains(.liveness), workload.lockTTL >= budget.recovery {
+            doubts.append("liveness fails if a killed holder's lease outlasts the recovery: make lock-ttl shorter")
         }
         return doubts
     }

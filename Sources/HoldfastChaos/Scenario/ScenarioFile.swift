@@ -215,7 +215,10 @@ extension FaultSpec {
             guard (1...2).contains(parts.count) else { throw fields.complaint("for", "1s or 1s..2s, not \(text)") }
             let low = try fields.span(parts[0], of: "for")
             let high = try fields.span(parts[parts.count - 1], of: "for")
-            guard low <= high else { throw fields.complaint("for", "\(text) ends before it begins") }
+            guard low <= high else {
+                let hint: String = parts[0].last?.isNumber == true ? ": a number without a unit means seconds" : ""
+                throw fields.complaint("for", "\(text) ends before it begins\(hint)")
+            }
             ranges.append(low...high)
         }
         return ranges

@@ -34,14 +34,9 @@ struct ClusterInit: AsyncParsableCommand {
 
     func run() async throws {
         let configuration = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
-        let cluster: ClusterDescriptor
-        do {
-            cluster = try await LockCluster.initialize(
-                configuration, maximumTTL: .seconds(maximumTtl.count),
-                transport: try connection.transport(to: configuration.nodes))
-        } catch LockError.invalid(let sentence) where sentence.hasPrefix(LockCluster.missingNode) {
-            throw CommandFailure(sentence, code: .unavailable)
-        }
+        let cluster: ClusterDescriptor = try await LockCluster.initialize(
+            configuration, maximumTTL: .seconds(maximumTtl.count),
+            transport: try connection.transport(to: configuration.nodes))
         if maximumTtl.count != Self.usualTTL, cluster.maximumTTL != .seconds(maximumTtl.count) {
             try Output.error.line(
                 "warning: --maximum-ttl has no effect, because the cluster was set up with "

@@ -62,13 +62,20 @@ struct DiagnosisText {
             case .warning: .yellow
             case .error: .red
             }
-        let place = finding.node.map { "\(NodeName.of($0)) (\(diagnosis.nodes[$0].server))" } ?? "the cluster"
         let severity = style(finding.severity.rawValue, palette)
-        var lines = ["\(severity) \(finding.check.rawValue), \(place): \(NodeName.told(finding.what))"]
+        var lines = ["\(severity) \(finding.check.rawValue), \(diagnosis.sentence(finding))"]
         if !finding.why.isEmpty { lines.append("  why: \(NodeName.told(finding.why))") }
         if !finding.remedy.isEmpty { lines.append("  do:  \(NodeName.told(finding.remedy))") }
         if let command = finding.fullCommand(suffix) { lines.append("       \(Style.bold(command, palette))") }
         return lines
+    }
+}
+
+extension Diagnosis {
+    /// What was found, and where.
+    func sentence(_ finding: Finding) -> String {
+        let place: String = finding.node.map { "\(NodeName.of($0)) (\(nodes[$0].server))" } ?? "the cluster"
+        return "\(place): \(NodeName.told(finding.what))"
     }
 }
 

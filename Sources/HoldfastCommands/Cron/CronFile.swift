@@ -46,6 +46,9 @@ struct CronFile {
             throw CommandFailure("CRON_TZ=ZONE is the only variable of a cron file; \(advice)", code: .usage)
         }
         let length: Int = lengthOfSchedule(in: words)
+        if length == 5, let list = words.prefix(5).first(where: { $0.hasSuffix(",") }) {
+            throw CommandFailure("a space ends a field of the schedule: remove the one after \(list)", code: .usage)
+        }
         guard words.count >= length + 3 else {
             throw CommandFailure(
                 "a schedule, a name, a queue and a function are needed, such as 0 3 * * * nightly reports tasks.build"

@@ -35,7 +35,7 @@ struct CronSet: AsyncParsableCommand {
     var arguments: [String] = []
 
     @Option(help: ArgumentHelp("The keyword arguments: an object, \(GivenJSON.help).", valueName: "json"))
-    var kwargs: String?
+    var kwargs: [String] = []
 
     @Option(help: ArgumentHelp("The time zone of the schedule, such as Europe/Berlin.", valueName: "zone"))
     var zone = "UTC"
@@ -64,7 +64,7 @@ struct CronSet: AsyncParsableCommand {
         var options = JobOptions(timeout: timeout.duration > .zero ? timeout.duration : nil)
         if retries > 0 { options.retry = RetryPolicy(maximum: retries) }
         let payload = try JobPayload(
-            function: function, argumentsJSON: arguments.map(GivenJSON.text), keywordsJSON: kwargs.map(GivenJSON.text))
+            function: function, argumentsJSON: arguments.map(GivenJSON.text), keywordsJSON: GivenJSON.keywords(kwargs))
         return try CronEntry(
             name, try CronSchedule(schedule, zone: zone), queue: try QueueName(queue), NewJob(payload, options: options)
         )

@@ -39,7 +39,7 @@ struct EnqueueCommand: AsyncParsableCommand {
     var behindTerminator: String?
 
     @Option(help: ArgumentHelp("The keyword arguments: an object, \(GivenJSON.help).", valueName: "json"))
-    var kwargs: String?
+    var kwargs: [String] = []
 
     @OptionGroup var enqueue: EnqueueOptions
     @OptionGroup var limits: LimitOptions
@@ -97,9 +97,9 @@ struct EnqueueCommand: AsyncParsableCommand {
             // Behind -- a negative number is not taken for an option.
             return try JobPayload(
                 function: function, argumentsJSON: (arguments + wordsBehind).map(GivenJSON.text),
-                keywordsJSON: kwargs.map(GivenJSON.text))
+                keywordsJSON: GivenJSON.keywords(kwargs))
         }
-        guard kwargs == nil else {
+        guard kwargs.isEmpty else {
             throw CommandFailure("--kwargs is for functions; put a command's arguments after --", code: .usage)
         }
         return try JobPayload(function: CommandJob.function, arguments: wordsBehind)

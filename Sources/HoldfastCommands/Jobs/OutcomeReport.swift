@@ -59,7 +59,8 @@ extension Queue {
     private func reasonToWait(_ id: JobID) async throws -> String? {
         let details: JobDetails = try await JobAdministration(client, keys: keys).details(of: id)
         if let due = details.due { return "it is due at \(due.brief)" }
-        let unserved: String? = try await hasWorkers() ? nil : "no worker serves the queue \(name.text)"
+        if details.job.status == .rateLimited { return "other jobs have used up its limit; see 'holdfast limits'" }
+        let unserved: String? = details.job.status == .started ? nil : try await obstacle()
         var gone: JobID?
         for other in details.dependencies where details.job.status == .deferred {
             switch try await fetch(other)?.status {
@@ -69,5 +70,17 @@ extension Queue {
             }
         }
         return gone.map { "it depends on \($0), which no longer exists. If it stays so, enqueue it again" } ?? unserved
+    }
+
+    /// Why no job of this queue begins.
+    private func obstacle() async throws -> String? {
+        func exists(_ key: String) async throws -> Bool {
+            try await client.send(RedisCommand("EXISTS", RedisArgument(key)).idempotent).integer == 1
+        }
+        if try await exists(keys.suspended) { return "all workers are suspended, until 'holdfast queue resume --all'" }
+        if try await exists(keys.paused(name)) {
+            return "the queue \(name.text) is paused, until 'holdfast queue resume \(name.text.shellWord)'"
+        }
+        return try await hasWorkers() ? nil : "no worker serves the queue \(name.text)"
     }
 }

@@ -20,4 +20,10 @@ enum GivenJSON {
             throw CommandFailure("an argument: \(error)", code: .usage)
         }
     }
+
+    /// The last `--kwargs`, as with other options. Somebody may expect them to be merged.
+    static func keywords(_ given: [String]) throws -> String? {
+        if given.count > 1 { try Output.error.line("warning: only the last --kwargs counts; put all into one object") }
+        return try given.last.map(text)
+    }
 }

@@ -17,14 +17,14 @@ struct NodeExamination {
     func asLockCluster() async throws -> String {
         let diagnosis = try await LockCluster.diagnose(
             LockClusterConfiguration(nodes: nodes), transport: transport)
-        let errors = diagnosis.findings.filter { $0.severity == .error }
-        try require(diagnosis.reachable, missing: errors.first.map { NodeName.told($0.what) })
+        let errors: [String] = diagnosis.findings.filter { $0.severity == .error }.map(diagnosis.sentence)
+        try require(diagnosis.reachable, missing: errors.first)
         // After a restart no node votes until the next client admits it. The diagnosis only warns of that.
         guard diagnosis.findings.contains(where: { $0.check == .quorum && $0.severity < .error }) else {
             let advice: String =
                 diagnosis.cluster == nil
                 ? "set them up with 'holdfast cluster init', or check them with"
-                : errors.first.map { "\(NodeName.told($0.what)). See" } ?? "see"
+                : errors.first.map { "\($0). See" } ?? "see"
             throw CommandFailure(
                 "fewer than a majority of these servers are lock nodes that can vote: \(advice) "
                     + "'holdfast cluster doctor'"
@@ -32,7 +32,7 @@ struct NodeExamination {
         }
         if let first = errors.first, !force {
             throw CommandFailure(
-                "the check found \(errors.count.counted("error")), such as: \(NodeName.told(first.what)). "
+                "the check found \(errors.count.counted("error")), such as: \(first). "
                     + "See 'holdfast cluster doctor', or continue anyway with --force")
         }
         let report = await ServerSuspicion.examine(nodes, transport: transport)
@@ -45,7 +45,7 @@ struct NodeExamination {
     /// - Returns: A short summary.
     func asServers() async throws -> String {
         let report = await ServerSuspicion.examine(nodes, transport: transport)
-        try require(report.reachable, missing: report.suspicions.first?.sentence)
+        try require(report.reachable, missing: report.suspicions.first?.description)
         try refuse(report.suspicions)
         return "\(nodes.count) servers, \(report.reachable) answer"
     }
