@@ -278,4 +278,36 @@ import Testing
             #expect(response.finishReason == (limit == 7 ? .length : .toolCalls))
         }
     }
+
+    /// The first was aborted by vLLM, and in the second Qwen has written its call into its thoughts.
+    @Test(arguments: [
+        message([said], stop: .null),
+        message([["type": "thinking", "thinking": "<tool_call>{}</tool_call>"]], stop: "end_turn"),
+    ])
+    func anUnfinishedAnswerIsAskedForAgain(_ first: String) async throws {
+        let answers = [first, Self.message([Self.move], stop: "tool_use")].map { PlayedServer.sends(200, $0) }
+        try await PlayedServer.run(answers) { url, client, _ in
+            let model = AnthropicModel(name: "m", baseURL: url, client: client)
+            let request = ModelRequest(
+                messages: Self.question + [.tool(callID: "a", content: "ok")],
+                tools: [AnyTool(TransferTool(log: CallLog()))])
+            let response = try await model.complete(request)
+            #expect(response.calls.count == 1)
+        }
+    }
+
+    @Test func theLimitGivesWayToTheConversation() async throws {
+        let refusals = [32000, 16000, 8000, 4000].map {
+            PlayedServer.sends(
+                400, #"{"error":{"message":"context length is 8192, you requested \#($0) output tokens"}}"#)
+        }
+        try await PlayedServer.run(refusals) { url, client, log in
+            let model = AnthropicModel(name: "m", baseURL: url, client: client)
+            let error = await #expect(throws: ModelError.self) {
+                try await model.complete(ModelRequest(messages: Self.question))
+            }
+            let limits = try log.all.map { try JSONValue(text: $0)["max_tokens"] }
+            #expect(error?.isTooLong == true && limits == [32000, 16000, 8000, 4000])
+        }
+    }
 }

@@ -295,7 +295,7 @@ import Testing
         let wrong = #"{"error":{"message":"no match","type":"invalid_request_error","code":"tool_use_failed"}}"#
         try await PlayedServer.run([
             PlayedServer.sends(400, wrong), PlayedServer.streams([wrong]),
-            PlayedServer.sends(200, #"{"choices":[{"message":{"content":"4"}}]}"#),
+            PlayedServer.sends(200, #"{"choices":[{"message":{"content":"4"},"finish_reason":"stop"}]}"#),
         ]) { url, client, _ in
             let runtime = RecordingRuntime(skipping: .seconds(100))
             let model = OpenAIModel(name: "m", baseURL: url, client: client, runtime: runtime)
@@ -323,7 +323,7 @@ import Testing
         try await PlayedServer.run([
             PlayedServer.sends(400, #"{"error":"The `reasoning_content` in the thinking mode must be passed back"}"#),
             PlayedServer.sends(429, #"[{"error":{"message":"later","details":[{},{"retryDelay":"39s"}]}}]"#),
-            PlayedServer.sends(200, #"{"choices":[{"message":{"content":"4"}}]}"#),
+            PlayedServer.sends(200, #"{"choices":[{"message":{"content":"4"},"finish_reason":"stop"}]}"#),
         ]) { url, client, log in
             let (runtime, waits) = (RecordingRuntime(skipping: .seconds(100)), CallLog())
             var request = ModelRequest(messages: [.user("a"), .assistant(text: "b", calls: []), .user("c")])

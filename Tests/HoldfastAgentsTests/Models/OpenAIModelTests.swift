@@ -270,7 +270,12 @@ import Testing
             let text = try await model.complete(request).text
             #expect(text == "He" && log.all.count == 2)
         }
-        for event in ["{", #"{"choices":[{"delta":{"tool_calls":[{"index":-1}]}}]}"#] {
+        try await play(streams: true, retry: once, [Self.streams([start, #"{"choices":[{"del"#, "[DONE]"])]) {
+            model, _ in
+            let error = try await failure(model)
+            #expect(error == .endedEarly)
+        }
+        for event in ["{]}", #"{"choices":[{"delta":{"tool_calls":[{"index":-1}]}}]}"#] {
             try await play(streams: true, [Self.streams([start, event, "[DONE]"])]) { model, _ in
                 guard case .malformedAnswer = try await failure(model) else { throw Unexpected(event) }
             }
@@ -457,6 +462,15 @@ import Testing
         try await play(streams: true, [answer, answer, answer]) { model, log in
             let answers = [try await model.complete(request), try await model.complete(request)]
             #expect(answers == [ModelResponse(text: "hi"), ModelResponse(text: "hi")] && log.all.count == 3)
+        }
+    }
+
+    /// Ollama ends an answer like this when the model repeats itself.
+    @Test func aWholeAnswerWithoutAReasonIsAskedForAgain() async throws {
+        let aborted = Self.sends(200, #"{"choices":[{"message":{"content":"The refund is 1"},"finish_reason":null}]}"#)
+        try await play([aborted, Self.sends(200, Self.answer)]) { model, _ in
+            let text = try await model.complete(request).text
+            #expect(text == "hi")
         }
     }
 }

@@ -269,4 +269,9 @@ import Testing
             #expect(response.finishReason == (limit == 7 ? .length : .stop))
         }
     }
+
+    @Test func aCallInTheThoughtsIsAnnouncedAndMissing() throws {
+        let thoughts: JSONValue = ["type": "reasoning", "content": [["text": "<tool_call>{}</tool_call>"]]]
+        #expect(try ResponsesAnswer(model: "m").response(Self.answer([thoughts]).bytes).finishReason == .toolCalls)
+    }
 }

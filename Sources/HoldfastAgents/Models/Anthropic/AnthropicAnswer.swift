@@ -104,7 +104,9 @@ struct AnthropicAnswer: AnswerAssembler {
         // The API sends empty texts, and refuses to get them back. White space between signed thoughts must stay.
         let kept = content.filter { $0["type"] != "text" || $0["text"]?.string?.isEmpty == false }
         let calls = try AnswerItems(api: Self.api, model: model).calls(in: kept, Self.call)
-        let reason = try Self.reason(stop["stop_reason"]?.string, hasCalls: !calls.isEmpty)
+        let thoughts: String = content.compactMap { $0["thinking"]?.string }.joined()
+        let hasCalls: Bool = !calls.isEmpty || WrittenCalls.isInThoughts(thoughts, text: texts.joined())
+        let reason = try Self.reason(stop["stop_reason"]?.string, hasCalls: hasCalls)
         var text = texts.isEmpty ? nil : texts.joined()
         if reason == .contentFilter, text?.isEmpty != false { text = stop["stop_details"]?["explanation"]?.string }
         return ModelResponse(
@@ -129,7 +131,8 @@ struct AnthropicAnswer: AnswerAssembler {
     ) throws(ModelError) -> ModelResponse.FinishReason {
         switch text {
         case "tool_use": return .toolCalls
-        case "end_turn", "stop_sequence", nil: return hasCalls ? .toolCalls : .stop
+        case nil: return .missing
+        case "end_turn", "stop_sequence": return hasCalls ? .toolCalls : .stop
         case "max_tokens", "model_context_window_exceeded": return .length
         case "refusal": return .contentFilter
         case .some(let reason):

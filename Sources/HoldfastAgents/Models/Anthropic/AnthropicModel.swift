@@ -30,8 +30,10 @@ public struct AnthropicModel: Model {
     private let runtime: any Runtime
     private let logger: Logger
     private let dialects = Learned<AnthropicDialect>()
+    private let ends: Learned<AnswerEnds> = Learned()
 
     public static let defaultBaseURL = "https://api.anthropic.com/v1"
+    private static let leastOutputTokens: Int = 4000
 
     public init(
         name: String, baseURL: String = defaultBaseURL, apiKey: APIKey? = nil, client: HTTPClient = HTTPClient(),
@@ -61,15 +63,23 @@ public struct AnthropicModel: Model {
         let place = "\(baseURL) \(name)"
         var dialect = dialects[place] ?? AnthropicDialect(baseURL: baseURL)
         var body: JSONValue = .null
+        var limit: Int = maxOutputTokens
         return try await exchange.ask(request, AnthropicAnswer(model: name), onText: onText) { request in
-            let wire = AnthropicWire(model: name, streams: streams, outputLimit: maxOutputTokens, dialect: dialect)
+            let wire = AnthropicWire(model: name, streams: streams, outputLimit: limit, dialect: dialect)
             body = wire.body(request).adding(options: options)
             return .toModel(baseURL, "/messages", authorized, body, streams: streams, silence: timeout)
         } check: { response in
-            response.cut(at: body["max_tokens"])
+            ends.whole(response, from: baseURL, retry)?.cut(at: body["max_tokens"])
         } learn: { status, message in
-            guard dialect.learn(status: status, refusal: message) else { return false }
-            dialects[place] = dialect
+            if dialect.learn(status: status, refusal: message) {
+                dialects[place] = dialect
+                return true
+            }
+            // The limit counts against the context. A lower one is better than a shortened conversation.
+            guard limit / 2 >= Self.leastOutputTokens, body["max_tokens"] == .integer(Int64(limit)),
+                TokenLimit.isReached(message), message.contains(String(limit))
+            else { return false }
+            limit /= 2
             return true
         }
     }

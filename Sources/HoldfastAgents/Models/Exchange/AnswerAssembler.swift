@@ -24,6 +24,8 @@ extension AnswerAssembler {
     mutating func feed(_ event: ServerSentEvent) throws(ModelError) -> Bool {
         let data = event.data.trimmingCharacters(in: .whitespacesAndNewlines)
         if data.isEmpty || data.hasPrefix(":") || event.event == "ping" { return false }
+        // Gateways pass on the half of an event in which the model's server has cut the stream.
+        if data.hasPrefix("{"), !data.hasSuffix("}"), event.event != "error" { throw .endedEarly }
         guard event.event == "error" else { return try feed(data) }
         let error: JSONValue? = try? JSONValue(text: data)
         // The assembler knows the errors of its API best.

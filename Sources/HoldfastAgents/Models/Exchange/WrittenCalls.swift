@@ -7,6 +7,11 @@ import Foundation
 enum WrittenCalls {
     private static let (opening, closing) = ("<tool_call>", "</tool_call>")
 
+    /// Qwen sometimes writes its call into its thoughts, where servers do not look for one.
+    static func isInThoughts(_ thoughts: String, text: String?) -> Bool {
+        (text ?? "").allSatisfy(\.isWhitespace) && thoughts.suffix(40).contains(closing)
+    }
+
     /// The answer with these calls. Only offered tools count, and only if nothing follows the calls: a model may write
     /// about this form.
     static func found(in response: ModelResponse, _ request: ModelRequest) -> ModelResponse {

@@ -32,9 +32,8 @@ enum OpenAIAnswer {
         if let refusal, !refusal.isEmpty {
             return ModelResponse(text: refusal, finishReason: .contentFilter, usage: usage)
         }
-        // Qwen sometimes writes its call into its thoughts, where servers do not look for one.
-        let isInThoughts: Bool = (text ?? "").allSatisfy(\.isWhitespace) && thoughts.suffix(40).contains("</tool_call>")
-        let reason = try reason(finish, hasCalls: !calls.isEmpty || isInThoughts)
+        let hasCalls: Bool = !calls.isEmpty || WrittenCalls.isInThoughts(thoughts, text: text)
+        let reason: ModelResponse.FinishReason = finish == nil ? .missing : try reason(finish, hasCalls: hasCalls)
         return ModelResponse(text: text, calls: calls, finishReason: reason, usage: usage)
     }
 

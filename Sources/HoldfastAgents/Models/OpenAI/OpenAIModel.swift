@@ -32,7 +32,7 @@ public struct OpenAIModel: Model {
     private let logger: Logger
     /// What was learned about the server at ``baseURL``.
     private let dialects = Learned<OpenAIDialect>()
-    private let ends: Learned<StreamEnds> = Learned()
+    private let ends: Learned<AnswerEnds> = Learned()
 
     public static let defaultBaseURL = "https://api.openai.com/v1"
 
@@ -69,10 +69,7 @@ public struct OpenAIModel: Model {
                 baseURL, "/chat/completions", dialect.authorize(headers, apiKey), body, streams: streams,
                 silence: timeout)
         } check: { response in
-            var known: StreamEnds = ends[baseURL] ?? .unknown
-            defer { ends[baseURL] = known }
-            return known.whole(response, canAskAgain: retry.attempts > 1)?
-                .cut(at: body["max_tokens"] ?? body["max_completion_tokens"])
+            ends.whole(response, from: baseURL, retry)?.cut(at: body["max_tokens"] ?? body["max_completion_tokens"])
         } learn: { status, message in
             guard dialect.learn(status: status, refusal: message, sent: body) else { return false }
             dialects[baseURL] = dialect

@@ -59,10 +59,8 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         for name in ["reasoning_details", "thinking_blocks"] {
             if let fragments = echo[name]?.array { echo[name] = .array(ReasoningDetails.joined(fragments)) }
         }
-        var response: ModelResponse = try OpenAIAnswer.response(
+        return try OpenAIAnswer.response(
             text: text, refusal: refusal, thoughts: thoughts, calls, echo: echo, finish: finish, usage: usage)
-        if finish == nil, !response.finishReason.isIncomplete { response.finishReason = .missing }
-        return response
     }
 
     func response(_ whole: [UInt8]) throws(ModelError) -> ModelResponse { try OpenAIAnswer.response(whole) }

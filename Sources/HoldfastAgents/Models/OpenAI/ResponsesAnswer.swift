@@ -77,9 +77,13 @@ struct ResponsesAnswer: AnswerAssembler {
                 || $0["content"]?.array?.isEmpty == false
         }
         let calls = try AnswerItems(api: Self.api, model: model).calls(in: kept, Self.call)
+        let thoughts: [JSONValue] = items.filter { $0["type"] == "reasoning" }.flatMap { $0["content"]?.array ?? [] }
+        let hasCalls: Bool =
+            !calls.isEmpty
+            || WrittenCalls.isInThoughts(thoughts.compactMap { $0["text"]?.string }.joined(), text: texts.joined())
         return ModelResponse(
             text: texts.isEmpty ? nil : texts.joined(), calls: calls,
-            finishReason: try Self.reason(root, hasCalls: !calls.isEmpty), usage: usage)
+            finishReason: try Self.reason(root, hasCalls: hasCalls), usage: usage)
     }
 
     /// Models may say the same twice, or as commentary and then as the final answer, which may also be blank.

@@ -1,8 +1,8 @@
-/// Whether a server gives the reason why its streams end, learned from its answers.
+/// Whether a server gives the reason why its answers end, learned from them.
 ///
-/// Gateways close a stream with `[DONE]` also when the model's server has cut it. Only the missing reason shows that,
-/// but a few servers never give one.
-enum StreamEnds: Sendable {
+/// Gateways close a stream properly also when the model's server has cut it, and vLLM and Ollama abort answers without
+/// an error. Only the missing reason shows that, but a few servers never give one.
+enum AnswerEnds: Sendable {
     case unknown
     case withoutReason
     case withReason
@@ -26,7 +26,15 @@ enum StreamEnds: Sendable {
     }
 }
 
+extension Learned<AnswerEnds> {
+    func whole(_ response: ModelResponse, from baseURL: String, _ retry: RetryPolicy) -> ModelResponse? {
+        var ends: AnswerEnds = self[baseURL] ?? .unknown
+        defer { self[baseURL] = ends }
+        return ends.whole(response, canAskAgain: retry.attempts > 1)
+    }
+}
+
 extension ModelResponse.FinishReason {
-    /// A stream has ended without a reason. ``StreamEnds`` replaces it.
+    /// An answer has ended without a reason. ``AnswerEnds`` replaces it.
     static let missing: Self = .other("")
 }
