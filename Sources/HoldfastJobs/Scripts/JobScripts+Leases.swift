@@ -18,7 +18,7 @@ extension JobScripts {
     /// is written last, so an error before that renews nothing.
     static let renew = RedisScript(
         name: "renew",
-        Lua.prelude + Lua.lenient + Lua.attempt + Lua.release + """
+        Lua.prelude + Lua.lenient + Lua.attempt + Lua.release + Lua.enrol + """
             local worker, lease, margin = ARGV[2], tonumber(ARGV[3]) / 1000, tonumber(ARGV[4])
             local deadline = NOW + lease
             local score, live = math.ceil(deadline) + margin, math.ceil(lease) + margin + 60
@@ -34,12 +34,7 @@ extension JobScripts {
                 return 0
               end
               call('HSET', P .. ':job:' .. job, 'last_heartbeat', ISO)
-              call('HSET', P .. ':execution:' .. member, 'id', execution, 'job_id', job,
-                'created_at', claimed, 'last_heartbeat', STAMP, 'worker_name', worker)
-              call('EXPIRE', P .. ':execution:' .. member, live)
-              call('ZADD', P .. ':executions:' .. job, score + 60, execution)
-              call('EXPIRE', P .. ':executions:' .. job, live + 60)
-              call('SADD', P .. ':worker:' .. worker .. ':executions', member)
+              enrol(job, execution, worker, claimed, score, live)
               call('ZADD', P .. ':lease:' .. queue, deadline, member)
               call('ZADD', P .. ':wip:' .. queue, 'XX', score, member)
               return 1
@@ -78,7 +73,7 @@ extension JobScripts {
     static let repair = RedisScript(
         name: "repair",
         Lua.prelude + Lua.lenient + Lua.attempt + Lua.runs + Lua.release + Lua.push + Lua.retain + Lua.span
-            + Lua.record + Lua.wake + Lua.follow + Lua.prune + Lua.fail + Lua.unix + Lua.strayed + """
+            + Lua.record + Lua.wake + Lua.follow + Lua.prune + Lua.fail + Lua.unix + """
                 forgive()
                 local left, tolerance, reason, out = tonumber(ARGV[2]), tonumber(ARGV[3]), ARGV[4], { '', 0 }
                 local old = \(maximumExpired)
@@ -90,7 +85,7 @@ extension JobScripts {
                     return true
                   end
                   if not call('ZSCORE', P .. ':wip:' .. queue, member) then
-                    call('ZREM', P .. ':lease:' .. queue, member)
+                    release(queue, job, execution, field(P .. ':execution:' .. member, 'worker_name'))
                     return true
                   end
                   local hash, run = P .. ':job:' .. job, P .. ':execution:' .. member

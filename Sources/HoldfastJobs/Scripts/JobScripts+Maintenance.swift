@@ -14,8 +14,8 @@ extension JobScripts {
     /// Scheduled jobs are left to Python's scheduler while it has the queue's lock. It reads them and enqueues them in
     /// two steps, so a job that this script moved in between would run twice.
     ///
-    /// Atomic, so two workers never enqueue a job twice. A job that is no longer in the right state only loses its
-    /// entry. If a queue's key has the wrong type, its jobs stay scheduled until it can take jobs again.
+    /// Atomic, so two workers never enqueue a job twice. A job that is gone, is canceled or waits elsewhere only loses
+    /// its entry. If a queue's key has the wrong type, its jobs stay scheduled until it can take jobs again.
     static let promote = RedisScript(
         name: "promote",
         Lua.prelude + Lua.lenient + Lua.push + """
@@ -30,7 +30,8 @@ extension JobScripts {
               for _, job in ipairs(due) do
                 left = left - (call('ZREM', key, job) or 0)
                 local hash = P .. ':job:' .. job
-                if field(hash, 'status') == from then
+                local status = field(hash, 'status')
+                if status == from or (from == 'scheduled' and reclaim or strayed)(job, queue, status) then
                   local again = field(hash, 'ended_at') ~= '' and field(hash, 'enqueue_at_front_on_retry') == '1'
                   push(queue, job, again or field(hash, 'enqueue_at_front') == '1')
                   startTTL(hash)

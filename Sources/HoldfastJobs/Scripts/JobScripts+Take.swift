@@ -35,11 +35,12 @@ extension JobScripts {
     /// hold the whole reply in memory.
     ///
     /// RQ's records of the execution (`rq:execution:…`, `rq:executions:…`, `rq:worker:…:executions`) are created by the
-    /// first renewal, because most jobs end before it. Until then two records of Holdfast's own name the execution: the
-    /// job's field `hf_execution` and the worker's `rq:claims:…`.
+    /// first renewal, because most jobs end before it. A job with a limit gets them at once: Python gives the place of
+    /// a canceled job away unless it finds them. Until then two records of Holdfast's own name the execution: the job's
+    /// field `hf_execution` and the worker's `rq:claims:…`.
     static let take = RedisScript(
         name: "take", minimumVersion: minimumVersion, feature: feature,
-        Lua.prelude + Lua.lenient + Lua.span + Lua.runs + Lua.strayed + """
+        Lua.prelude + Lua.lenient + Lua.span + Lua.runs + Lua.strayed + Lua.enrol + """
             local worker, lease, margin, want = ARGV[2], tonumber(ARGV[3]) / 1000, tonumber(ARGV[4]), tonumber(ARGV[5])
             local closed, pauses = {}, { P .. ':suspended' }
             for at = 10, #ARGV do pauses[at - 8] = P .. ':paused:' .. ARGV[at] end
@@ -113,6 +114,10 @@ extension JobScripts {
                 'hf_token', int(token), 'hf_executions', int(executions), 'hf_execution', queue .. ':' .. execution)
               local again = executions > 1 or ended[known[2]]
               if again or not known[4] or known[5] or known[9] then renew(queue, job, hash, known, again) end
+              if known[12] and known[12] ~= '' then
+                enrol(job, execution, worker, STAMP, tonumber(score), live)
+                call('EXPIRE', P .. ':worker:' .. worker .. ':executions', live + 60)
+              end
               local keep = known[6] or '500'
               if keep ~= usualKeep then keep = span(keep, '') end
               local follows = (known[9] and known[9] ~= '') or known[10] or (known[11] and known[11] ~= '0')
@@ -200,7 +205,7 @@ extension JobScripts {
     /// cannot take a job back, the job waits until its lease has expired.
     static let returnLostTakes = RedisScript(
         name: "returnLostTakes",
-        Lua.prelude + Lua.lenient + Lua.release + Lua.push + Lua.strayed + """
+        Lua.prelude + Lua.lenient + Lua.release + Lua.push + """
             local worker, lost, returned = ARGV[2], {}, 0
             forgive()
             for at = 3, #ARGV do lost[ARGV[at]] = true end

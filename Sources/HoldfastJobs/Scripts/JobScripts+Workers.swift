@@ -87,7 +87,7 @@ extension JobScripts {
     /// This counts neither as a retry nor as a crash.
     static let forget = RedisScript(
         name: "forget",
-        Lua.prelude + Lua.lenient + Lua.release + Lua.push + Lua.leave + Lua.strayed + """
+        Lua.prelude + Lua.lenient + Lua.release + Lua.push + Lua.leave + """
             local worker, force = ARGV[2], ARGV[3] == '1'
             local key = P .. ':worker:' .. worker
             local left = 0

@@ -18,27 +18,16 @@ extension Lua {
 
         """
 
-    /// Python's `job.save()` writes the status that its object last saw, so a record can say that a job waits in a
-    /// place that it has left.
-    /// - `strayed(job, queue, status)`: whether that is so. It searches only the ends of a long queue: a second entry
-    ///   does no harm, because ``JobScripts/take`` skips it.
-    /// - `unfinished(job, queue)`: whether a job whose execution has ended without an outcome must run again.
-    static let strayed = """
-        local function strayed(job, queue, status)
-          local hash = P .. ':job:' .. job
-          local origin = field(hash, 'origin')
-          if origin ~= '' then queue = origin end
-          local place = status == 'scheduled' and 'scheduled:' .. queue or status == 'deferred' and 'deferred:' .. queue
-            or status == 'ready_to_enqueue' and 'ready:' .. queue
-            or status == 'rate_limited' and 'rl:' .. field(hash, 'rate_limit_key') .. ':rate_limited'
-          if place then return not call('ZSCORE', P .. ':' .. place, job) end
-          local list = P .. ':queue:' .. queue
-          return status == 'queued' and not call('LPOS', list, job, 'MAXLEN', 1000)
-            and not call('LPOS', list, job, 'RANK', -1, 'MAXLEN', 1000)
-        end
-        local function unfinished(job, queue)
-          local status = field(P .. ':job:' .. job, 'status')
-          return status == 'started' or strayed(job, queue, status)
+    /// `enrol(job, execution, worker, claimed, score, live)` writes RQ's records of an execution, for `live` seconds.
+    static let enrol = """
+        local function enrol(job, execution, worker, claimed, score, live)
+          local member = job .. ':' .. execution
+          call('HSET', P .. ':execution:' .. member, 'id', execution, 'job_id', job,
+            'created_at', claimed, 'last_heartbeat', STAMP, 'worker_name', worker)
+          call('EXPIRE', P .. ':execution:' .. member, live)
+          call('ZADD', P .. ':executions:' .. job, score + 60, execution)
+          call('EXPIRE', P .. ':executions:' .. job, live + 60)
+          call('SADD', P .. ':worker:' .. worker .. ':executions', member)
         end
 
         """

@@ -7,8 +7,12 @@ extension Lua {
     static let outcome = """
         local alone, finished, dropped, marks, failures = false, {}, {}, {}, 0
         local function past(job, execution)
-          -- A repair does not know the worker if Python has overwritten the job's record.
-          lenient('SREM', P .. ':claims:' .. worker, job .. ':' .. execution)
+          -- Python's cancel and delete remove only the entry in rq:wip.
+          local member = job .. ':' .. execution
+          lenient('SREM', P .. ':claims:' .. worker, member)
+          lenient('SREM', P .. ':worker:' .. worker .. ':executions', member)
+          lenient('ZREM', P .. ':executions:' .. job, execution)
+          lenient('DEL', P .. ':execution:' .. member)
           -- A broken record must not end the script: the other outcomes would be lost.
           local known = lenient('HMGET', P .. ':job:' .. job, 'hf_completed_by', 'status') or {}
           if known[1] == execution then return known[2] == 'stopped' and 'stopped' or 'repeated' end

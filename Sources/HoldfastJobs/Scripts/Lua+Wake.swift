@@ -67,13 +67,15 @@ extension Lua {
         local function free(child, job, status)
           local hash = P .. ':job:' .. child
           looked = looked + 10
-          if field(hash, 'status') ~= 'deferred' then return nil end
+          local own, queue = field(hash, 'status'), field(hash, 'origin')
+          local waits = own == 'deferred'
+            or call('ZSCORE', P .. ':deferred:' .. queue, child) and reclaim(child, queue, own)
+          if not waits then return nil end
           local tolerant = field(hash, 'allow_dependency_failures') == '1'
           if status ~= 'finished' and not tolerant then return false end
           if abandoned[job] then call('SREM', P .. ':job::' .. child .. ':dependencies', job) end
           local ready = met(child, job, tolerant)
           if ready ~= true then return ready end
-          local queue = field(hash, 'origin')
           call('ZREM', P .. ':deferred:' .. queue, child)
           push(queue, child, field(hash, 'enqueue_at_front') == '1')
           startTTL(hash)

@@ -60,8 +60,14 @@ extension Worker {
     /// Frees the places that deleted or stopped jobs still hold in their limits, now that their handlers have returned.
     /// If this fails, the places are free when the leases would have ended.
     func releaseLimits(of revoked: [Execution]) async {
-        let commands = revoked.map { execution in
-            RedisCommand("ZREM", RedisArgument(keys.executions(execution.job)), RedisArgument(execution.id))
+        let commands = revoked.flatMap { execution in
+            let member: String = "\(execution.job):\(execution.id)"
+            // Python's cancel and delete leave the other two records as well.
+            return [
+                RedisCommand("ZREM", RedisArgument(keys.executions(execution.job)), RedisArgument(execution.id)),
+                RedisCommand("DEL", RedisArgument("\(keys.prefix):execution:\(member)")),
+                RedisCommand("SREM", RedisArgument("\(keys.worker(name)):executions"), RedisArgument(member)),
+            ]
         }
         _ = try? await client.pipeline(commands)
     }

@@ -72,4 +72,43 @@ import Testing
             #expect(error?.message.contains("a number beyond 1.8e308") == true)
         }
     }
+
+    @Test(arguments: ["queued", "created", "finished", "failed", "canceled"])
+    func aScheduledJobRunsWhateverItsStatusUnlessItIsCanceled(_ status: String) async throws {
+        try await withRedis { redis in
+            let id = try await redis.queue("q").enqueue("f", options: [.delay(.seconds(600))])
+            _ = try await redis.text("ZADD", "rq:scheduled:q", "1", RedisArgument(id.text))
+            try await save(id, status, redis)
+            if status == "canceled" { _ = try await redis.text("ZADD", "rq:canceled:q", "1", RedisArgument(id.text)) }
+            #expect(try await redis.promote("q") == (status == "canceled" ? 0 : 1))
+        }
+    }
+
+    /// `finished` is the outcome of an earlier job with the same id.
+    @Test(arguments: [true, false]) func aJobThatWaitsForAnotherRunsWhateverItsStatus(isDependent: Bool) async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let first = try await queue.enqueue("f", options: [.limit("k", concurrency: 1)])
+            let second = try await queue.enqueue(
+                "f", options: [isDependent ? .after(first) : .limit("k", concurrency: 1)])
+            try await save(second, "finished", redis)
+            _ = try await redis.finish(try await redis.take(from: "q", lease: .seconds(60))[0], value: "1")
+            #expect(try await queue.waiting() == [second])
+        }
+    }
+
+    /// Python's `cancel` removes the entry in `rq:wip`. It gives the place away unless the job has an execution.
+    @Test func aCanceledJobHasAnExecutionExactlyUntilItsHandlerReturns() async throws {
+        try await withRedis { redis in
+            let id = try await redis.queue("q").enqueue("f", options: [.limit("k", concurrency: 1)])
+            let taken = try await redis.take(from: "q", lease: .seconds(60))[0]
+            let executions = RedisArgument("rq:executions:\(id)")
+            #expect(try await redis.text("EXISTS", executions) == "1")
+            try await save(id, "canceled", redis)
+            _ = try await redis.text("ZADD", "rq:canceled:q", "1", RedisArgument(id.text))
+            _ = try await redis.text("DEL", "rq:wip:q", "rq:lease:q", "rq:rl:k:allowed")
+            #expect(try await redis.finish(taken, value: "1") == "stale")
+            #expect(try await redis.text("EXISTS", executions) == "0")
+        }
+    }
 }

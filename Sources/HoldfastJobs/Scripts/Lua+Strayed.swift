@@ -1,0 +1,38 @@
+extension Lua {
+    /// A job's status can differ from its place. Python's `job.save()` writes the status that its object last saw, and
+    /// the outcome of a job overwrites the status of another that Python has given the same id meanwhile.
+    /// - `strayed(job, queue, status)`: whether the status says that the job waits in a place where it is not. It
+    ///   searches only the ends of a long queue: a second entry does no harm, because ``JobScripts/take`` skips it.
+    /// - `unfinished(job, queue)`: whether a job whose execution has ended without an outcome must run again.
+    /// - `reclaim(job, queue, status)`: whether an entry of a registry counts although the status is another. It does
+    ///   unless the job is gone, is canceled or waits elsewhere. What an earlier outcome has left is then undone.
+    ///
+    /// Needs lenient.
+    static let strayed = """
+        local function strayed(job, queue, status)
+          local hash = P .. ':job:' .. job
+          local origin = field(hash, 'origin')
+          if origin ~= '' then queue = origin end
+          local place = status == 'scheduled' and 'scheduled:' .. queue or status == 'deferred' and 'deferred:' .. queue
+            or status == 'ready_to_enqueue' and 'ready:' .. queue
+            or status == 'rate_limited' and 'rl:' .. field(hash, 'rate_limit_key') .. ':rate_limited'
+          if place then return not lenient('ZSCORE', P .. ':' .. place, job) end
+          local list = P .. ':queue:' .. queue
+          return status == 'queued' and not lenient('LPOS', list, job, 'MAXLEN', 1000)
+            and not lenient('LPOS', list, job, 'RANK', -1, 'MAXLEN', 1000)
+        end
+        local function unfinished(job, queue)
+          local status = field(P .. ':job:' .. job, 'status')
+          return status == 'started' or strayed(job, queue, status)
+        end
+        local function reclaim(job, queue, status)
+          if status == 'finished' or status == 'failed' or status == 'stopped' then
+            lenient('ZREM', P .. (status == 'finished' and ':finished:' or ':failed:') .. queue, job)
+            lenient('PERSIST', P .. ':job:' .. job)
+            return true
+          end
+          return status == 'created' or status == 'started' or strayed(job, queue, status)
+        end
+
+        """
+}
