@@ -81,6 +81,11 @@ public final class RedisSubscriber: Sendable {
         return stream
     }
 
+    /// Whether there is a connection, now or within `patience`.
+    package func connects(within patience: Duration) async -> Bool {
+        (try? await link.connection(patience: patience)) != nil
+    }
+
     /// Ends all streams and closes the connection. The call is idempotent.
     public func close() async {
         core.finish()

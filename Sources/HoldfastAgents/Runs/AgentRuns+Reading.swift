@@ -88,6 +88,11 @@ extension AgentRuns {
         _ onDelay: (String) throws -> Void, _ body: (RunEntry) async throws -> Bool
     ) async throws {
         var last = number
+        // The store may have no room for another connection.
+        while await !subscriber.connects(within: .seconds(1)) {
+            guard try await pass(run, after: &last, to: body) else { return }
+            try await client.runtime.sleep(for: Self.pollInterval)
+        }
         for await event in subscriber.messages(on: store.key("watch", run)) {
             if event == .interrupted { continue }
             if case .message(let bytes) = event {
@@ -105,8 +110,10 @@ extension AgentRuns {
         }
         try Task.checkCancellation()
         // The subscription was refused, because the store's user lacks the channel.
-        while try await pass(run, after: &last, to: body) { try await client.runtime.sleep(for: .milliseconds(250)) }
+        while try await pass(run, after: &last, to: body) { try await client.runtime.sleep(for: Self.pollInterval) }
     }
+
+    private static let pollInterval: Duration = .milliseconds(250)
 
     /// Passes on the entries that the journal has now.
     /// - Returns: whether more are wanted, and may come.

@@ -51,6 +51,22 @@ private struct Delay: Error, Equatable {
         }
     }
 
+    @Test func forManyJobsWithOneLookAtEach() async throws {
+        try await RunFixture.with { fixture in
+            let queue = try Queue("long", client: fixture.client)
+            let render = AnyTool.job(
+                name: "render", description: "Renders.", parameters: .object(), function: "f", queue: queue)
+            let model = TranscriptModel(.init(calls: Array(repeating: .init("render"), count: 40)))
+            let agent = Agent(model: model, tools: try ToolSet([render]))
+            try await fixture.runs.start("test", "go", id: "r")
+            try await fixture.serving({ _ in agent }) { try await fixture.until(.waiting) }
+            #expect(try await queue.counts().queued == 40)
+            let statistics = try await fixture.client.send(RedisCommand("INFO", "commandstats")).text ?? ""
+            let reads = statistics.firstMatch(of: /cmdstat_hgetall:calls=(\d+)/).flatMap { Int($0.1) }
+            #expect(try #require(reads) < 100)
+        }
+    }
+
     @Test func forAnotherAgentWhoseTokensCount() async throws {
         try await RunFixture.with { fixture in
             let ask = AnyTool.agent(name: "ask", description: "Asks.", agent: "expert", runs: fixture.runs)

@@ -75,7 +75,7 @@ extension RunDriver {
             if flying.isEmpty { state.end(.stopped, "\(StopReason.timeLimit(agent.limits.time))") }
             return []
         }
-        wakesBeforeLook = journal.wakes
+        looks.begin(wakes: journal.wakes)
         var chosen: [AgentLoop.PlannedCall] = []
         var isBarred = false
         var isAnyOpen = false
@@ -123,7 +123,9 @@ extension RunDriver {
             return crashed(place, tool, attempt)
         case .deferred(.until(let time, _), let attempt): return time <= runtime.wallTime ? attempt + 1 : nil
         case .deferred(let wait, _):
-            if let (outcome, spent) = try await store.result(of: wait) { record(.ended(place, outcome, spent: spent)) }
+            if looks.isDue(place), let (outcome, spent) = try await store.result(of: wait) {
+                record(.ended(place, outcome, spent: spent))
+            }
             return nil
         case .asking, .ended: return nil
         }

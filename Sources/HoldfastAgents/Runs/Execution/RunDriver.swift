@@ -24,8 +24,7 @@ struct RunDriver: Sendable {
     let deadline: Instant
     var state: RunState
     var journal: RunJournal
-    /// The journal's ``RunJournal/wakes`` before the last look for results.
-    var wakesBeforeLook = 0
+    var looks: ResultLooks = ResultLooks()
 
     var runtime: any Runtime { agent.runtime }
 
@@ -97,7 +96,7 @@ struct RunDriver: Sendable {
     private mutating func suspend() async throws(RunError) -> Bool {
         try await commit()
         guard state.phase == .calling, state.cancellation == nil, let wait = state.wait else { return false }
-        return try await suspend(.waiting(wait.reason, isOutage: false), until: wait.due, after: wakesBeforeLook)
+        return try await suspend(.waiting(wait.reason, isOutage: false), until: wait.due, after: looks.wakes)
     }
 
     /// The reason that the journal gives when an interrupted run waits.

@@ -30,8 +30,7 @@ struct StepRunner: Sendable {
     var journal: RunJournal
     /// The number of the steps that the workflow has asked for, recorded ones included.
     private var position = 0
-    /// The journal's ``RunJournal/wakes`` before the last look for results.
-    private var wakesBeforeLook = 0
+    var looks: ResultLooks = ResultLooks()
     /// When the pending events are written at the latest while steps are executed.
     private var due = Instant(nanoseconds: .max)
 
@@ -87,7 +86,7 @@ struct StepRunner: Sendable {
             guard openSteps, state.cancellation == nil else { continue }
             let wait = state.wait
             switch try await journal.suspend(
-                .waiting(wait.reason, isOutage: false), until: wait.due, after: wakesBeforeLook, summary: summary)
+                .waiting(wait.reason, isOutage: false), until: wait.due, after: looks.wakes, summary: summary)
             {
             case .written: return .waiting
             case .news: hear(try await journal.news())
@@ -218,7 +217,7 @@ struct StepRunner: Sendable {
     private mutating func choose(
         _ orders: [StepOrder], _ flying: Set<Int>
     ) async throws(RunError) -> [AgentLoop.PlannedCall] {
-        wakesBeforeLook = journal.wakes
+        looks.begin(wakes: journal.wakes)
         var chosen: [AgentLoop.PlannedCall] = []
         for (index, order) in orders.enumerated() where !flying.contains(index) {
             if flying.count + chosen.count >= Self.mostAtOnce || state.cancellation != nil || Task.isCancelled { break }

@@ -40,6 +40,8 @@ final class WatchedRun: Sendable {
     func listen(to events: AsyncStream<RedisSubscriber.Event>) {
         let listener = runs.client.runtime.own(on: runs.client.strand.executor) { [weak self] in
             for await event in events { await self?.receive(event) }
+            // The channel was refused. Readers get what there is now, and the rest with each beat.
+            if !Task.isCancelled { try? await self?.look() }
         }
         state.withLock { $0.listener = listener }
     }
