@@ -45,7 +45,9 @@ extension FileNode {
         }
         switch node {
         case .scalar(let scalar):
-            return FileNode(line: line, content: .scalar(scalar.string, isPlain: scalar.style == .plain))
+            return FileNode(
+                line: line, content: .scalar(scalar.string, isPlain: scalar.style == .plain),
+                isBlock: [.literal, .folded].contains(scalar.style))
         case .sequence(let sequence):
             var elements: [FileNode] = []
             for element in sequence { elements.append(try convert(element, line: line, depth: depth + 1, &budget)) }

@@ -15,6 +15,8 @@ package struct FileNode: Sendable {
 
     package let line: Int
     package let content: Content
+    /// Written with `|` or `>`, which keep the line feed at the end.
+    package var isBlock: Bool = false
 
     package subscript(name: String) -> FileNode? {
         guard case .mapping(let members) = content else { return nil }

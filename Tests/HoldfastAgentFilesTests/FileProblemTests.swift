@@ -220,6 +220,7 @@ import Testing
     @Test(arguments: [
         ("job: billing send\n  queue: q", "job: "), ("job: a\n  queue: “mail”", "curly quotes"),
         ("http: GET http://a/\n  headers:\n    X-Channel: #sales", "X-Channel: it has no value"),
+        ("command: |\n    echo a\n    touch b", "these lines would be one command"),
         ("http: GET http://a/\n  headers: {Reply To: a}", "headers.Reply To: "),
     ])
     func whatCanNeverWorkIsRefused(_ fields: String, _ expected: String) throws {
@@ -234,8 +235,15 @@ import Testing
     }
 
     @Test func onlyProseKeepsTheLineFeedOfABlock() throws {
-        let node = try #require(try FileNode.parse("description: >\n  Money.\nenum:\n- >\n  EUR\n"))
+        let node = try #require(try FileNode.parse("description: >\n  Money.\nenum:\n- >\n  EUR\n- \"a\\n\"\n"))
         var check = FormCheck()
-        #expect(check.value(node, ToolFormat.argument, "") == ["description": "Money.\n", "enum": ["EUR"]])
+        #expect(check.value(node, ToolFormat.argument, "") == ["description": "Money.\n", "enum": ["EUR", "a\n"]])
+    }
+
+    @Test(arguments: ["echo a \\\n    b", "echo\n      a\n    -n", "sh -c 'echo a\n    echo b'"])
+    func aCommandMayHaveSeveralLines(_ lines: String) throws {
+        #expect(
+            try problems("name: a\nmodel: openai:m\ntools:\n- name: t\n  description: T.\n  command: |\n    \(lines)\n")
+                == [])
     }
 }

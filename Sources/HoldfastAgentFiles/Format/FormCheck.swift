@@ -13,8 +13,7 @@ struct FormCheck {
             if isPlain, "“”„‘’".contains(text.first ?? " ") {
                 note(node, place, "\(text) has curly quotes, which would be a part of the text; use straight ones")
             }
-            // YAML's `>` and `|` keep the line feed at the end.
-            while text.last == "\n" { text.removeLast() }
+            while node.isBlock, text.last == "\n" { text.removeLast() }
             return .string(text)
         case (.integer(let range), .scalar(let text, _)):
             if let number = Int64(text.replacing("_", with: "")), range.contains(number) { return .integer(number) }
