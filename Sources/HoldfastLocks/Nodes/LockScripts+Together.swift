@@ -57,8 +57,8 @@ extension LockScripts {
         local gone = #freed > 0 and redis.pcall('DEL', unpack(freed))
         for place = 1, gone and releases or 0 do
             if owners[place] == ARGV[argument + 2 * place - 1] then
-                local told = type(gone) == 'table' and gone or redis.pcall('PUBLISH', ARGV[argument + 2 * place], '')
-                answers[grants + place] = type(told) == 'table' and told or 1
+                if type(gone) ~= 'table' then redis.pcall('PUBLISH', ARGV[argument + 2 * place], '') end
+                answers[grants + place] = type(gone) == 'table' and gone or 1
             end
         end
         return answers

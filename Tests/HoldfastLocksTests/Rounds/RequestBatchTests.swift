@@ -126,6 +126,16 @@ import Testing
         }
     }
 
+    @Test func releasesNeedNoChannel() async throws {
+        try await withLockCluster(nodes: 1, maximumTTL: .seconds(600)) { _, locks in
+            let (client, names) = (locks.nodes[0].client, [try LockName("a"), try LockName("b")])
+            _ = try await together(names.map { .grant($0, "me", 300_000, mark: 0, locks.keys) }, client, locks.keys)
+            try await client.send(RedisCommand("ACL", "SETUSER", "default", "resetchannels"))
+            let answers = try await together(names.map { .release($0, "me", locks.keys) }, client, locks.keys)
+            #expect(answers.map(\.integer) == [1, 1])
+        }
+    }
+
     /// Runs `body` once for each name, all at the same time, on the connections' loop.
     private func onAll(
         _ names: [LockName], _ locks: LockCluster,
