@@ -44,6 +44,8 @@ import Testing
     @Test(.timeLimit(.minutes(3))) func aHistoryThatWasTamperedWithIsFoundGuilty() async throws {
         try await ChaosProgram.withDirectory { directory in
             _ = try await run("counter", directory, ["--seconds", "4"])
+            let outer = try await ChaosProgram.run(["chaos", "report", directory + "/report"], scratch: directory)
+            #expect(outer.errors.contains("give one of the directories inside"), "\(outer.errors)")
             let report = "\(directory)/report/counter-1"
             var events = try History(file: "\(report)/history.jsonl").events
             let grants = events.indices.filter { events[$0].f == "acquire" && events[$0].type == .ok }

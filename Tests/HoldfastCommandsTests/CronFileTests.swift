@@ -48,7 +48,8 @@ import Testing
         ("\nCRON_TZ=Mars/Base", "line 2"), ("TZ=Europe/Berlin", "write CRON_TZ=Europe/Berlin"),
         ("0 0 3 * * * nightly reports tasks.build", "leave out the seconds"),
         ("0 0 3 * * ? 2027 a q t.f", "leave out the seconds"), ("@every 1h 30m q t.f", "a name, a queue"),
-        ("0 9 * * mon, wed n q f.g", "remove the one after mon,"),
+        ("0 9 * * mon, wed n q f.g", "remove the one beside mon,"), ("0 9 * * 1 - 5 n q f.g", "the one beside -"),
+        ("'0 9 * * *' a q f\n\u{FEFF}0 9 * * * a q f", "line 2: the name a occurs twice"),
         ("@daily a q f --dir other", "all entries go to one store"),
         ("0 3 * * * root cd /srv && make", "not a command"),
     ])

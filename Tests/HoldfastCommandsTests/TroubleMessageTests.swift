@@ -150,4 +150,33 @@ import Testing
     @Test func repeatedKeywordArgumentsAreNotDroppedSilently() async throws {
         try await expect(#""$HF" enqueue q f --kwargs '{"a":1}' --kwargs '{"b":2}'"#, says: "only the last --kwargs")
     }
+
+    @Test func anAnswerThatWasNotWrittenIsWatchedWithOneConnection() async throws {
+        try await expect(
+            nodes: 1,
+            """
+            "$HF" cluster init --quiet; echo '{"turns": [{"say": "Done."}]}' >pay
+            "$HF" agent run --model scripted:pay --run-id r go -q >/dev/full; echo status $?
+            r config set maxclients 1
+            "$HF" agent watch r; echo status $?
+            """, says: "has completed, but the output cannot be written", "status 1", "Run r: 1 turn", "status 0")
+    }
+
+    @Test func aListOfNodesThatIsTooShortIsNamed() async throws {
+        try await expect(
+            nodes: 3,
+            """
+            "$HF" cluster init --quiet; one="redis://127.0.0.1:$(sed -n 's/^port //p' node-1/redis.conf)"
+            "$HF" verify --nodes "$one"
+            """, says: "the cluster has 3 nodes, but the list has 1")
+    }
+
+    @Test func aWaitNamesTheCauseOfAFailureThatIsNotKept() async throws {
+        try await expect(
+            """
+            "$HF" enqueue nobody f --id late --in 1h; "$HF" job wait late --patience 3s
+            "$HF" worker q --max-jobs 1 --allow-commands --quiet &
+            "$HF" enqueue q --failure-ttl 0 --wait -- sh -c 'echo boom >&2; exit 3'; wait
+            """, says: "it is due at ", ", and no worker serves", " failed: ", "boom")
+    }
 }

@@ -18,6 +18,11 @@ import Testing
         #expect(UpdateCheck.judge(try history([1, 3], open: 1, final: 3)).verdict == .valid, "an open one may count")
     }
 
+    @Test func aWrongTotalSpansTheWholeRun() throws {
+        let violation = try #require(UpdateCheck.judge(try history([1, 2, 3], final: 2)).violations.first)
+        #expect(violation.from == 0 && violation.to > 0)
+    }
+
     @Test func lostAndInventedUpdatesAreFound() throws {
         #expect(UpdateCheck.judge(try history([1, 2, 2], final: 3)).verdict == .invalid, "the same value twice")
         #expect(UpdateCheck.judge(try history([1, 2, 3], final: 2)).verdict == .invalid, "one is gone")

@@ -66,7 +66,10 @@ public struct ReportDirectory: Sendable {
     /// Judges the run again from its history. Without `results.json`, only the scenario's guarantees are judged.
     public func judgeAgain() throws -> (result: ChaosResult, history: History) {
         // A history can be long: what is missing beside it is told first.
-        let earlier = FileManager.default.fileExists(atPath: "\(path)/results.json") ? try result() : nil
+        let isOurs: Bool = ["results.json", "battery.json"].contains {
+            FileManager.default.fileExists(atPath: "\(path)/\($0)")
+        }
+        let earlier = isOurs ? try result() : nil
         // A result that came from a history alone knows nothing of the history that is here now.
         guard let earlier, earlier.judgement(ChaosResult.faultsHappened) != nil else {
             let scenario = try Scenario(file: "\(path)/scenario.yml", hasRun: true)

@@ -23,9 +23,13 @@ extension Scenario {
         if workload.kind == .counter, guarantees.contains(.leases) {
             doubts.append("leases needs renewals, and the workload counter holds its locks too briefly; use readers")
         }
-        let killsHolders: Bool = workload.kind != .jobs && faults.contains { $0.kind == .kill && $0.target == .worker }
-        if killsHolders, guarantees.contains(.liveness), workload.lockTTL >= budget.recovery {
+        let killsWorkers: Bool = faults.contains { $0.kind == .kill && $0.target == .worker }
+        if killsWorkers, workload.kind != .jobs, guarantees.contains(.liveness), workload.lockTTL >= budget.recovery {
             doubts.append("liveness fails if a killed holder's lease outlasts the recovery: make lock-ttl shorter")
+        }
+        if killsWorkers, workload.kind == .jobs || workload.kind == .agents, workload.jobLease >= budget.drain {
+            doubts.append(
+                "a killed worker's jobs do not end in time if their lease outlasts the drain: shorten job-lease")
         }
         return doubts
     }

@@ -96,7 +96,7 @@ final class AgentDriver: WorkloadDriver {
         let queue = Queue(runs.queue, client: store)
         return WorkloadProgress(
             asked: asked.withLock { $0 }, applied: try await ledger.journalLength(),
-            waiting: try await queue.counts().queued,
+            waiting: try await queue.counts().unended,
             failed: try await runs.list([.stopped, .failed, .cancelled], limit: 1000).count)
     }
 

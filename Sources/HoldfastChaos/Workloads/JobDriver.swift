@@ -74,7 +74,7 @@ final class JobDriver: WorkloadDriver {
     func progress() async throws -> WorkloadProgress {
         let counts = try await queue.counts()
         return WorkloadProgress(
-            asked: asked.withLock { $0 }, applied: try await effects.count(), waiting: counts.queued,
+            asked: asked.withLock { $0 }, applied: try await effects.count(), waiting: counts.unended,
             failed: counts.failed)
     }
 

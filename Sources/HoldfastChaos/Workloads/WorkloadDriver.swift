@@ -1,4 +1,5 @@
 import HoldfastHistory
+import HoldfastJobs
 import HoldfastRuntime
 
 /// The run's side of a workload: prepares, asks for work, and calls the witnesses.
@@ -26,4 +27,9 @@ struct WorkloadProgress: Sendable, Hashable {
     var waiting = 0
     /// Jobs that were given up.
     var failed = 0
+}
+
+extension QueueCounts {
+    /// A job that a dead worker still holds is not lost.
+    var unended: Int { queued + started + scheduled }
 }

@@ -25,7 +25,11 @@ extension WorkerOptions {
 
     /// - Throws: `AgentFolderError` with everything that is wrong in the files.
     func agentFiles() throws -> AgentCatalogue? {
-        try queues.first(where: isAgentPath).map { try AgentCatalogue(path: $0) }
+        if let path = queues.first(where: isAgentPath) { return try AgentCatalogue(path: path) }
+        for word in queues where agents && FileManager.default.fileExists(atPath: word + "/") {
+            try Output.error.line("warning: \(word) is taken for a queue; write ./\(word) for the folder".visible)
+        }
+        return nil
     }
 }
 

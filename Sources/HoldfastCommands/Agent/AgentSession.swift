@@ -9,6 +9,8 @@ struct AgentSession: Sendable {
     private let report: Mutexed<AgentReport>
     private let print: @Sendable (String) throws -> Void
     private let isForPeople: Bool
+    /// Why a line could not be printed.
+    private let printFailure: Mutexed<String?> = Mutexed(nil)
     /// The command that continues the run if this one is interrupted. Nil if only this one can, or another process
     /// executes the run.
     var resumption: String?
@@ -33,7 +35,8 @@ struct AgentSession: Sendable {
         for entry in try await runs.entries(of: run, after: report.value.last) { tell(entry) }
         return AgentOutcome(
             info: info, end: info.status.isOver ? report.value.end : nil,
-            approvals: info.status.isOver ? [] : try await runs.approvals(of: run, limit: .max), resumption: resumption)
+            approvals: info.status.isOver ? [] : try await runs.approvals(of: run, limit: .max), resumption: resumption,
+            printFailure: printFailure.value)
     }
 
     private func watching(_ work: @escaping @Sendable () async throws -> RunInfo) async throws -> RunInfo {
@@ -83,7 +86,11 @@ struct AgentSession: Sendable {
 
     private func tell(_ entry: RunEntry) {
         // A full disk does not end a run in the middle of its work.
-        for line in report.change({ $0.lines(entry) }) { try? print(line) }
+        for line in report.change({ $0.lines(entry) }) {
+            do { try print(line) } catch let error as CommandFailure {
+                printFailure.change { $0 = error.sentence }
+            } catch {}  // The reader has gone.
+        }
     }
 }
 
@@ -107,6 +114,8 @@ struct AgentOutcome: Sendable {
     let approvals: [RunApproval]
     /// The command that continues the run. Nil if none can.
     let resumption: String?
+    /// Why a part of the run could not be printed.
+    var printFailure: String?
 
     var isComplete: Bool { end?.status == .completed }
     var text: String? { end?.text }
@@ -114,7 +123,10 @@ struct AgentOutcome: Sendable {
     /// - Parameter isKept: Whether the servers of the run outlive this command.
     /// - Throws: `CommandFailure` unless the run has completed.
     func check(isKept: Bool = true) throws {
-        if isComplete { return }
+        if isComplete {
+            guard let printFailure else { return }
+            throw CommandFailure("the run \(info.id) has completed, but \(printFailure)")
+        }
         if let end {
             let advice = end.status == .cancelled ? nil : resumption.map { "; continue it with: \($0)" }
             throw CommandFailure("the run \(info.id) \(end.outcome)\(advice ?? "")")

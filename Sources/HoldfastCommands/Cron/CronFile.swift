@@ -19,6 +19,8 @@ struct CronFile {
         var zone = "UTC"
         var names: Set<String> = []
         for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
+            // Files that were joined keep their byte-order marks.
+            let line: Substring = line.trimmingPrefix("\u{FEFF}")
             do {
                 if let named = line.trimmingPrefix(while: \.isWhitespace).wholeMatch(of: Self.zoneLine)?.output.1 {
                     zone = String(named)
@@ -46,8 +48,8 @@ struct CronFile {
             throw CommandFailure("CRON_TZ=ZONE is the only variable of a cron file; \(advice)", code: .usage)
         }
         let length: Int = lengthOfSchedule(in: words)
-        if length == 5, let list = words.prefix(5).first(where: { $0.hasSuffix(",") }) {
-            throw CommandFailure("a space ends a field of the schedule: remove the one after \(list)", code: .usage)
+        if length == 5, let part = words.prefix(6).first(where: { $0.contains(/^,|^-[^-]|[,-]$/) }) {
+            throw CommandFailure("a space ends a field of the schedule: remove the one beside \(part)", code: .usage)
         }
         guard words.count >= length + 3 else {
             throw CommandFailure(
@@ -59,7 +61,9 @@ struct CronFile {
         let field: Regex = /[*?](?:\/\d+)?|(?i:sun|mon|tue|wed|thu|fri|sat|[0-7]|20\d\d)(?:[-,\/]\w{1,4})*/
         let extra: Int = words[length...].prefix(2).prefix { $0.wholeMatch(of: field) != nil }.count
         if length == 5, extra > 0, words.dropFirst(7 + extra).first?.contains(/^[A-Za-z_]\w*\./) == true {
-            throw CommandFailure("a schedule has five fields: leave out the seconds and the year", code: .usage)
+            throw CommandFailure(
+                "a schedule has five fields: leave out the seconds and the year, and write lists with commas",
+                code: .usage)
         }
         let schedule = words[..<length].joined(separator: " ")
         var arguments = [words[length], schedule] + words[(length + 1)...]
@@ -75,8 +79,9 @@ struct CronFile {
         return try command.entry()
     }
 
-    /// `@daily`, `@every 1h 30m`, or five fields.
+    /// `@daily`, `@every 1h 30m`, five fields, or any of these in quotes.
     private static func lengthOfSchedule(in words: [String]) -> Int {
+        if words[0].contains(" ") { return 1 }
         guard words[0].lowercased() == "@every" else { return words[0].first == "@" ? 1 : 5 }
         let longer: [Int] = (3...9).filter { $0 <= words.count }
         return longer.last { (try? CronSchedule(words[..<$0].joined(separator: " "), zone: "UTC")) != nil } ?? 2

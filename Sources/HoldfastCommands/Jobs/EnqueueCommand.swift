@@ -110,8 +110,9 @@ struct EnqueueCommand: AsyncParsableCommand {
         let payload = try payload()
         var options = try enqueue.options()
         options.limit = limits.value
-        // Without a record, a success would look like a job that does not exist.
+        // Without a record, an outcome would look like a job that does not exist.
         if wait, enqueue.resultTtl?.duration == .zero { options.resultTTL = .span(.seconds(10)) }
+        if wait, enqueue.failureTtl?.duration == .zero { options.failureTTL = .span(.seconds(10)) }
         let job = NewJob(payload, options: options)
         let name = try QueueName(queue)
         try await connection.withJobsClient { client in

@@ -58,9 +58,9 @@ extension Queue {
     /// Nil if the job runs, or soon will.
     private func reasonToWait(_ id: JobID) async throws -> String? {
         let details: JobDetails = try await JobAdministration(client, keys: keys).details(of: id)
-        if let due = details.due { return "it is due at \(due.brief)" }
         if details.job.status == .rateLimited { return "other jobs have used up its limit; see 'holdfast limits'" }
         let unserved: String? = details.job.status == .started ? nil : try await obstacle()
+        if let due = details.due { return "it is due at \(due.brief)" + (unserved.map { ", and \($0)" } ?? "") }
         var gone: JobID?
         for other in details.dependencies where details.job.status == .deferred {
             switch try await fetch(other)?.status {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import HoldfastJobs
+import HoldfastRuntime
 
 struct QueueCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -89,8 +90,8 @@ struct QueuePause: AsyncParsableCommand {
             if targets.all { try await administration.suspend(for: span?.duration) }
             for name in names { try await administration.pause(name, for: span?.duration) }
         }
-        let until =
-            span.map { " for \($0.duration.brief)" } ?? " until 'holdfast queue resume\(targets.all ? " --all" : "")'"
+        let which: String = targets.all ? "--all" : names.map(\.text.shellWord).joined(separator: " ")
+        let until = span.map { " for \($0.duration.brief)" } ?? " until 'holdfast queue resume \(which)'"
         try targets.output.done("paused\(until)", ["paused": true])
     }
 }

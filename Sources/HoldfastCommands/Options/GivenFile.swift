@@ -9,7 +9,7 @@ enum GivenFile {
 
     /// The file that `@FILE` names, or `-` for standard input; nil for an argument that stands for itself.
     static func path(in argument: String) -> String? {
-        argument == "-" ? "-" : argument.hasPrefix("@") ? String(argument.dropFirst()) : nil
+        argument == "-" ? "-" : argument.hasPrefix("@") ? fromHome(String(argument.dropFirst())) : nil
     }
 
     /// `~/…` in the user's directory. Shells replace it only at the beginning of a word.

@@ -21,10 +21,11 @@ struct NodeExamination {
         try require(diagnosis.reachable, missing: errors.first)
         // After a restart no node votes until the next client admits it. The diagnosis only warns of that.
         guard diagnosis.findings.contains(where: { $0.check == .quorum && $0.severity < .error }) else {
+            let descriptor: Diagnosis.Finding? = diagnosis.findings.first { $0.check == .descriptor && $0.node == nil }
+            let cause: String? = diagnosis.cluster == nil ? descriptor.map { NodeName.told($0.what) } : errors.first
             let advice: String =
-                diagnosis.cluster == nil
-                ? "set them up with 'holdfast cluster init', or check them with"
-                : errors.first.map { "\($0). See" } ?? "see"
+                descriptor?.command != nil
+                ? "set them up with 'holdfast cluster init', or check them with" : cause.map { "\($0). See" } ?? "see"
             throw CommandFailure(
                 "fewer than a majority of these servers are lock nodes that can vote: \(advice) "
                     + "'holdfast cluster doctor'"

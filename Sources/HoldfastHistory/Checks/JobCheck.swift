@@ -53,7 +53,7 @@ public enum JobCheck {
         let torn = count(places) { _, events in Set(events.map(\.value[1])).count > 1 }
         for (job, events) in torn {
             judgement.accuse(
-                Violation("the job \(job) is registered in several places", witnesses: events, in: history))
+                Violation("the job \(job) is registered in several places", totals: events, in: history))
         }
         if unfinished > 0, !isDrained { judgement.doubt("\(unfinished) jobs had not finished when the run ended") }
         if given.isEmpty { judgement.doubt("no job was acknowledged") }

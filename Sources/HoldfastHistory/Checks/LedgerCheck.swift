@@ -97,7 +97,7 @@ public struct LedgerCheck {
             judgement.accuse(
                 Violation(
                     "\(account) has \(has) credits, its journal adds up to \(should)",
-                    witnesses: closing.filter { $0.value[0].text == account }, in: history))
+                    totals: closing.filter { $0.value[0].text == account }, in: history))
         }
         judgement.count("transfers asked", asked.count)
         judgement.count("transfers applied", keys.count { entries[$0] != nil })

@@ -35,13 +35,13 @@ public enum UpdateCheck {
             if value < done.count {
                 judgement.accuse(
                     Violation(
-                        "\(counter) is \(value) after \(done.count) acknowledged increments", witnesses: [final],
+                        "\(counter) is \(value) after \(done.count) acknowledged increments", totals: [final],
                         in: history))
             } else if value > done.count + open {
                 judgement.accuse(
                     Violation(
                         "\(counter) is \(value), but at most \(done.count + open) increments were requested",
-                        witnesses: [final], in: history))
+                        totals: [final], in: history))
             }
         }
         judgement.count("increments acknowledged", acknowledged)

@@ -38,6 +38,14 @@ public struct Violation: Sendable, Hashable, Codable {
             operations: witnesses.map { "\($0.f) \($0.value)" }, events: witnesses.map(\.index), in: history)
     }
 
+    /// - Parameter totals: What was read at the end. Any moment of the run may have made it wrong.
+    init(_ sentence: String, totals: [HistoryEvent], in history: History) {
+        self.init(
+            sentence, from: 0, to: totals.map(\.time).max() ?? history.end,
+            operations: totals.map { "\($0.f) \($0.value)" },
+            events: totals.map(\.index), in: history)
+    }
+
     private init(
         _ sentence: String, from: Int64, to: Int64, operations: [String], events: [Int], in history: History
     ) {

@@ -69,8 +69,14 @@ struct ClusterChecks {
                 }
             }
             if !claims.isEmpty {
+                let shown: [ClusterDescriptor] = facts.compactMap { $0.record?.descriptor }
+                let isOtherSize: Bool = shown.allSatisfy { $0 == shown[0] } && shown[0].nodes != facts.count
+                let what: String =
+                    isOtherSize
+                    ? "the cluster has \(shown[0].nodes) nodes, but the list has \(facts.count)"
+                    : "the nodes disagree about their cluster: \(claims.joined(separator: ", "))"
                 return findings.add(
-                    .error, .descriptor, "the nodes disagree about their cluster: \(claims.joined(separator: ", "))",
+                    .error, .descriptor, what,
                     why: "clients use the record that a majority of the listed nodes shows",
                     remedy: "List exactly the nodes of one cluster, in the order in which it was initialised.")
             }
