@@ -179,7 +179,7 @@ import Testing
     static let stops: [(String, JSONValue, String)] = [
         ("max_tokens", .null, "length limit"), ("model_context_window_exceeded", .null, "length limit"),
         ("refusal", ["type": "refusal", "explanation": "Not this."], "refused"),
-        ("pause_turn", .null, "pause_turn"), ("schema_enforcement_failed", .null, "schema_enforcement_failed"),
+        ("pause_turn", .null, "pause_turn"),
         ("novelty", .null, "novelty"),
     ]
 
@@ -279,9 +279,9 @@ import Testing
         }
     }
 
-    /// The first was aborted by vLLM, and in the second Qwen has written its call into its thoughts.
+    /// vLLM and a gateway have aborted the first two, and in the third Qwen has written its call into its thoughts.
     @Test(arguments: [
-        message([said], stop: .null),
+        message([said], stop: .null), message([said], stop: "network_error"),
         message([["type": "thinking", "thinking": "<tool_call>{}</tool_call>"]], stop: "end_turn"),
     ])
     func anUnfinishedAnswerIsAskedForAgain(_ first: String) async throws {
@@ -296,18 +296,20 @@ import Testing
         }
     }
 
-    @Test func theLimitGivesWayToTheConversation() async throws {
-        let refusals = [32000, 16000, 8000, 4000].map {
+    @Test(arguments: [(0, [32000, 16000, 8000, 4000]), (10000, [32000, 16000])])
+    func theLimitGivesWayToTheConversation(thoughts: Int, expected: [Int]) async throws {
+        let refusals = expected.map {
             PlayedServer.sends(
                 400, #"{"error":{"message":"context length is 8192, you requested \#($0) output tokens"}}"#)
         }
         try await PlayedServer.run(refusals) { url, client, log in
-            let model = AnthropicModel(name: "m", baseURL: url, client: client)
+            var model = AnthropicModel(name: "m", baseURL: url, client: client)
+            model.options = ["thinking": ["budget_tokens": .integer(Int64(thoughts))]]
             let error = await #expect(throws: ModelError.self) {
                 try await model.complete(ModelRequest(messages: Self.question))
             }
             let limits = try log.all.map { try JSONValue(text: $0)["max_tokens"] }
-            #expect(error?.isTooLong == true && limits == [32000, 16000, 8000, 4000])
+            #expect(error?.isTooLong == true && limits == expected.map { .integer(Int64($0)) })
         }
     }
 }

@@ -400,4 +400,11 @@ import Testing
         for reason in ["length", "stop"] { _ = try assembler.feed(#"{"choices":[{"finish_reason":"\#(reason)"}]}"#) }
         #expect(try assembler.response().finishReason == .length)
     }
+
+    @Test func anEmptyEntryIsNoCall() throws {
+        let deltas = [
+            Self.call(#""index":0,"id":"a","#, "pay", #"{"n":1}"#), Self.call(#""index":1,"id":"b","#, "", #""""#),
+        ]
+        #expect(try assembled(deltas).calls.map(\.tool) == ["pay"])
+    }
 }

@@ -274,4 +274,10 @@ import Testing
         let thoughts: JSONValue = ["type": "reasoning", "content": [["text": "<tool_call>{}</tool_call>"]]]
         #expect(try ResponsesAnswer(model: "m").response(Self.answer([thoughts]).bytes).finishReason == .toolCalls)
     }
+
+    @Test func openRoutersLastEventEndsAStream() throws {
+        var answer = ResponsesAnswer(model: "m")
+        #expect(try answer.feed(Self.event("response.done", ["response": Self.answer([Self.move])])))
+        #expect(try answer.response().calls.map(\.tool) == ["move"])
+    }
 }

@@ -131,12 +131,15 @@ struct AnthropicAnswer: AnswerAssembler {
     ) throws(ModelError) -> ModelResponse.FinishReason {
         switch text {
         case "tool_use": return .toolCalls
-        case nil: return .missing
+        case nil, "": return .missing
         case "end_turn", "stop_sequence": return hasCalls ? .toolCalls : .stop
         case "max_tokens", "model_context_window_exceeded": return .length
         case "refusal": return .contentFilter
-        case .some(let reason):
-            throw .malformedAnswer("the model stopped before the end of its answer (\(reason))")
+        default:
+            // Gateways pass on the reasons of chat completions. Anthropic's own new ones are no normal end.
+            let reason: ModelResponse.FinishReason = try OpenAIAnswer.reason(text, hasCalls: hasCalls)
+            guard case .other(let name) = reason else { return reason }
+            throw .malformedAnswer("the model stopped before the end of its answer (\(name))")
         }
     }
 

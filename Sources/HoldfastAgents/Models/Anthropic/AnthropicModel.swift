@@ -33,6 +33,7 @@ public struct AnthropicModel: Model {
     private let ends: Learned<AnswerEnds> = Learned()
 
     public static let defaultBaseURL = "https://api.anthropic.com/v1"
+    /// Besides the budget for thoughts, which must stay below the limit.
     private static let leastOutputTokens: Int = 4000
 
     public init(
@@ -76,7 +77,8 @@ public struct AnthropicModel: Model {
                 return true
             }
             // The limit counts against the context. A lower one is better than a shortened conversation.
-            guard limit / 2 >= Self.leastOutputTokens, body["max_tokens"] == .integer(Int64(limit)),
+            let thoughts: Int64 = body["thinking"]?["budget_tokens"]?.integer ?? 0
+            guard Int64(limit / 2 - Self.leastOutputTokens) >= thoughts, body["max_tokens"] == .integer(Int64(limit)),
                 TokenLimit.isReached(message), message.contains(String(limit))
             else { return false }
             limit /= 2

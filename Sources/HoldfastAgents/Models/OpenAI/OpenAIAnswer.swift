@@ -69,7 +69,7 @@ enum OpenAIAnswer {
     }
 
     /// Every server has reasons of its own, such as `content_filter: PROHIBITED_CONTENT`, so their parts decide.
-    private static func reason(
+    static func reason(
         _ text: String?, hasCalls: Bool
     ) throws(ModelError) -> ModelResponse.FinishReason {
         let name: String = text?.lowercased() ?? ""

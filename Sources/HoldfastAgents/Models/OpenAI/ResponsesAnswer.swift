@@ -33,7 +33,8 @@ struct ResponsesAnswer: AnswerAssembler {
             if let index { items.set(arguments: event["arguments"]?.string ?? "", at: index) }
         case "response.output_item.added": if let index, let item = event["item"] { items.begin(item, at: index) }
         case "response.output_item.done": if let index, let item = event["item"] { items.finish(item, at: index) }
-        case "response.completed", "response.incomplete", "response.failed":
+        // The last name is OpenRouter's.
+        case "response.completed", "response.incomplete", "response.failed", "response.done":
             last = event["response"]
             // Azure sends the cause of a failure in the next event.
             return event["type"] != "response.failed" || ReportedError(last?["error"]) != nil
