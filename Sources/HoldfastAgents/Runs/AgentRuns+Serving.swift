@@ -42,6 +42,9 @@ extension AgentRuns {
         handlers.register(RunScripts.alarmFunction) { (call: AlarmCall, _: JobContext) in
             _ = try await store.call(RunScripts.wake, [RedisArgument(call.run), RedisArgument(call.alarm)])
         }
+        handlers.register(RunScripts.watchFunction) { (watch: JobWatch, context: JobContext) in
+            try await watch.look(in: store, context)
+        }
     }
 
     /// Moves runs that a process executed on a private queue, and that lost this process, to the queue of the workers.

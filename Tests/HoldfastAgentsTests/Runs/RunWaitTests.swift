@@ -51,6 +51,27 @@ private struct Delay: Error, Equatable {
         }
     }
 
+    @Test(arguments: [true, false]) func notForAJobThatWillNeverRun(isDeleted: Bool) async throws {
+        try await RunFixture.with { fixture in
+            let queue = try Queue("long", client: fixture.client)
+            let render = AnyTool.job(
+                name: "render", description: "Renders.", parameters: .object(), function: "f", queue: queue)
+            let agent = try Agent.scripted([render], .init(calls: [.init("render")]), .init(say: "done"))
+            let callbacks = Queue(fixture.runs.queue.callbacks, client: fixture.client)
+            try await fixture.runs.start("test", "go", id: "r")
+            try await fixture.serving({ _ in agent }) {
+                try await fixture.until(.waiting)
+                let (job, jobs) = (try await queue.waiting()[0], JobAdministration(fixture.client))
+                _ = isDeleted ? try await jobs.delete(job) : try await jobs.cancel(job)
+                // The watch is made due, instead of waiting for it.
+                let key = RedisArgument("rq:scheduled:\(callbacks.name)")
+                _ = try await fixture.client.send(RedisCommand("ZUNIONSTORE", key, 1, key, "WEIGHTS", 0))
+                try await fixture.until(.completed)
+                try await eventually { try await callbacks.counts().deferred == 0 }
+            }
+        }
+    }
+
     @Test func forManyJobsWithOneLookAtEach() async throws {
         try await RunFixture.with { fixture in
             let queue = try Queue("long", client: fixture.client)
@@ -140,6 +161,26 @@ private struct Delay: Error, Equatable {
             }
             told.open()
             try await worker
+        }
+    }
+
+    @Test(arguments: [("maxmemory", "OOM"), ("min-replicas-to-write", "NOREPLICAS")])
+    func aResultOutlastsAStoreThatRefusesWrites(setting: String, refusal: String) async throws {
+        try await RunFixture.with { fixture in
+            let (log, client) = (CallLog(), fixture.client)
+            let pay = tool("pay", log, .unprotected(onUnknown: .fail)) { _, _ in
+                try await client.send(RedisCommand("CONFIG", "SET", RedisArgument(setting), "1"))
+                return "paid"
+            }
+            let agent = try Agent.scripted([pay], .init(calls: [.init("pay")]), .init(say: "done"))
+            async let end = fixture.run(agent)
+            // Several refusals, because the worker's own scripts are refused too.
+            try await eventually {
+                let errors = try await client.send(RedisCommand("INFO", "errorstats")).text ?? ""
+                return errors.firstMatch(of: try Regex("errorstat_\(refusal):count=([4-9]|\\d\\d)")) != nil
+            }
+            try await client.send(RedisCommand("CONFIG", "SET", RedisArgument(setting), "0"))
+            #expect(try await end.status == .completed && log.all.count == 1)
         }
     }
 }

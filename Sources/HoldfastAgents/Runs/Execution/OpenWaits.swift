@@ -6,8 +6,10 @@ struct OpenWaits: Sendable {
     private var dues: [WallTime] = []
 
     var isEmpty: Bool { reasons.isEmpty }
-    /// All reasons, in words for the journal.
-    var reason: String { reasons.joined(separator: ", ") }
+    /// The reasons in words. The journal gets them after each result, so a long list is cut.
+    var reason: String {
+        reasons.prefix(5).joined(separator: ", ") + (reasons.count > 5 ? ", and \(reasons.count - 5) more" : "")
+    }
     /// The time at which the run continues in any case. Nil if there is none.
     var due: WallTime? { dues.min() }
 

@@ -142,7 +142,7 @@ extension RunDriver {
 
     private mutating func crashed(_ place: CallPlace, _ tool: AnyTool, _ attempt: Int) -> Int? {
         if tool.effect.isRepeatable { return attempt + 1 }
-        unknown(place, tool, "the worker ended while the call was made")
+        unknown(place, tool, "the worker ended or lost the run while the call was made")
         return nil
     }
 

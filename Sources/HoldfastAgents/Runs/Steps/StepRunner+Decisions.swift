@@ -19,7 +19,7 @@ extension StepRunner {
             return follow(decision, question, attempt, place, order)
         case .begun(let attempt):
             if order.tool.effect.isRepeatable { return attempt + 1 }
-            doubt(place, order, "the worker ended while the step was executed")
+            doubt(place, order, "the worker ended or lost the run while the step was executed")
             return nil
         case .deferred(.until(let time, _), let attempt): return time <= runtime.wallTime ? attempt + 1 : nil
         case .deferred(let wait, _):

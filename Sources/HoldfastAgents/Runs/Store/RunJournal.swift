@@ -178,7 +178,9 @@ struct RunJournal: Sendable {
             } catch {
                 failures += 1
                 let pause = runtime.jitter(upTo: .milliseconds(min(20 << min(failures, 6), 1000)))
-                let isFinal = [.cancelled, .closed, .server].contains(error.code)
+                // A result that is given up here needs a person, or a second call.
+                let isPassing: Bool = error.isPassing || error.serverPrefix == "OOM"
+                let isFinal: Bool = error.code == .server ? !isPassing : [.cancelled, .closed].contains(error.code)
                 if isFinal || runtime.now.advanced(by: pause) >= activation.leaseEnd() { throw error }
                 try? await runtime.sleep(for: pause)
             }

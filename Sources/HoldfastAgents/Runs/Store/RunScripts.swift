@@ -22,6 +22,8 @@ enum RunScripts {
     static let function = "holdfast.agent.run"
     /// The function of the jobs that wake a run at a time, or when a job that it waits for has ended.
     static let alarmFunction = "holdfast.agent.wake"
+    /// The function of ``JobWatch``.
+    static let watchFunction: String = "holdfast.agent.watch"
 
     /// Refuses writes of all but the run's current worker. A test removes this line, and shows what happens without it.
     static let ownerGuard = """

@@ -36,7 +36,10 @@ extension RunStore {
             options.dependencies = [job]
             options.toleratesFailedDependencies = true
             let alarm = try NewJob(RunScripts.alarmFunction, keywords: ["run": run, "alarm": ""], options: options)
-            try await Queue(home.callbacks, client: client, keys: keys).enqueue([alarm])
+            let watch: NewJob = try NewJob(
+                RunScripts.watchFunction, keywords: ["run": run, "job": job.text, "alarm": id.text],
+                options: [.id(try JobID("\(id)w")), .resultTTL(.span(.zero)), .delay(JobWatch.pause)])
+            try await Queue(home.callbacks, client: client, keys: keys).enqueue([alarm, watch])
         } catch  where error.code == .alreadyLive {
             // A previous worker has already enqueued this job.
         } catch {
