@@ -56,6 +56,7 @@ extension Queue {
         if let lastFailure { throw JobsError(lastFailure) }
         let known = try await outcome(of: id)
         if let result = known.result, known.isFinal { return result }
+        guard known.exists else { throw JobsError(.noSuchJob, "there is no job \(id)") }
         throw JobsError(.timedOut, "the job \(id) has no result after \(patience)")
     }
 

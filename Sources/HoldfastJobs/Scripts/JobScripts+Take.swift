@@ -167,6 +167,9 @@ extension JobScripts {
                 if n > 0 then
                   out[filled + 1], out[filled + 2] = queue, n
                   filled = filled + 2
+                  -- Python leaves these entries if it enqueues a waiting job at once. The job would run again.
+                  redis.pcall('ZREM', P .. ':scheduled:' .. queue, unpack(jobs))
+                  redis.pcall('ZREM', P .. ':deferred:' .. queue, unpack(jobs))
                 end
                 for index = 1, n do claim(queue, jobs[index], executions[index], knowns[index]) end
                 taken = taken + n

@@ -4,8 +4,9 @@ extension Lua {
     /// - `strayed(job, queue, status)`: whether the status says that the job waits in a place where it is not. It
     ///   searches only the ends of a long queue: a second entry does no harm, because ``JobScripts/take`` skips it.
     /// - `unfinished(job, queue)`: whether a job whose execution has ended without an outcome must run again.
-    /// - `reclaim(job, queue, status)`: whether an entry of a registry counts although the status is another. It does
-    ///   unless the job is gone, is canceled or waits elsewhere. What an earlier outcome has left is then undone.
+    /// - `counts(job, queue, status)`: whether an entry of a registry counts although the status is another. It does
+    ///   unless the job is gone, was canceled or stopped, or waits elsewhere.
+    /// - `revive(job, queue, status)` undoes what an earlier outcome has left, before such a job enters its queue.
     ///
     /// Needs lenient.
     static let strayed = """
@@ -25,13 +26,14 @@ extension Lua {
           local status = field(P .. ':job:' .. job, 'status')
           return status == 'started' or strayed(job, queue, status)
         end
-        local function reclaim(job, queue, status)
-          if status == 'finished' or status == 'failed' or status == 'stopped' then
-            lenient('ZREM', P .. (status == 'finished' and ':finished:' or ':failed:') .. queue, job)
-            lenient('PERSIST', P .. ':job:' .. job)
-            return true
-          end
-          return status == 'created' or status == 'started' or strayed(job, queue, status)
+        local function counts(job, queue, status)
+          if status == 'created' then return field(P .. ':job:' .. job, 'hf_batch') == '' end
+          return status == 'finished' or status == 'failed' or status == 'started' or strayed(job, queue, status)
+        end
+        local function revive(job, queue, status)
+          if status ~= 'finished' and status ~= 'failed' then return end
+          lenient('ZREM', P .. ':' .. status .. ':' .. queue, job)
+          lenient('PERSIST', P .. ':job:' .. job)
         end
 
         """

@@ -69,7 +69,7 @@ extension Lua {
           looked = looked + 10
           local own, queue = field(hash, 'status'), field(hash, 'origin')
           local waits = own == 'deferred'
-            or call('ZSCORE', P .. ':deferred:' .. queue, child) and reclaim(child, queue, own)
+            or call('ZSCORE', P .. ':deferred:' .. queue, child) and counts(child, queue, own)
           if not waits then return nil end
           local tolerant = field(hash, 'allow_dependency_failures') == '1'
           if status ~= 'finished' and not tolerant then return false end
@@ -77,6 +77,7 @@ extension Lua {
           local ready = met(child, job, tolerant)
           if ready ~= true then return ready end
           call('ZREM', P .. ':deferred:' .. queue, child)
+          revive(child, queue, own)
           push(queue, child, field(hash, 'enqueue_at_front') == '1')
           startTTL(hash)
           return true

@@ -73,14 +73,18 @@ import Testing
         }
     }
 
-    @Test(arguments: ["queued", "created", "finished", "failed", "canceled"])
-    func aScheduledJobRunsWhateverItsStatusUnlessItIsCanceled(_ status: String) async throws {
+    @Test(arguments: ["queued", "created", "finished", "failed", "canceled", "stopped"])
+    func aScheduledJobRunsWhateverItsStatusUnlessItWasEnded(_ status: String) async throws {
         try await withRedis { redis in
             let id = try await redis.queue("q").enqueue("f", options: [.delay(.seconds(600))])
             _ = try await redis.text("ZADD", "rq:scheduled:q", "1", RedisArgument(id.text))
             try await save(id, status, redis)
             if status == "canceled" { _ = try await redis.text("ZADD", "rq:canceled:q", "1", RedisArgument(id.text)) }
-            #expect(try await redis.promote("q") == (status == "canceled" ? 0 : 1))
+            if status == "stopped" {
+                _ = try await redis.text("ZADD", "rq:failed:q", "-1", RedisArgument(id.text))
+                _ = try await redis.text("HSET", RedisArgument("rq:job:\(id)"), "failure_ttl", "-1")
+            }
+            #expect(try await redis.promote("q") == (["canceled", "stopped"].contains(status) ? 0 : 1))
         }
     }
 
@@ -109,6 +113,30 @@ import Testing
             _ = try await redis.text("DEL", "rq:wip:q", "rq:lease:q", "rq:rl:k:allowed")
             #expect(try await redis.finish(taken, value: "1") == "stale")
             #expect(try await redis.text("EXISTS", executions) == "0")
+        }
+    }
+
+    /// As `queue.enqueue_job(job)` does.
+    @Test func aScheduledJobThatIsEnqueuedAtOnceRunsOnce() async throws {
+        try await withRedis { redis in
+            let id = try await redis.queue("q").enqueue("f")
+            _ = try await redis.text("ZADD", "rq:scheduled:q", "1", RedisArgument(id.text))
+            _ = try await redis.finish(try await redis.take(from: "q", lease: .seconds(60))[0], value: "1")
+            #expect(try await redis.promote("q") == 0)
+        }
+    }
+
+    @Test func anExpiredJobsPlaceInALimitIsNotThatOfALaterJobWithItsID() async throws {
+        try await withRedis { redis in
+            let (queue, id) = (try redis.queue("q"), try JobID("a"))
+            try await queue.enqueue("f", options: [.limit("k", concurrency: 1)])
+            try await queue.enqueue("f", options: [.id(id), .limit("k", concurrency: 1)])
+            _ = try await redis.text("DEL", "rq:job:a")
+            try await queue.enqueue("f", options: [.id(id)])
+            for taken in try await redis.take(2, from: "q", lease: .seconds(60)).reversed() {
+                _ = try await redis.finish(taken, value: "1")
+            }
+            #expect(try await queue.waiting() == [])
         }
     }
 }
