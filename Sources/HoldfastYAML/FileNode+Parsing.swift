@@ -15,9 +15,10 @@ extension FileNode {
         do {
             let parser = try Parser(yaml: text, resolver: .basic, encoding: .utf8)
             var budget = max(mostNodes, text.utf8.count)
+            let lines: [Substring] = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
             var root: FileNode?
             while let document = try parser.nextRoot() {
-                let node = try convert(document, line: 1, depth: 0, &budget)
+                let node = try convert(document, line: 1, depth: 0, lines, &budget)
                 // A line `---` at the end begins an empty document.
                 if node.text == "" { continue }
                 if root != nil { throw YAMLError(node.line, "a second document begins here; give it its own file") }
@@ -34,7 +35,9 @@ extension FileNode {
         }
     }
 
-    private static func convert(_ node: Node, line: Int, depth: Int, _ budget: inout Int) throws -> FileNode {
+    private static func convert(_ node: Node, line: Int, depth: Int, _ lines: [Substring], _ budget: inout Int) throws
+        -> FileNode
+    {
         let line = node.mark?.line ?? line
         budget -= 1
         guard budget > 0 else { throw YAMLError(line, "the file stands for more than \(mostNodes) values") }
@@ -45,12 +48,17 @@ extension FileNode {
         }
         switch node {
         case .scalar(let scalar):
+            let isPlain: Bool = scalar.style == .plain
+            let source: Substring? = isPlain && scalar.string.contains(" ") ? lines.dropFirst(line - 1).first : nil
             return FileNode(
-                line: line, content: .scalar(scalar.string, isPlain: scalar.style == .plain),
-                isBlock: [.literal, .folded].contains(scalar.style))
+                line: line, content: .scalar(scalar.string, isPlain: isPlain),
+                isBlock: [.literal, .folded].contains(scalar.style),
+                isJoined: source.map { !$0.utf8.contains(scalar.string.utf8) } ?? false)
         case .sequence(let sequence):
             var elements: [FileNode] = []
-            for element in sequence { elements.append(try convert(element, line: line, depth: depth + 1, &budget)) }
+            for element in sequence {
+                elements.append(try convert(element, line: line, depth: depth + 1, lines, &budget))
+            }
             return FileNode(line: line, content: .sequence(elements))
         case .mapping(let mapping):
             var members: [Member] = []
@@ -62,7 +70,7 @@ extension FileNode {
                     throw YAMLError(place, "a name is expected before the colon")
                 }
                 guard names.insert(name).inserted else { throw YAMLError(place, "given twice: \(name)") }
-                let value = try convert(value, line: place, depth: depth + 1, &budget)
+                let value = try convert(value, line: place, depth: depth + 1, lines, &budget)
                 if name == "<<", key.scalar?.style == .plain {
                     merged = try value.membersToMerge(line: place)
                 } else {

@@ -17,6 +17,8 @@ package struct FileNode: Sendable {
     package let content: Content
     /// Written with `|` or `>`, which keep the line feed at the end.
     package var isBlock: Bool = false
+    /// Written without quotes on several lines, which YAML has joined with spaces.
+    package var isJoined: Bool = false
 
     package subscript(name: String) -> FileNode? {
         guard case .mapping(let members) = content else { return nil }

@@ -220,6 +220,13 @@ import Testing
     @Test(arguments: [
         ("job: billing send\n  queue: q", "job: "), ("job: a\n  queue: “mail”", "curly quotes"),
         ("http: GET http://a/\n  headers:\n    X-Channel: #sales", "X-Channel: it has no value"),
+        ("command: >\n    echo a \\\n    --dry-run", "remove the backslash"),
+        ("command: |\n    echo a\n      # --force", "the comment as arguments"),
+        (
+            "command: echo\n  arguments: {x: string}\n  approve:\n    x:\n      enum:\n      - a\n        - b",
+            "one text 'a - b'"
+        ),
+        ("command: echo\n  effect: >\n    pure\n  lock:\n    a\n    b", "one text 'a b'"),
         ("command: |\n    echo a\n    touch b", "these lines would be one command"),
         ("http: GET http://a/\n  headers: {Reply To: a}", "headers.Reply To: "),
     ])

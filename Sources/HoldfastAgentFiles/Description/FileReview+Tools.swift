@@ -85,15 +85,13 @@ extension FileReview {
     /// The words of a command line. The path of its program stays relative: other workers may have another folder.
     private mutating func words(_ command: JSONValue, _ member: String, _ node: FileNode, _ place: String) -> JSONValue?
     {
+        if let line = command.string,
+            let mistake = CommandText.mistake(in: line, isBlock: node[member]?.isBlock == true)
+        {
+            note(node, place, [member], mistake)
+            return nil
+        }
         do {
-            // A line that is not indented and no option begins a second command, unless it stands within quotes.
-            let marked: String? = command.string?.replacing(/([^\\])\n(?=[^\s-])/) { "\($0.1) \u{1} " }
-            if let marked, (try? ProgramCall.words(marked))?.contains("\u{1}") == true {
-                note(
-                    node, place, [member],
-                    "these lines would be one command; put several into a script, or into sh -c '…'")
-                return nil
-            }
             let words =
                 try command.string.map { try ProgramCall.words($0) } ?? (command.array ?? []).compactMap(\.string)
             guard let program = words.first, !program.isEmpty else {

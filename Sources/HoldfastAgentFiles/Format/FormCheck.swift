@@ -7,13 +7,12 @@ struct FormCheck {
 
     /// - Returns: nil if the value is of no use.
     mutating func value(_ node: FileNode, _ form: Form, _ place: String) -> JSONValue? {
-        switch (form, node.content) {
-        case (.prose, .scalar(let text, _)): return .string(text)
-        case (.text, .scalar(var text, let isPlain)):
+        switch (form, node.withoutLastLineFeed) {
+        case (.prose, .scalar): return node.text.map { .string($0) }
+        case (.text, .scalar(let text, let isPlain)):
             if isPlain, "“”„‘’".contains(text.first ?? " ") {
                 note(node, place, "\(text) has curly quotes, which would be a part of the text; use straight ones")
             }
-            while node.isBlock, text.last == "\n" { text.removeLast() }
             return .string(text)
         case (.integer(let range), .scalar(let text, _)):
             if let number = Int64(text.replacing("_", with: "")), range.contains(number) { return .integer(number) }
@@ -71,6 +70,10 @@ struct FormCheck {
             || !isAlone && (place.hasSuffix(".load") || place.hasSuffix(".enum") && !place.contains(".approve."))
         if text.isEmpty, !isAlone {
             note(node, place, "an element has no value; give one, or remove it")
+        } else if node.isJoined, !mayHaveComma {
+            note(
+                node, place,
+                "these lines are read as the one text '\(text)'; begin each element with '- ', equally indented")
         } else if text.contains(","), !mayHaveComma {
             let several: String = isAlone ? "write a list as [\(text)]" : "give each its own line"
             note(node, place, "put '\(text)' in quotes if it is one text; if it is several, \(several)")
@@ -155,5 +158,13 @@ struct FormCheck {
         case .mapping(let members):
             return .object(Dictionary(members.map { ($0.name, json($0.value)) }) { first, _ in first })
         }
+    }
+}
+
+extension FileNode {
+    fileprivate var withoutLastLineFeed: Content {
+        guard isBlock, var text else { return content }
+        while text.last == "\n" { text.removeLast() }
+        return .scalar(text, isPlain: false)
     }
 }
