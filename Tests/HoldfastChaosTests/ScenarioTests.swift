@@ -27,7 +27,7 @@ import Testing
             workload: {kind: jobs, lock-ttl: 700ms, job-lease: 2s, keys: 3, concurrency: 4, backlog: 9}
             faults:
               - {fault: kill, on: worker, every: 3s, points: [any, job.begun]}
-              - {fault: kill, on: minority, at: [1s, 2.5s], for: 1s..2s, restart: [empty, cut]}
+              - {fault: kill, on: minority, at: [1s, 2.5s], for: 1s...2s, restart: [empty, cut]}
               - {fault: delay, on: node-2, every: 1s, by: 30ms}
               - {fault: other-nodes, on: worker, every: 2s, list: [turned]}
             guarantees: [jobs]

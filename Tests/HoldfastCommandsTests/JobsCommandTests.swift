@@ -202,7 +202,7 @@ struct JobsCommandTests {
 
     @Test(arguments: [
         (false, "no worker serves the queue nobody."),
-        (true, "the queue nobody is paused, until 'holdfast queue resume nobody'."),
+        (true, "the queue nobody is paused; 'holdfast queue resume nobody' ends that."),
     ])
     func aWaitNamesWhatHoldsTheQueueUp(isPaused: Bool, reason: String) async throws {
         try await withStore { url in

@@ -177,6 +177,8 @@ import Testing
             "$HF" enqueue nobody f --id late --in 1h; "$HF" job wait late --patience 3s
             "$HF" worker q --max-jobs 1 --allow-commands --quiet &
             "$HF" enqueue q --failure-ttl 0 --wait -- sh -c 'echo boom >&2; exit 3'; wait
-            """, says: "it is due at ", ", and no worker serves", " failed: ", "boom")
+            "$HF" enqueue q --id bad -- false; "$HF" worker q --burst --allow-commands --quiet
+            "$HF" enqueue q f --depends-on bad --depends-on late --or-failed --wait --patience 3s
+            """, says: "it is due at ", ", and no worker serves", " failed: ", "boom", "it depends on late")
     }
 }

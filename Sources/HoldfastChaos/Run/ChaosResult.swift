@@ -127,7 +127,8 @@ public struct ChaosResult: Sendable, Hashable, Codable {
             guard !tally.isEnough, tally.absence == nil else { continue }
             judgement.verdict = .unknown
             judgement.doubt =
-                "\(tally.title): \(tally.confirmed) of \(tally.planned) confirmed"
+                (judgement.doubt.map { $0 + "; " } ?? "")
+                + "\(tally.title): \(tally.confirmed) of \(tally.planned) confirmed"
                 + (tally.reasons.isEmpty ? "" : " (\(tally.reasons.joined(separator: "; ")))")
         }
         if !tallies.isEmpty, tallies.allSatisfy({ $0.absence != nil }) {

@@ -211,7 +211,7 @@ extension FaultSpec {
     ) throws(ChaosError) -> [ClosedRange<Duration>] {
         var ranges: [ClosedRange<Duration>] = []
         for text in texts {
-            let parts = text.split(separator: "..", omittingEmptySubsequences: false).map(String.init)
+            let parts = text.split(separator: /\.{2,3}/, omittingEmptySubsequences: false).map(String.init)
             guard (1...2).contains(parts.count) else { throw fields.complaint("for", "1s or 1s..2s, not \(text)") }
             let low = try fields.span(parts[0], of: "for")
             let high = try fields.span(parts[parts.count - 1], of: "for")

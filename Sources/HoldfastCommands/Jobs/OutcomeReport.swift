@@ -65,7 +65,8 @@ extension Queue {
         for other in details.dependencies where details.job.status == .deferred {
             switch try await fetch(other)?.status {
             case nil: gone = other
-            case .finished: continue
+            // A failure that the job does not tolerate ends the wait with a message of its own.
+            case .finished, .failed: continue
             default: return "it depends on \(other)" + (unserved.map { ", and \($0)" } ?? "")
             }
         }
@@ -77,9 +78,11 @@ extension Queue {
         func exists(_ key: String) async throws -> Bool {
             try await client.send(RedisCommand("EXISTS", RedisArgument(key)).idempotent).integer == 1
         }
-        if try await exists(keys.suspended) { return "all workers are suspended, until 'holdfast queue resume --all'" }
+        if try await exists(keys.suspended) {
+            return "all workers are suspended; 'holdfast queue resume --all' ends that"
+        }
         if try await exists(keys.paused(name)) {
-            return "the queue \(name.text) is paused, until 'holdfast queue resume \(name.text.shellWord)'"
+            return "the queue \(name.text) is paused; 'holdfast queue resume \(name.text.shellWord)' ends that"
         }
         return try await hasWorkers() ? nil : "no worker serves the queue \(name.text)"
     }

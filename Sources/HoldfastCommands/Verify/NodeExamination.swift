@@ -17,7 +17,9 @@ struct NodeExamination {
     func asLockCluster() async throws -> String {
         let diagnosis = try await LockCluster.diagnose(
             LockClusterConfiguration(nodes: nodes), transport: transport)
-        let errors: [String] = diagnosis.findings.filter { $0.severity == .error }.map(diagnosis.sentence)
+        let errors: [String] = diagnosis.findings.filter { $0.severity == .error }.map {
+            $0.node == nil ? NodeName.told($0.what) : diagnosis.sentence($0)
+        }
         try require(diagnosis.reachable, missing: errors.first)
         // After a restart no node votes until the next client admits it. The diagnosis only warns of that.
         guard diagnosis.findings.contains(where: { $0.check == .quorum && $0.severity < .error }) else {
