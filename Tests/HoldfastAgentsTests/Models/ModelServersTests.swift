@@ -118,7 +118,7 @@ import Testing
     @Test(arguments: [
         ("<think>\nFour?\n</think>\n\n4", "4"), ("Four?\n</think>\n\n4", "4"), (" <think>Four?</think>4", "4"),
         ("</think>\n4", "4"), ("<thought>Four?</thought>4", "4"), ("<think>\nFour?", "<think>\nFour?"),
-        ("<think>4</think>", "<think>4</think>"),
+        ("<think>4</think>", "<think>4</think>"), ("<reasoning>Four</reasoning><reasoning>?</reasoning>4", "4"),
         ("Write </think> after it.", "Write </think> after it."),
         ("So:\n<think>\n…\n</think>\nis the form.", "So:\n<think>\n…\n</think>\nis the form."),
     ])

@@ -227,7 +227,7 @@ import Testing
         (#"{"base_resp":"no balance"}"#, "no balance"), ("<html>", "not JSON"), ("{\"choices\":[{", "not JSON"),
         ("{}", "no choices"),
         ("{\"choices\":[{}]}", "no message"),
-        ("{\"choices\":[{\"message\":{\"tool_calls\":[{\"function\":{}}]}}]}", "names no function"),
+        (#"{"choices":[{"message":{"tool_calls":[{"function":{"arguments":"{}"}}]}}]}"#, "names no function"),
     ])
     func brokenAnswersAreTypedErrorsAndNotRetried(_ body: String, _ reason: String) async throws {
         try await play([Self.sends(200, body)]) { model, log in
@@ -270,7 +270,7 @@ import Testing
             let text = try await model.complete(request).text
             #expect(text == "He" && log.all.count == 2)
         }
-        try await play(streams: true, retry: once, [Self.streams([start, #"{"choices":[{"del"#, "[DONE]"])]) {
+        try await play(streams: true, retry: once, [Self.streams([start, #"{"choices":[{"delta":{}"#, "[DONE]"])]) {
             model, _ in
             let error = try await failure(model)
             #expect(error == .endedEarly)

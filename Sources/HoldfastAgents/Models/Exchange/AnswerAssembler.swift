@@ -24,13 +24,19 @@ extension AnswerAssembler {
     mutating func feed(_ event: ServerSentEvent) throws(ModelError) -> Bool {
         let data = event.data.trimmingCharacters(in: .whitespacesAndNewlines)
         if data.isEmpty || data.hasPrefix(":") || event.event == "ping" { return false }
-        // Gateways pass on the half of an event in which the model's server has cut the stream.
-        if data.hasPrefix("{"), !data.hasSuffix("}"), event.event != "error" { throw .endedEarly }
-        guard event.event == "error" else { return try feed(data) }
+        guard event.event == "error" else {
+            do { return try feed(data) } catch { throw Self.isHalf(data) ? .endedEarly : error }
+        }
         let error: JSONValue? = try? JSONValue(text: data)
         // The assembler knows the errors of its API best.
         let isLast: Bool = error == nil ? false : try feed(data)
         try ReportedError.check(error ?? .string(data))
         return isLast
+    }
+
+    /// Gateways pass on the half of an event in which the model's server has cut the stream.
+    private static func isHalf(_ data: String) -> Bool {
+        guard data.hasPrefix("{"), case .none = try? JSONValue(text: data) else { return false }
+        return !data.hasSuffix("}") || data.count { $0 == "{" } > data.count { $0 == "}" }
     }
 }

@@ -15,7 +15,7 @@ enum UselessAnswer {
     static func reason(_ response: ModelResponse, to request: ModelRequest, isStrict: Bool = true) -> String? {
         guard response.calls.isEmpty, !response.finishReason.isIncomplete else { return nil }
         let text: String = response.text?.trimmingCharacters(in: .whitespacesAndNewlines) ?? ""
-        let isBlank: Bool = text.isEmpty || text.hasPrefix("<think>") && text.hasSuffix("</think>")
+        let isBlank: Bool = text.isEmpty || WrittenThoughts.areAll(of: text)
         // After the results of its calls, a model may have nothing more to say.
         if isBlank, case .user? = request.messages.last {
             return "it has no text and no tool call. Check the server's context size and its parser for thoughts"

@@ -108,7 +108,7 @@ struct StreamedCalls {
         var complete: DistinctCalls = DistinctCalls()
         for (place, call) in sorted.map(\.element).enumerated() {
             // LM Studio adds an entry without anything in it.
-            if call.name.isEmpty, call.arguments.isEmpty, calls.count > 1 { continue }
+            if call.name.isEmpty, call.arguments.isEmpty { continue }
             guard !call.name.isEmpty else { throw .malformedAnswer("tool call \(place) names no function") }
             var made = ToolCall(id: call.id, tool: call.name, arguments: call.arguments.isEmpty ? "{}" : call.arguments)
             var members: [String: JSONValue] = [:]
