@@ -43,7 +43,8 @@ extension AgentRuns {
             _ = try await store.call(RunScripts.wake, [RedisArgument(call.run), RedisArgument(call.alarm)])
         }
         handlers.register(RunScripts.watchFunction) { (watch: JobWatch, context: JobContext) in
-            try await watch.look(in: store, context)
+            // A failure would end the repetitions, and the next one makes up for this one.
+            try? await watch.look(in: store, context)
         }
     }
 

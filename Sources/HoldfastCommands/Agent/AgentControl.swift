@@ -167,7 +167,8 @@ struct AgentDelete: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Delete the records of runs that have ended.",
         discussion: """
-            Records are deleted automatically 30 days after the end of a run.
+            Records are deleted automatically 30 days after the end of a run. Do not give a new run the id of a \
+            deleted one: its calls would have the same keys, and could get the old results.
 
             Examples:
               holdfast agent delete pay-7 pay-8

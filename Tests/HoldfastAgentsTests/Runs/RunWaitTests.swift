@@ -63,11 +63,51 @@ private struct Delay: Error, Equatable {
                 try await fixture.until(.waiting)
                 let (job, jobs) = (try await queue.waiting()[0], JobAdministration(fixture.client))
                 _ = isDeleted ? try await jobs.delete(job) : try await jobs.cancel(job)
-                // The watch is made due, instead of waiting for it.
-                let key = RedisArgument("rq:scheduled:\(callbacks.name)")
-                _ = try await fixture.client.send(RedisCommand("ZUNIONSTORE", key, 1, key, "WEIGHTS", 0))
+                try await makeDue(callbacks)
                 try await fixture.until(.completed)
-                try await eventually { try await callbacks.counts().deferred == 0 }
+                let left = try await callbacks.counts()
+                #expect(left.deferred == 0 && left.scheduled == 0 && left.failed == 0)
+            }
+        }
+    }
+
+    /// Saves the wait for the watch.
+    private func makeDue(_ queue: Queue) async throws {
+        let key = RedisArgument("rq:scheduled:\(queue.name)")
+        try await queue.client.send(RedisCommand("ZUNIONSTORE", key, 1, key, "WEIGHTS", 0))
+    }
+
+    /// The alarm is used up if the job fails and is requeued before the run looks.
+    @Test(arguments: [false, true]) func theWatchLastsAsLongAsTheRunWaits(isCancelled: Bool) async throws {
+        try await RunFixture.with { fixture in
+            let queue = try Queue("long", client: fixture.client)
+            let render = AnyTool.job(
+                name: "render", description: "Renders.", parameters: .object(), function: "f", queue: queue)
+            let agent = try Agent.scripted([render], .init(calls: [.init("render")]), .init(say: "done"))
+            let (callbacks, jobs) = (
+                Queue(fixture.runs.queue.callbacks, client: fixture.client), JobAdministration(fixture.client)
+            )
+            try await fixture.runs.start("test", "go", id: "r")
+            try await fixture.serving({ _ in agent }) {
+                try await fixture.until(.waiting)
+                let alarm = try await fixture.client.send(
+                    RedisCommand("ZRANGE", RedisArgument("rq:deferred:\(callbacks.name)"), 0, 0))
+                let id = try #require(alarm.array?.first?.text)
+                try await jobs.delete(try JobID(id))
+                try await makeDue(callbacks)
+                try await eventually {
+                    try await fixture.client.send(RedisCommand("HGET", RedisArgument("rq:job:\(id)w"), "hf_repeats"))
+                        .text == "1"
+                }
+                if isCancelled {
+                    _ = try await fixture.runs.cancel("r")
+                    try await fixture.until(.cancelled)
+                } else {
+                    try await jobs.cancel(try await queue.waiting()[0])
+                }
+                try await makeDue(callbacks)
+                try await fixture.until(isCancelled ? .cancelled : .completed)
+                try await eventually { try await callbacks.fetch(try JobID(id + "w")) == nil }
             }
         }
     }

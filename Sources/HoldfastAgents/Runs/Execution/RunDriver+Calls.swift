@@ -56,8 +56,9 @@ extension RunDriver {
     /// still awaited.
     mutating func abandonWaits(because reason: String) async throws(RunError) {
         for case (let index, .deferred(let wait, _)) in state.calls.enumerated() {
-            if let (outcome, spent) = try await store.result(of: wait) {
-                record(.ended(CallPlace(step: state.step, index: index), outcome, spent: spent))
+            let place: CallPlace = CallPlace(step: state.step, index: index)
+            if let (outcome, spent) = try await store.take(wait, for: state.runID, at: place) {
+                record(.ended(place, outcome, spent: spent))
             } else if case .run(let child) = wait {
                 _ = try await store.cancel(child, reason: reason, by: "the run \(state.runID)")
             }
@@ -123,7 +124,7 @@ extension RunDriver {
             return crashed(place, tool, attempt)
         case .deferred(.until(let time, _), let attempt): return time <= runtime.wallTime ? attempt + 1 : nil
         case .deferred(let wait, _):
-            if looks.isDue(place), let (outcome, spent) = try await store.result(of: wait) {
+            if looks.isDue(place), let (outcome, spent) = try await store.take(wait, for: state.runID, at: place) {
                 record(.ended(place, outcome, spent: spent))
             }
             return nil

@@ -23,7 +23,9 @@ extension StepRunner {
             return nil
         case .deferred(.until(let time, _), let attempt): return time <= runtime.wallTime ? attempt + 1 : nil
         case .deferred(let wait, _):
-            guard looks.isDue(place), let (outcome, spent) = try await store.result(of: wait) else { return nil }
+            guard looks.isDue(place), let (outcome, spent) = try await store.take(wait, for: run, at: place) else {
+                return nil
+            }
             switch outcome {
             case .succeeded(let value): end(place, order, .returned(value), spent: spent)
             case .failed(let message), .unknown(let message): end(place, order, .failed(message), spent: spent)

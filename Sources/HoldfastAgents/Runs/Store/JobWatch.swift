@@ -1,38 +1,28 @@
 import HoldfastJobs
 import HoldfastRedis
 
-/// Notices that a job for which a run waits was stopped, canceled or deleted, or has expired.
+/// A repeating job that wakes a run whose job has ended, until the run has taken the result.
 ///
-/// A dependent of the job wakes the run, but these endings free no dependents. The watch is a job too, so that waiting
-/// adds nothing to the journal.
+/// A dependent of the job, the alarm, wakes the run at once. But it is not freed if the job is stopped, canceled or
+/// deleted, and it is used up if a failed job is requeued. The watch adds nothing to the journal while the job is live.
 struct JobWatch: Codable, Sendable {
-    /// The first pause, by which each later one grows.
-    static let pause: Duration = .seconds(10)
-    private static let longestPause: Duration = .seconds(300)
+    static let firstPause: Duration = .seconds(10)
+    static let repetition: Repetition = Repetition(
+        times: Repetition.maximumTimes, intervals: [10, 20, 40, 80, 160, 300].map { .seconds($0) })
 
     var run: String
     var job: String
-    /// The dependent.
     var alarm: String
 
-    /// - Throws: `RetryLater` while the job is live, and if the store fails.
     func look(in store: RunStore, _ context: JobContext) async throws {
-        let pause: Duration = min(Self.pause * context.attempt, Self.longestPause)
-        let isDone: Bool
-        do { isDone = try await settle(in: store, context.queue) } catch {
-            throw RetryLater(after: Self.pause, maximum: .max, "\(error)")
+        guard try await store.record(of: run)?.status.isOver == false else {
+            try await store.discard(try JobID(alarm))
+            let record: RedisArgument = RedisArgument(store.keys.job(context.jobID))
+            _ = try await store.send(RedisCommand("HDEL", record, "repeats_left"))
+            return
         }
-        if !isDone { throw RetryLater(after: pause, maximum: .max, "the run \(run) still waits for the job \(job)") }
-    }
-
-    private func settle(in store: RunStore, _ name: QueueName) async throws -> Bool {
-        let (queue, alarm): (Queue, JobID) = (Queue(name, client: store.client, keys: store.keys), try JobID(alarm))
-        guard try await queue.fetch(alarm)?.status == .deferred else { return true }
-        if try await store.record(of: run)?.status.isOver == false {
-            if try await queue.fetch(try JobID(job))?.status.isFinal == false { return false }
-            _ = try await store.call(RunScripts.wake, [RedisArgument(run), ""])
-        }
-        try await JobAdministration(store.client, keys: store.keys).delete(alarm)
-        return true
+        let queue: Queue = Queue(context.queue, client: store.client, keys: store.keys)
+        if try await queue.fetch(try JobID(job))?.status.isFinal == false { return }
+        _ = try await store.call(RunScripts.wake, [RedisArgument(run), ""])
     }
 }

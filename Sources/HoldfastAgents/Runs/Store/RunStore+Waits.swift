@@ -31,28 +31,62 @@ extension RunStore {
     func follow(_ wait: ToolWait, for run: String, at place: CallPlace) async throws(RunError) {
         guard case .job(let job, _) = wait, let home = try await home(of: run) else { return }
         do {
-            let id = try JobID("\(RunNames.stem(of: run))-j\(place.step)-\(place.index)")
-            var options = JobOptions(id: id, resultTTL: .span(.zero), description: "wakes agent run \(run)")
-            options.dependencies = [job]
-            options.toleratesFailedDependencies = true
-            let alarm = try NewJob(RunScripts.alarmFunction, keywords: ["run": run, "alarm": ""], options: options)
-            let watch: NewJob = try NewJob(
-                RunScripts.watchFunction, keywords: ["run": run, "job": job.text, "alarm": id.text],
-                options: [.id(try JobID("\(id)w")), .resultTTL(.span(.zero)), .delay(JobWatch.pause)])
-            try await Queue(home.callbacks, client: client, keys: keys).enqueue([alarm, watch])
-        } catch  where error.code == .alreadyLive {
-            // A previous worker has already enqueued this job.
+            let (alarm, watch) = try Self.followers(of: run, at: place)
+            var alarming = JobOptions(id: alarm, resultTTL: .span(.zero), description: "wakes agent run \(run)")
+            alarming.dependencies = [job]
+            alarming.toleratesFailedDependencies = true
+            var watching: JobOptions = [.id(watch), .resultTTL(.span(.zero)), .delay(JobWatch.firstPause)]
+            watching.repetition = JobWatch.repetition
+            let followers: [NewJob] = [
+                try NewJob(RunScripts.alarmFunction, keywords: ["run": run, "alarm": ""], options: alarming),
+                try NewJob(
+                    RunScripts.watchFunction, keywords: ["run": run, "job": job.text, "alarm": alarm.text],
+                    options: watching),
+            ]
+            for follower in followers { try await enqueueUnlessLive(follower, in: home.callbacks) }
         } catch {
             throw RunError(error)
         }
     }
 
-    /// The result that a call waits for, with the tokens that it cost. Nil if there is no result yet.
-    func result(of wait: ToolWait) async throws(RunError) -> (CallOutcome, TokenUsage)? {
+    private static func followers(of run: String, at place: CallPlace) throws(JobsError) -> (alarm: JobID, watch: JobID)
+    {
+        let stem: String = "\(RunNames.stem(of: run))-j\(place.step)-\(place.index)"
+        return (try JobID(stem), try JobID(stem + "w"))
+    }
+
+    /// A previous worker may have enqueued it.
+    private func enqueueUnlessLive(_ job: NewJob, in queue: QueueName) async throws(JobsError) {
+        do { try await Queue(queue, client: client, keys: keys).enqueue([job]) } catch {
+            if error.code != .alreadyLive { throw error }
+        }
+    }
+
+    /// Deletes a job of ``follow(_:for:at:)``, unless it is gone or is just running.
+    func discard(_ id: JobID, evenIfRunning: Bool = false) async throws(JobsError) {
+        do { try await JobAdministration(client, keys: keys).delete(id, evenIfRunning: evenIfRunning) } catch {
+            if error.code != .noSuchJob, error.code != .wrongState { throw error }
+        }
+    }
+
+    /// The result that a call waits for, with the tokens that it cost. Nil if there is no result yet. With the result,
+    /// the job is followed no longer.
+    func take(_ wait: ToolWait, for run: String, at place: CallPlace) async throws(RunError) -> (
+        CallOutcome, TokenUsage
+    )? {
         switch wait {
         case .until: return nil
-        case .job(let id, let queue): return (try await result(ofJob: id, queue)).map { ($0, TokenUsage()) }
-        case .run(let run): return try await result(ofRun: run)
+        case .run(let child): return try await result(ofRun: child)
+        case .job(let id, let queue):
+            guard let outcome = try await result(ofJob: id, queue) else { return nil }
+            do {
+                let (alarm, watch) = try Self.followers(of: run, at: place)
+                try await discard(alarm)
+                try await discard(watch, evenIfRunning: true)
+            } catch {
+                throw RunError(error)
+            }
+            return (outcome, TokenUsage())
         }
     }
 
