@@ -73,15 +73,14 @@ public struct RedisError: Error, Sendable, Hashable {
         let codes: Set<Substring> = [
             "READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "NOREPLICAS", "UNBLOCKED",
         ]
-        // Before 7.0 a script's error is told within another.
-        return codes.contains(text.prefix { $0 != " " }) || text.contains("-READONLY ")
+        return codes.contains(cause(of: text).prefix { $0 != " " }) || text.contains("-READONLY ")
     }
 
     /// Whether a server's error says that it answers nobody for now: it loads its data, runs a long script, has no
     /// connection left, or waits for its primary or its disk. The same question may be answered a moment later.
     static func isTemporary(_ text: String) -> Bool {
         let codes: Set<Substring> = ["LOADING", "BUSY", "MASTERDOWN", "CLUSTERDOWN", "MISCONF", "TRYAGAIN"]
-        return codes.contains(text.prefix { $0 != " " }) || text.hasPrefix("ERR max number of clients")
+        return codes.contains(cause(of: text).prefix { $0 != " " }) || text.hasPrefix("ERR max number of clients")
     }
 
     /// Whether a later attempt may succeed: the server does not answer, or it answers nobody for now, as while another

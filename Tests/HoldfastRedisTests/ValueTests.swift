@@ -168,6 +168,11 @@ import Testing
         #expect(RedisError(.server, .answered, message).serverPrefix == prefix)
     }
 
+    @Test(arguments: ["MISCONF", "NOREPLICAS"]) func aRefusalWithinAnOldServersScriptPasses(_ code: String) {
+        let message = "ERR Error running script (call to f_d85c): @user_script:1: @user_script: 12: -\(code) no"
+        #expect(RedisError(.server, .answered, message).isPassing)
+    }
+
     @Test func aServerThatIsTooOldForAScriptIsRefused() {
         let script = RedisScript(name: "take", minimumVersion: "6.2", feature: "the job queue", "return 1")
         func verdict(_ version: String) -> RedisError? {
