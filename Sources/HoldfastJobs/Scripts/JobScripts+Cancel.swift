@@ -17,7 +17,10 @@ extension JobScripts {
             local hash = P .. ':job:' .. job
             if redis.call('HEXISTS', hash, 'data') == 0 then return { 'missing' } end
             local status, queue = field(hash, 'status'), field(hash, 'origin')
-            if status == 'finished' or status == 'failed' or status == 'stopped' or status == 'canceled' then
+            -- Python may have scheduled an ended job again.
+            local ended = (status == 'finished' or status == 'failed')
+              and not lenient('ZSCORE', P .. ':scheduled:' .. queue, job)
+            if ended or status == 'stopped' or status == 'canceled' then
               return { status }
             end
             if #running(job) > 0 then return { 'started' } end

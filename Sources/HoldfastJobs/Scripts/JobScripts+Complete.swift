@@ -44,8 +44,7 @@ extension JobScripts {
     static let complete = RedisScript(
         name: "complete", minimumVersion: minimumVersion, feature: feature,
         Lua.prelude + Lua.lenient + Lua.count + Lua.plainSuccess + Lua.attempt + Lua.push + Lua.retain + Lua.span
-            + Lua.record + Lua.wake + Lua.follow + Lua.prune + Lua.fail + Lua.outcome + Lua.retry
-            + Lua.success
+            + Lua.record + Lua.wake + Lua.follow + Lua.prune + Lua.fail + Lua.outcome + Lua.retry + Lua.success
                 + """
                 local groups, verdicts, held, holds = {}, {}, {}, {}
                 for number, one in ipairs(outcomes) do

@@ -31,7 +31,9 @@ extension JobScripts {
                 left = left - (call('ZREM', key, job) or 0)
                 local hash = P .. ':job:' .. job
                 local status = field(hash, 'status')
-                if status == from or (from == 'scheduled' and counts or strayed)(job, queue, status) then
+                -- Python can also schedule an ended job without a change of its record.
+                local ended = from == 'scheduled' and (status == 'finished' or status == 'failed')
+                if status == from or ended or counts(job, queue, status) then
                   revive(job, queue, status)
                   local again = field(hash, 'ended_at') ~= '' and field(hash, 'enqueue_at_front_on_retry') == '1'
                   push(queue, job, again or field(hash, 'enqueue_at_front') == '1')

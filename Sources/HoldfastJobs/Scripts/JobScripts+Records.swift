@@ -27,12 +27,12 @@ extension JobScripts {
               read = read + 1
               if looked >= 1000 or read > 10000 then return {} end
               if not seen[other] then
-                seen[other], looked = true, looked + 1
-                local state = redis.call('HGET', P .. ':job:' .. other, 'status')
-                if state == 'canceled' or state == 'stopped' or (state == 'failed' and not tolerant) then
-                  return { other, state }
-                end
-                if state == 'deferred' then waiting[#waiting + 1] = other end
+                seen[other], looked = redis.call('HGET', P .. ':job:' .. other, 'status') or '', looked + 1
+                if seen[other] == 'deferred' then waiting[#waiting + 1] = other end
+              end
+              local state = seen[other]
+              if state == 'canceled' or state == 'stopped' or (state == 'failed' and not tolerant) then
+                return { other, state }
               end
             end
           end

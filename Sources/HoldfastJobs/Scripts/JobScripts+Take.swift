@@ -35,9 +35,9 @@ extension JobScripts {
     /// hold the whole reply in memory.
     ///
     /// RQ's records of the execution (`rq:execution:…`, `rq:executions:…`, `rq:worker:…:executions`) are created by the
-    /// first renewal, because most jobs end before it. A job with a limit gets them at once: Python gives the place of
-    /// a canceled job away unless it finds them. Until then two records of Holdfast's own name the execution: the job's
-    /// field `hf_execution` and the worker's `rq:claims:…`.
+    /// first renewal, because most jobs end before it. Until then two records of Holdfast's own name the execution: the
+    /// job's field `hf_execution` and the worker's `rq:claims:…`. A job with a limit gets RQ's records at once, because
+    /// Python gives the place of a canceled job away unless it finds them.
     static let take = RedisScript(
         name: "take", minimumVersion: minimumVersion, feature: feature,
         Lua.prelude + Lua.lenient + Lua.span + Lua.runs + Lua.strayed + Lua.enrol + """
@@ -167,9 +167,8 @@ extension JobScripts {
                 if n > 0 then
                   out[filled + 1], out[filled + 2] = queue, n
                   filled = filled + 2
-                  -- Python leaves these entries if it enqueues a waiting job at once. The job would run again.
+                  -- Python leaves the entry if it enqueues a scheduled job at once. The job would run again.
                   redis.pcall('ZREM', P .. ':scheduled:' .. queue, unpack(jobs))
-                  redis.pcall('ZREM', P .. ':deferred:' .. queue, unpack(jobs))
                 end
                 for index = 1, n do claim(queue, jobs[index], executions[index], knowns[index]) end
                 taken = taken + n

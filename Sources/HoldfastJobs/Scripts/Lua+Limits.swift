@@ -61,10 +61,11 @@ extension Lua {
                 local next = (lenient('ZRANGE', base .. ':rate_limited', 0, 0) or {})[1]
                 if not next then break end
                 local hash = P .. ':job:' .. next
-                local job = lenient('HMGET', hash, 'origin', 'status', 'enqueue_at_front', 'hf_front', 'rate_limit_key')
-              or {}
+                local job = lenient('HMGET', hash, 'origin', 'status', 'enqueue_at_front', 'hf_front',
+                  'rate_limit_key') or {}
                 -- The entry of an expired job stays, and a later job may have its id.
-            if not job[1] or job[2] ~= 'rate_limited' and not (job[5] == key and counts(next, job[1], job[2])) then
+                local waits = job[2] == 'rate_limited' or job[1] and job[5] == key and counts(next, job[1], job[2])
+                if not job[1] or not waits then
                   if not lenient('ZREM', base .. ':rate_limited', next) then break end
                 elseif not lenient('LLEN', P .. ':queue:' .. job[1])
                   or not lenient('ZADD', base .. ':allowed', STAMP, next)
@@ -75,7 +76,7 @@ extension Lua {
                   lenient('ZREM', base .. ':rate_limited', next)
                   lenient('SADD', P .. ':queues', P .. ':queue:' .. job[1])
                   revive(next, job[1], job[2])
-              lenient('HSET', hash, 'status', 'queued', 'enqueued_at', ISO)
+                  lenient('HSET', hash, 'status', 'queued', 'enqueued_at', ISO)
                   lenient((job[3] == '1' or job[4]) and 'LPUSH' or 'RPUSH', P .. ':queue:' .. job[1], next)
                   if job[4] then lenient('HDEL', hash, 'hf_front') end
                   admitted = admitted + 1

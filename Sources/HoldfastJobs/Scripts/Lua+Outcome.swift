@@ -16,7 +16,7 @@ extension Lua {
           -- A broken record must not end the script: the other outcomes would be lost.
           local known = lenient('HMGET', P .. ':job:' .. job, 'hf_completed_by', 'status') or {}
           if known[1] == execution then return known[2] == 'stopped' and 'stopped' or 'repeated' end
-          local found = redis.pcall('LPOS', marked, job .. ':' .. execution)
+          local found = redis.pcall('LPOS', marked, member)
           return type(found) == 'number' and 'repeated' or 'stale'
         end
         local function back(queue, job, begun)

@@ -5,7 +5,7 @@ extension Lua {
     ///   searches only the ends of a long queue: a second entry does no harm, because ``JobScripts/take`` skips it.
     /// - `unfinished(job, queue)`: whether a job whose execution has ended without an outcome must run again.
     /// - `counts(job, queue, status)`: whether an entry of a registry counts although the status is another. It does
-    ///   unless the job is gone, was canceled or stopped, or waits elsewhere.
+    ///   unless the job is gone, was canceled or stopped, waits elsewhere, or has been started since it was enqueued.
     /// - `revive(job, queue, status)` undoes what an earlier outcome has left, before such a job enters its queue.
     ///
     /// Needs lenient.
@@ -28,7 +28,10 @@ extension Lua {
         end
         local function counts(job, queue, status)
           if status == 'created' then return field(P .. ':job:' .. job, 'hf_batch') == '' end
-          return status == 'finished' or status == 'failed' or status == 'started' or strayed(job, queue, status)
+          if status == 'finished' or status == 'failed' or status == 'started' then
+            return field(P .. ':job:' .. job, 'started_at') == ''
+          end
+          return strayed(job, queue, status)
         end
         local function revive(job, queue, status)
           if status ~= 'finished' and status ~= 'failed' then return end

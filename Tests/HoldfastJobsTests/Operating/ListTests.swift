@@ -20,7 +20,7 @@ import Testing
             let parent = try await queue.enqueue("f")
             let child = try await queue.enqueue("f", options: [.after(parent)])
             let grandchild = try await queue.enqueue("f", options: [.after(child)])
-            let tolerant = try await queue.enqueue("f", options: [.after(child, orFailed: true)])
+            let tolerant = try await queue.enqueue("f", options: [.after(child, parent, orFailed: true)])
             let execution = try await redis.take(from: "q", lease: .seconds(60))[0]
             #expect(try await redis.complete([(execution, .failure(reason: "no", retry: .never))]) == ["failed"])
             for id in [child, grandchild, tolerant] {

@@ -139,4 +139,30 @@ import Testing
             #expect(try await queue.waiting() == [])
         }
     }
+
+    /// Python has enqueued it past its limit or its dependency, and has left its entry.
+    @Test(arguments: [true, false]) func aJobThatHasRunSinceItWaitedDoesNotRunAgain(isDependent: Bool) async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let first = try await queue.enqueue("f", options: [.limit("k", concurrency: 1)])
+            let second = try await queue.enqueue(
+                "f", options: [isDependent ? .after(first) : .limit("k", concurrency: 1)])
+            try await save(second, "queued", redis)
+            _ = try await redis.text("LPUSH", "rq:queue:q", RedisArgument(second.text))
+            for taken in try await redis.take(2, from: "q", lease: .seconds(60)) {
+                _ = try await redis.finish(taken, value: "1")
+            }
+            #expect(try await queue.waiting() == [])
+            _ = try await redis.text("DEL", "rq:deferred:q")
+        }
+    }
+
+    @Test func anEndedJobThatIsScheduledAgainCanBeCanceled() async throws {
+        try await withRedis { redis in
+            let id = try await redis.queue("q").enqueue("f", options: [.delay(.seconds(600))])
+            try await save(id, "finished", redis)
+            try await JobAdministration(redis.client).cancel(id)
+            #expect(try await redis.queue("q").counts().scheduled == 0)
+        }
+    }
 }
