@@ -52,7 +52,7 @@ extension FileNode {
             let source: Substring? = isPlain && scalar.string.contains(" ") ? lines.dropFirst(line - 1).first : nil
             return FileNode(
                 line: line, content: .scalar(scalar.string, isPlain: isPlain),
-                isBlock: [.literal, .folded].contains(scalar.style),
+                isBlock: [.literal, .folded].contains(scalar.style), isFolded: scalar.style == .folded,
                 isJoined: source.map { !$0.utf8.contains(scalar.string.utf8) } ?? false)
         case .sequence(let sequence):
             var elements: [FileNode] = []

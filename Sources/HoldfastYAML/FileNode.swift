@@ -17,6 +17,8 @@ package struct FileNode: Sendable {
     package let content: Content
     /// Written with `|` or `>`, which keep the line feed at the end.
     package var isBlock: Bool = false
+    /// Written with `>`. YAML has joined its lines, except around those that are indented further.
+    package var isFolded: Bool = false
     /// Written without quotes on several lines, which YAML has joined with spaces.
     package var isJoined: Bool = false
 

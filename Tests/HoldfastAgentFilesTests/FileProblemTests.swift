@@ -227,6 +227,8 @@ import Testing
             "one text 'a - b'"
         ),
         ("command: echo\n  effect: >\n    pure\n  lock:\n    a\n    b", "one text 'a b'"),
+        ("command:\n  - echo\n  - a\n    - --dry-run", "one text 'a - --dry-run'"),
+        ("command: echo “a b”", "curly quotes"),
         ("command: |\n    echo a\n    touch b", "these lines would be one command"),
         ("http: GET http://a/\n  headers: {Reply To: a}", "headers.Reply To: "),
     ])
@@ -247,10 +249,13 @@ import Testing
         #expect(check.value(node, ToolFormat.argument, "") == ["description": "Money.\n", "enum": ["EUR", "a\n"]])
     }
 
-    @Test(arguments: ["echo a \\\n    b", "echo\n      a\n    -n", "sh -c 'echo a\n    echo b'"])
+    @Test(arguments: [
+        "|\n    echo a \\\n    b", "|\n    echo\n      a\n    -n", "|\n    sh -c 'echo a “b”\n    echo b'",
+        ">\n    echo\n      -n\n    a",
+    ])
     func aCommandMayHaveSeveralLines(_ lines: String) throws {
         #expect(
-            try problems("name: a\nmodel: openai:m\ntools:\n- name: t\n  description: T.\n  command: |\n    \(lines)\n")
+            try problems("name: a\nmodel: openai:m\ntools:\n- name: t\n  description: T.\n  command: \(lines)\n")
                 == [])
     }
 }

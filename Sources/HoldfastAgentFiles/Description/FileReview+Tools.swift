@@ -86,7 +86,7 @@ extension FileReview {
     private mutating func words(_ command: JSONValue, _ member: String, _ node: FileNode, _ place: String) -> JSONValue?
     {
         if let line = command.string,
-            let mistake = CommandText.mistake(in: line, isBlock: node[member]?.isBlock == true)
+            let mistake = CommandText.mistake(in: line, node[member])
         {
             note(node, place, [member], mistake)
             return nil
