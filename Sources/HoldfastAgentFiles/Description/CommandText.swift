@@ -5,20 +5,26 @@ import HoldfastYAML
 enum CommandText {
     static func mistake(in text: String, _ node: FileNode?) -> String? {
         let words: [String]? = try? CommandWords.split(text)
-        if text.contains(#" \ "#) || text.contains(#"\ -"#) {
-            return "a backslash before a space or a joined line end makes that a part of a word; remove the backslash"
+        let isFolded: Bool = node?.isFolded == true
+        if text.contains(#" \ "#) || (isFolded || node?.isJoined == true) && text.contains(#"\ "#) {
+            return "a backslash before a space or a joined line end makes that a part of a word; "
+                + "remove the backslash, and put a word with a space in quotes"
         }
         // YAML knows no comments within a block.
         if node?.isBlock == true, (try? CommandWords.split(text, hasComments: true)) != words {
             return "the program would get the comment as arguments; remove it, or put a word with # in quotes"
         }
-        if isOutsideQuotes(text.replacing(/\s[“„‘]/, with: " \u{1} ")) {
+        if isOutsideQuotes(text.replacing(/[“”„]|[\s=]‘/, with: " \u{1} ")) {
             return "curly quotes would be a part of the arguments; use straight ones"
         }
-        // A line that is not indented and no option begins a second command.
-        guard node?.isFolded != true, isOutsideQuotes(text.replacing(/([^\\])\n(?=[^\s-])/) { "\($0.1) \u{1} " }) else {
-            return nil
+        // A line that is not indented and no option begins a second command. In a folded block, an indented line
+        // keeps its line feed without being the end of one.
+        let lines: [Substring] = text.split(separator: "\n", omittingEmptySubsequences: false)
+        let marked: [String] = zip([""] + lines, lines).enumerated().map { number, pair in
+            let continues: Bool = number == 0 || pair.0.last == "\\" || isFolded && pair.0.first?.isWhitespace == true
+            return continues || !pair.1.starts(with: /[^\s-]/) ? String(pair.1) : " \u{1} " + pair.1
         }
+        guard isOutsideQuotes(marked.joined(separator: "\n")) else { return nil }
         return "these lines would be one command; put several into a script, or into sh -c '…'"
     }
 

@@ -73,7 +73,8 @@ struct FormCheck {
         } else if node.isJoined, !mayHaveComma || !isAlone && text.contains(" - ") {
             note(
                 node, place,
-                "these lines are read as the one text '\(text)'; begin each element with '- ', equally indented")
+                "these lines are read as the one text '\(text)'; begin each element with '- ', equally indented, "
+                    + "or put the text in quotes")
         } else if text.contains(","), !mayHaveComma {
             let several: String = isAlone ? "write a list as [\(text)]" : "give each its own line"
             note(node, place, "put '\(text)' in quotes if it is one text; if it is several, \(several)")
