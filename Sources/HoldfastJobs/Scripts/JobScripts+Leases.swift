@@ -72,7 +72,7 @@ extension JobScripts {
     /// most), and a few workers with expired records from RQ's lists.
     static let repair = RedisScript(
         name: "repair",
-        Lua.prelude + Lua.lenient + Lua.attempt + Lua.runs + Lua.release + Lua.push + Lua.retain + Lua.span
+        Lua.prelude + Lua.lenient + Lua.attempt + Lua.release + Lua.push + Lua.retain + Lua.span
             + Lua.record + Lua.wake + Lua.follow + Lua.prune + Lua.fail + Lua.unix + """
                 forgive()
                 local left, tolerance, reason, out = tonumber(ARGV[2]), tonumber(ARGV[3]), ARGV[4], { '', 0 }

@@ -17,7 +17,7 @@ extension JobScripts {
     /// places at random, so later rounds reach the rest.
     static let refill = RedisScript(
         name: "refill", minimumVersion: minimumVersion, feature: feature,
-        Lua.prelude + Lua.lenient + Lua.runs + Lua.limits + """
+        Lua.prelude + Lua.lenient + Lua.limits + """
             local gate, cursor = P .. ':hf:refill', ARGV[3] or '0'
             if not ARGV[3] and call('EXISTS', gate) == 1 then return { '', 0, cursor } end
             call('SET', gate, '1', 'PX', ARGV[2])

@@ -40,7 +40,7 @@ extension JobScripts {
     /// Python gives the place of a canceled job away unless it finds them.
     static let take = RedisScript(
         name: "take", minimumVersion: minimumVersion, feature: feature,
-        Lua.prelude + Lua.lenient + Lua.span + Lua.runs + Lua.strayed + Lua.enrol + """
+        Lua.prelude + Lua.lenient + Lua.span + Lua.strayed + Lua.enrol + """
             local worker, lease, margin, want = ARGV[2], tonumber(ARGV[3]) / 1000, tonumber(ARGV[4]), tonumber(ARGV[5])
             local closed, pauses = {}, { P .. ':suspended' }
             for at = 10, #ARGV do pauses[at - 8] = P .. ':paused:' .. ARGV[at] end

@@ -8,36 +8,38 @@ extension Lua {
     ///   unless the job is gone, was canceled or stopped, waits elsewhere, or has been started since it was enqueued.
     /// - `revive(job, queue, status)` undoes what an earlier outcome has left, before such a job enters its queue.
     ///
-    /// Needs lenient.
-    static let strayed = """
-        local function strayed(job, queue, status)
-          local hash = P .. ':job:' .. job
-          local origin = field(hash, 'origin')
-          if origin ~= '' then queue = origin end
-          local place = status == 'scheduled' and 'scheduled:' .. queue or status == 'deferred' and 'deferred:' .. queue
-            or status == 'ready_to_enqueue' and 'ready:' .. queue
-            or status == 'rate_limited' and 'rl:' .. field(hash, 'rate_limit_key') .. ':rate_limited'
-          if place then return not lenient('ZSCORE', P .. ':' .. place, job) end
-          local list = P .. ':queue:' .. queue
-          return status == 'queued' and not lenient('LPOS', list, job, 'MAXLEN', 1000)
-            and not lenient('LPOS', list, job, 'RANK', -1, 'MAXLEN', 1000)
-        end
-        local function unfinished(job, queue)
-          local status = field(P .. ':job:' .. job, 'status')
-          return status == 'started' or strayed(job, queue, status)
-        end
-        local function counts(job, queue, status)
-          if status == 'created' then return field(P .. ':job:' .. job, 'hf_batch') == '' end
-          if status == 'finished' or status == 'failed' or status == 'started' then
-            return field(P .. ':job:' .. job, 'started_at') == ''
-          end
-          return strayed(job, queue, status)
-        end
-        local function revive(job, queue, status)
-          if status ~= 'finished' and status ~= 'failed' then return end
-          lenient('ZREM', P .. ':' .. status .. ':' .. queue, job)
-          lenient('PERSIST', P .. ':job:' .. job)
-        end
+    /// Includes ``runs``. Needs lenient.
+    static let strayed =
+        runs + """
+            local function strayed(job, queue, status)
+              local hash = P .. ':job:' .. job
+              local origin = field(hash, 'origin')
+              if origin ~= '' then queue = origin end
+              local place = status == 'scheduled' and 'scheduled:' .. queue
+                or status == 'deferred' and 'deferred:' .. queue
+                or status == 'ready_to_enqueue' and 'ready:' .. queue
+                or status == 'rate_limited' and 'rl:' .. field(hash, 'rate_limit_key') .. ':rate_limited'
+              if place then return not lenient('ZSCORE', P .. ':' .. place, job) end
+              local list = P .. ':queue:' .. queue
+              return status == 'queued' and not lenient('LPOS', list, job, 'MAXLEN', 1000)
+                and not lenient('LPOS', list, job, 'RANK', -1, 'MAXLEN', 1000)
+            end
+            local function unfinished(job, queue)
+              local status = field(P .. ':job:' .. job, 'status')
+              return status == 'started' or strayed(job, queue, status)
+            end
+            local function counts(job, queue, status)
+              if status == 'created' then return field(P .. ':job:' .. job, 'hf_batch') == '' end
+              if status == 'finished' or status == 'failed' or status == 'started' then
+                return field(P .. ':job:' .. job, 'started_at') == '' or status == 'started' and not runs(job, queue)
+              end
+              return strayed(job, queue, status)
+            end
+            local function revive(job, queue, status)
+              if status ~= 'finished' and status ~= 'failed' then return end
+              lenient('ZREM', P .. ':' .. status .. ':' .. queue, job)
+              lenient('PERSIST', P .. ':job:' .. job)
+            end
 
-        """
+            """
 }

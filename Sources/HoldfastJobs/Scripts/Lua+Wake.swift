@@ -70,7 +70,13 @@ extension Lua {
           local own, queue = field(hash, 'status'), field(hash, 'origin')
           local waits = own == 'deferred'
             or call('ZSCORE', P .. ':deferred:' .. queue, child) and counts(child, queue, own)
-          if not waits then return nil end
+          if not waits then
+            -- Python leaves the entry if it enqueues a deferred job at once.
+            if own == 'started' or own == 'finished' or own == 'failed' then
+              call('ZREM', P .. ':deferred:' .. queue, child)
+            end
+            return nil
+          end
           local tolerant = field(hash, 'allow_dependency_failures') == '1'
           if status ~= 'finished' and not tolerant then return false end
           if abandoned[job] then call('SREM', P .. ':job::' .. child .. ':dependencies', job) end

@@ -153,7 +153,6 @@ import Testing
                 _ = try await redis.finish(taken, value: "1")
             }
             #expect(try await queue.waiting() == [])
-            _ = try await redis.text("DEL", "rq:deferred:q")
         }
     }
 
@@ -163,6 +162,17 @@ import Testing
             try await save(id, "finished", redis)
             try await JobAdministration(redis.client).cancel(id)
             #expect(try await redis.queue("q").counts().scheduled == 0)
+        }
+    }
+
+    /// Python has fetched the job while it ran, and saves it during the pause before its retry.
+    @Test func anOldStartLosesNoRetry() async throws {
+        try await withRedis { redis in
+            let id = try await redis.queue("q").enqueue("f", options: [.delay(.seconds(600))])
+            _ = try await redis.text("ZADD", "rq:scheduled:q", "1", RedisArgument(id.text))
+            _ = try await redis.text(
+                "HSET", RedisArgument("rq:job:\(id)"), "status", "started", "started_at", "2026-01-01T00:00:00.000000Z")
+            #expect(try await redis.promote("q") == 1)
         }
     }
 }
