@@ -134,12 +134,16 @@ import Testing
         try await withInjector(FaultSpec(.delay, on: .majority, .at([.zero]))) { bench in
             let clients = try used.map(bench.client)
             for client in clients { _ = try await client.send(RedisCommand("PING").idempotent) }
-            async let run: Void = bench.injector.run()
-            try await bench.begun()
-            for client in clients {
-                for _ in 0..<3 { _ = try await client.send(RedisCommand("PING").idempotent) }
+            // Side by side and throughout, because the delays of one client could use up the fault's time.
+            await withTaskGroup(of: Void.self) { group in
+                for client in clients {
+                    group.addTask {
+                        while !Task.isCancelled { _ = try? await client.send(RedisCommand("PING").idempotent) }
+                    }
+                }
+                await bench.injector.run()
+                group.cancelAll()
             }
-            await run
             for client in clients { await client.close() }
             let tally = bench.injector.tallies[0]
             #expect(tally.injected == 1 && tally.confirmed == used.count - 1 && tally.unhealed == 0, "\(tally)")
