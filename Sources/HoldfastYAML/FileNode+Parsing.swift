@@ -35,6 +35,16 @@ extension FileNode {
         }
     }
 
+    /// - Parameter source: The line on which the text begins.
+    private static func layout(of scalar: Node.Scalar, on source: Substring?) -> Layout {
+        switch scalar.style {
+        case .literal: .literal
+        case .folded: .folded
+        case .plain where scalar.string.contains(" ") && source?.utf8.contains(scalar.string.utf8) == false: .joined
+        default: .inline
+        }
+    }
+
     private static func convert(_ node: Node, line: Int, depth: Int, _ lines: [Substring], _ budget: inout Int) throws
         -> FileNode
     {
@@ -48,12 +58,9 @@ extension FileNode {
         }
         switch node {
         case .scalar(let scalar):
-            let isPlain: Bool = scalar.style == .plain
-            let source: Substring? = isPlain && scalar.string.contains(" ") ? lines.dropFirst(line - 1).first : nil
             return FileNode(
-                line: line, content: .scalar(scalar.string, isPlain: isPlain),
-                isBlock: [.literal, .folded].contains(scalar.style), isFolded: scalar.style == .folded,
-                isJoined: source.map { !$0.utf8.contains(scalar.string.utf8) } ?? false)
+                line: line, content: .scalar(scalar.string, isPlain: scalar.style == .plain),
+                layout: layout(of: scalar, on: lines.dropFirst(line - 1).first))
         case .sequence(let sequence):
             var elements: [FileNode] = []
             for element in sequence {

@@ -7,6 +7,18 @@ package struct FileNode: Sendable {
         case mapping([Member])
     }
 
+    /// How a text stands on its lines.
+    package enum Layout: Sendable {
+        /// On one line, or in quotes.
+        case inline
+        /// Without quotes on several lines, which YAML has joined with spaces.
+        case joined
+        /// With `|`.
+        case literal
+        /// With `>`. YAML has joined its lines, except around those that are indented further.
+        case folded
+    }
+
     package struct Member: Sendable {
         package let name: String
         package let line: Int
@@ -15,12 +27,10 @@ package struct FileNode: Sendable {
 
     package let line: Int
     package let content: Content
-    /// Written with `|` or `>`, which keep the line feed at the end.
-    package var isBlock: Bool = false
-    /// Written with `>`. YAML has joined its lines, except around those that are indented further.
-    package var isFolded: Bool = false
-    /// Written without quotes on several lines, which YAML has joined with spaces.
-    package var isJoined: Bool = false
+    package var layout: Layout = .inline
+
+    /// Whether the text is written with `|` or `>`, which keep the line feed at the end.
+    package var isBlock: Bool { layout == .literal || layout == .folded }
 
     package subscript(name: String) -> FileNode? {
         guard case .mapping(let members) = content else { return nil }

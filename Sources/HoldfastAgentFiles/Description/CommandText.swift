@@ -4,14 +4,14 @@ import HoldfastYAML
 /// Habits from shell scripts and word processors that would silently give a program other arguments.
 enum CommandText {
     static func mistake(in text: String, _ node: FileNode?) -> String? {
-        let words: [String]? = try? CommandWords.split(text)
-        let isFolded: Bool = node?.isFolded == true
-        if text.contains(#" \ "#) || (isFolded || node?.isJoined == true) && text.contains(#"\ "#) {
+        let isFolded: Bool = node?.layout == .folded
+        if text.contains(#" \ "#) || (isFolded || node?.layout == .joined) && text.contains(#"\ "#) {
             return "a backslash before a space or a joined line end makes that a part of a word; "
                 + "remove the backslash, and put a word with a space in quotes"
         }
         // YAML knows no comments within a block.
-        if node?.isBlock == true, (try? CommandWords.split(text, hasComments: true)) != words {
+        if node?.isBlock == true, (try? CommandWords.split(text, hasComments: true)) != (try? CommandWords.split(text))
+        {
             return "the program would get the comment as arguments; remove it, or put a word with # in quotes"
         }
         if isOutsideQuotes(text.replacing(/[“”„]|[\s=]‘/, with: " \u{1} ")) {

@@ -70,7 +70,7 @@ struct FormCheck {
             || !isAlone && (place.hasSuffix(".load") || place.hasSuffix(".enum") && !place.contains(".approve."))
         if text.isEmpty, !isAlone {
             note(node, place, "an element has no value; give one, or remove it")
-        } else if node.isJoined, !mayHaveComma || !isAlone && text.contains(" - ") {
+        } else if node.layout == .joined, !mayHaveComma || !isAlone && text.contains(" - ") {
             note(
                 node, place,
                 "these lines are read as the one text '\(text)'; begin each element with '- ', equally indented, "

@@ -72,7 +72,7 @@ struct DiagnosisText {
 }
 
 extension Diagnosis {
-    /// What was found, and where.
+    /// The finding, with its node or the cluster in front.
     func sentence(_ finding: Finding) -> String {
         let place: String = finding.node.map { "\(NodeName.of($0)) (\(nodes[$0].server))" } ?? "the cluster"
         return "\(place): \(NodeName.told(finding.what))"

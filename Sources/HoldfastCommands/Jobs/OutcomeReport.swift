@@ -60,14 +60,15 @@ extension Queue {
         let details: JobDetails = try await JobAdministration(client, keys: keys).details(of: id)
         if details.job.status == .rateLimited { return "other jobs have used up its limit; see 'holdfast limits'" }
         let unserved: String? = details.job.status == .started ? nil : try await obstacle()
-        if let due = details.due { return "it is due at \(due.brief)" + (unserved.map { ", and \($0)" } ?? "") }
+        let besides: String = unserved.map { ", and \($0)" } ?? ""
+        if let due = details.due { return "it is due at \(due.brief)\(besides)" }
         var gone: JobID?
         for other in details.dependencies where details.job.status == .deferred {
             switch try await fetch(other)?.status {
             case nil: gone = other
             // A failure that the job does not tolerate ends the wait with a message of its own.
             case .finished, .failed: continue
-            default: return "it depends on \(other)" + (unserved.map { ", and \($0)" } ?? "")
+            default: return "it depends on \(other)\(besides)"
             }
         }
         return gone.map { "it depends on \($0), which no longer exists. If it stays so, enqueue it again" } ?? unserved

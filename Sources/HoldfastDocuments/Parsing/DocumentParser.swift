@@ -50,8 +50,7 @@ struct DocumentParser: Sendable {
                 summary.remark = "an inserted file (altChunk) may be missing: open the document in Word, and save it"
             }
             return summary
-        case .openDocument:
-            return try await readOffice(path, take) { try OpenDocumentText.html(try ZipArchive(path)) }
+        case .openDocument: return try await readOpenDocument(path, take)
         case .richText:
             return try await readOffice(path, take) { try RichText.html(try await whole(try source(), "file")) }
         case .book:
@@ -60,9 +59,7 @@ struct DocumentParser: Sendable {
             switch try OfficeFile(path, name: name, head: head, files: files) {
             case .workbook: return try await readSheets(path, take)
             case .text:
-                return try await programs.openDocument(ofOffice: path, runtime) { file in
-                    try await readOffice(file, take) { try OpenDocumentText.html(try ZipArchive(file)) }
-                }
+                return try await programs.openDocument(ofOffice: path, runtime) { try await readOpenDocument($0, take) }
             case .encrypted:
                 // Excel encrypts a protected workbook with a fixed password, which LibreOffice knows.
                 do { return try await readSheets(path, take) } catch let error as DocumentError where error.isOfReader {
@@ -151,6 +148,10 @@ struct DocumentParser: Sendable {
         do { return try await programs.pdf(ofOffice: path, runtime) { try await readPDF($0, take) } } catch let
             error as DocumentError where error.isOfReader
         { return try result.get() }
+    }
+
+    private func readOpenDocument(_ path: String, _ take: @escaping Take) async throws -> Summary {
+        try await readOffice(path, take) { try OpenDocumentText.html(try ZipArchive(path)) }
     }
 
     private func readSheets(_ path: String, _ take: @escaping Take) async throws -> Summary {

@@ -38,7 +38,7 @@ public struct Violation: Sendable, Hashable, Codable {
             operations: witnesses.map { "\($0.f) \($0.value)" }, events: witnesses.map(\.index), in: history)
     }
 
-    /// - Parameter totals: What was read at the end. Any moment of the run may have made it wrong.
+    /// - Parameter totals: The values that were read at the end. Any moment of the run may have made them wrong.
     init(_ sentence: String, totals: [HistoryEvent], in history: History) {
         self.init(
             sentence, from: 0, to: totals.map(\.time).max() ?? history.end,

@@ -64,8 +64,8 @@ extension Lua {
                 local job = lenient('HMGET', hash, 'origin', 'status', 'enqueue_at_front', 'hf_front',
                   'rate_limit_key') or {}
                 -- The entry of an expired job stays, and a later job may have its id.
-                local waits = job[2] == 'rate_limited' or job[1] and job[5] == key and counts(next, job[1], job[2])
-                if not job[1] or not waits then
+                local waits = job[1] and (job[2] == 'rate_limited' or job[5] == key and counts(next, job[1], job[2]))
+                if not waits then
                   if not lenient('ZREM', base .. ':rate_limited', next) then break end
                 elseif not lenient('LLEN', P .. ':queue:' .. job[1])
                   or not lenient('ZADD', base .. ':allowed', STAMP, next)
