@@ -279,9 +279,10 @@ import Testing
         }
     }
 
-    /// vLLM and a gateway have aborted the first two, and in the third Qwen has written its call into its thoughts.
+    /// The servers have aborted the first three, and in the last Qwen has written its call into its thoughts.
     @Test(arguments: [
         message([said], stop: .null), message([said], stop: "network_error"),
+        message([said], stop: "schema_enforcement_failed"),
         message([["type": "thinking", "thinking": "<tool_call>{}</tool_call>"]], stop: "end_turn"),
     ])
     func anUnfinishedAnswerIsAskedForAgain(_ first: String) async throws {

@@ -54,9 +54,7 @@ private struct Delay: Error, Equatable {
     @Test(arguments: [true, false]) func notForAJobThatWillNeverRun(isDeleted: Bool) async throws {
         try await RunFixture.with { fixture in
             let queue = try Queue("long", client: fixture.client)
-            let render = AnyTool.job(
-                name: "render", description: "Renders.", parameters: .object(), function: "f", queue: queue)
-            let agent = try Agent.scripted([render], .init(calls: [.init("render")]), .init(say: "done"))
+            let agent = try Agent.scripted([render(in: queue)], .init(calls: [.init("render")]), .init(say: "done"))
             let callbacks = Queue(fixture.runs.queue.callbacks, client: fixture.client)
             try await fixture.runs.start("test", "go", id: "r")
             try await fixture.serving({ _ in agent }) {
@@ -71,6 +69,10 @@ private struct Delay: Error, Equatable {
         }
     }
 
+    private func render(in queue: Queue) -> AnyTool {
+        .job(name: "render", description: "Renders.", parameters: .object(), function: "f", queue: queue)
+    }
+
     /// Saves the wait for the watch.
     private func makeDue(_ queue: Queue) async throws {
         let key = RedisArgument("rq:scheduled:\(queue.name)")
@@ -81,9 +83,7 @@ private struct Delay: Error, Equatable {
     @Test(arguments: [false, true]) func theWatchLastsAsLongAsTheRunWaits(isCancelled: Bool) async throws {
         try await RunFixture.with { fixture in
             let queue = try Queue("long", client: fixture.client)
-            let render = AnyTool.job(
-                name: "render", description: "Renders.", parameters: .object(), function: "f", queue: queue)
-            let agent = try Agent.scripted([render], .init(calls: [.init("render")]), .init(say: "done"))
+            let agent = try Agent.scripted([render(in: queue)], .init(calls: [.init("render")]), .init(say: "done"))
             let (callbacks, jobs) = (
                 Queue(fixture.runs.queue.callbacks, client: fixture.client), JobAdministration(fixture.client)
             )
@@ -115,10 +115,8 @@ private struct Delay: Error, Equatable {
     @Test func forManyJobsWithOneLookAtEach() async throws {
         try await RunFixture.with { fixture in
             let queue = try Queue("long", client: fixture.client)
-            let render = AnyTool.job(
-                name: "render", description: "Renders.", parameters: .object(), function: "f", queue: queue)
             let model = TranscriptModel(.init(calls: Array(repeating: .init("render"), count: 40)))
-            let agent = Agent(model: model, tools: try ToolSet([render]))
+            let agent = Agent(model: model, tools: try ToolSet([render(in: queue)]))
             try await fixture.runs.start("test", "go", id: "r")
             try await fixture.serving({ _ in agent }) { try await fixture.until(.waiting) }
             #expect(try await queue.counts().queued == 40)

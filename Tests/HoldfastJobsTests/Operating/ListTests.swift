@@ -20,16 +20,17 @@ import Testing
             let parent = try await queue.enqueue("f")
             let child = try await queue.enqueue("f", options: [.after(parent)])
             let grandchild = try await queue.enqueue("f", options: [.after(child)])
-            let tolerant = try await queue.enqueue("f", options: [.after(child, parent, orFailed: true)])
+            let tolerant = try await queue.enqueue("f", options: [.after(child, orFailed: true)])
+            let cleanUp = try await queue.enqueue("f", options: [.after(child, parent, orFailed: true)])
             let execution = try await redis.take(from: "q", lease: .seconds(60))[0]
             #expect(try await redis.complete([(execution, .failure(reason: "no", retry: .never))]) == ["failed"])
-            for id in [child, grandchild, tolerant] {
+            for id in [child, grandchild, tolerant, cleanUp] {
                 #expect(await refusal(id)?.contains("waits for \(parent), which has failed") == true)
             }
             try await administration.cancel(child)
             #expect(await refusal(child)?.contains("was canceled") == true)
             #expect(await refusal(grandchild)?.contains("waits for \(child), which was canceled") == true)
-            for id in [grandchild, tolerant] { try await administration.delete(id) }
+            for id in [grandchild, tolerant, cleanUp] { try await administration.delete(id) }
         }
     }
 

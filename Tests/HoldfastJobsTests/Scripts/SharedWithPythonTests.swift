@@ -13,6 +13,18 @@ import Testing
             "HSET", RedisArgument("rq:job:\(id)"), "status", RedisArgument(status), "started_at", "", "worker_name", "")
     }
 
+    private func dueJob(_ redis: Fixture) async throws -> JobID {
+        let id = try await redis.queue("q").enqueue("f", options: [.delay(.seconds(600))])
+        _ = try await redis.text("ZADD", "rq:scheduled:q", "1", RedisArgument(id.text))
+        return id
+    }
+
+    /// Enqueues two jobs, and returns the second. It waits for the first as its dependent, or for its limit.
+    private func waitingJob(in queue: Queue, isDependent: Bool) async throws -> JobID {
+        let first = try await queue.enqueue("f", options: [.limit("k", concurrency: 1)])
+        return try await queue.enqueue("f", options: [isDependent ? .after(first) : .limit("k", concurrency: 1)])
+    }
+
     @Test(arguments: waiting, [true, false]) func anOldStatusLosesNoRunningJob(_ status: String, crashes: Bool)
         async throws
     {
@@ -52,8 +64,7 @@ import Testing
 
     @Test func dueJobsAreLeftToASchedulerThatHasTheLock() async throws {
         try await withRedis { redis in
-            let id = try await redis.queue("q").enqueue("f", options: [.delay(.seconds(600))])
-            _ = try await redis.text("ZADD", "rq:scheduled:q", "1", RedisArgument(id.text))
+            _ = try await dueJob(redis)
             _ = try await redis.text("SET", "rq:scheduler-lock:q", "python", "EX", "61")
             #expect(try await redis.promote("q") == 0)
             _ = try await redis.text("DEL", "rq:scheduler-lock:q")
@@ -76,8 +87,7 @@ import Testing
     @Test(arguments: ["queued", "created", "finished", "failed", "canceled", "stopped"])
     func aScheduledJobRunsWhateverItsStatusUnlessItWasEnded(_ status: String) async throws {
         try await withRedis { redis in
-            let id = try await redis.queue("q").enqueue("f", options: [.delay(.seconds(600))])
-            _ = try await redis.text("ZADD", "rq:scheduled:q", "1", RedisArgument(id.text))
+            let id = try await dueJob(redis)
             try await save(id, status, redis)
             if status == "canceled" { _ = try await redis.text("ZADD", "rq:canceled:q", "1", RedisArgument(id.text)) }
             if status == "stopped" {
@@ -92,9 +102,7 @@ import Testing
     @Test(arguments: [true, false]) func aJobThatWaitsForAnotherRunsWhateverItsStatus(isDependent: Bool) async throws {
         try await withRedis { redis in
             let queue = try redis.queue("q")
-            let first = try await queue.enqueue("f", options: [.limit("k", concurrency: 1)])
-            let second = try await queue.enqueue(
-                "f", options: [isDependent ? .after(first) : .limit("k", concurrency: 1)])
+            let second = try await waitingJob(in: queue, isDependent: isDependent)
             try await save(second, "finished", redis)
             _ = try await redis.finish(try await redis.take(from: "q", lease: .seconds(60))[0], value: "1")
             #expect(try await queue.waiting() == [second])
@@ -144,9 +152,7 @@ import Testing
     @Test(arguments: [true, false]) func aJobThatHasRunSinceItWaitedDoesNotRunAgain(isDependent: Bool) async throws {
         try await withRedis { redis in
             let queue = try redis.queue("q")
-            let first = try await queue.enqueue("f", options: [.limit("k", concurrency: 1)])
-            let second = try await queue.enqueue(
-                "f", options: [isDependent ? .after(first) : .limit("k", concurrency: 1)])
+            let second = try await waitingJob(in: queue, isDependent: isDependent)
             try await save(second, "queued", redis)
             _ = try await redis.text("LPUSH", "rq:queue:q", RedisArgument(second.text))
             for taken in try await redis.take(2, from: "q", lease: .seconds(60)) {
@@ -168,8 +174,7 @@ import Testing
     /// Python has fetched the job while it ran, and saves it during the pause before its retry.
     @Test func anOldStartLosesNoRetry() async throws {
         try await withRedis { redis in
-            let id = try await redis.queue("q").enqueue("f", options: [.delay(.seconds(600))])
-            _ = try await redis.text("ZADD", "rq:scheduled:q", "1", RedisArgument(id.text))
+            let id = try await dueJob(redis)
             _ = try await redis.text(
                 "HSET", RedisArgument("rq:job:\(id)"), "status", "started", "started_at", "2026-01-01T00:00:00.000000Z")
             #expect(try await redis.promote("q") == 1)
