@@ -42,7 +42,8 @@ struct VerifyAdapterTests {
     @Test func aLockThatIsNoneIsFound() async throws {
         try await withTemporaryCluster(nodes: 3, stores: 0) { cluster in
             let nodes = ["--nodes", cluster.nodeURLs.joined(separator: ",")]
-            let outcome = try await verify(Verified.adapter("broken"), nodes, ["--seconds", "5", "--faults", "delay"])
+            // On a busy machine the adapters need seconds to start, and a few increments may all be lucky.
+            let outcome = try await verify(Verified.adapter("broken"), nodes, ["--seconds", "15", "--faults", "delay"])
             let result = try Verified(outcome)
             #expect(outcome.status == .exited(1))
             #expect(
