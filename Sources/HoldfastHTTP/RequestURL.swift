@@ -42,4 +42,10 @@ struct RequestURL: Sendable {
         defer { curl_free(text) }
         return String(cString: text)
     }
+
+}
+
+extension HTTPRequest {
+    /// Fails as a request to this URL would, without sending one.
+    package static func check(url: String) throws(HTTPError) { _ = try RequestURL(url) }
 }

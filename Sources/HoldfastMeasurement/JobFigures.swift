@@ -17,17 +17,19 @@ public struct JobFigures: Sendable {
     /// The largest memory of this process while the jobs ran, in bytes.
     public var resident = 0
     /// The server's work while the jobs ran.
-    var server = ServerMeters(commands: 0, cpu: .zero)
+    var server: ServerMeters?
 
     init(jobs: Int) { self.jobs = jobs }
 
     public var roundTripsPerJob: Double { perJob(Double(roundTrips)) }
+    /// False if the server does not allow `INFO`. Then its commands and its processor time are given as zero.
+    public var hasServerFigures: Bool { server != nil }
     /// The number of commands that the server executed per job, including those inside scripts.
-    public var commandsPerJob: Double { perJob(Double(server.commands)) }
+    public var commandsPerJob: Double { perJob(Double(server?.commands ?? 0)) }
     public var cpuPerJob: Duration { jobs > 0 ? cpu / jobs : .zero }
     /// The server's processor time per job. The kernel counts it in ticks of some milliseconds, so it is inaccurate for
     /// few jobs.
-    public var serverCPUPerJob: Duration { jobs > 0 ? server.cpu / jobs : .zero }
+    public var serverCPUPerJob: Duration { jobs > 0 ? (server?.cpu ?? .zero) / jobs : .zero }
 
     private func perJob(_ amount: Double) -> Double { jobs > 0 ? amount / Double(jobs) : 0 }
 }

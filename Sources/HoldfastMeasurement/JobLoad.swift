@@ -149,7 +149,7 @@ public struct JobLoad: Sendable {
         figures.drain = Throughput(operations: jobs, elapsed: start.duration(to: runtime.now))
         figures.cpu = ProcessTime.used - cpu
         figures.roundTrips = crew.reduce(0) { $0 + $1.0.writeCounters.batches } - flushes
-        figures.server = try await ServerMeters(queue.client) - server
+        if let server { figures.server = try await ServerMeters(queue.client).map { $0 - server } }
         await watch.end()
         figures.resident = max(shared.peak.load(ordering: .relaxed), ProcessMemory.resident)
         for (client, _) in crew { await client.close() }

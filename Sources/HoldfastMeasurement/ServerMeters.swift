@@ -7,8 +7,13 @@ struct ServerMeters: Sendable {
     var commands: Int
     var cpu: Duration
 
-    init(_ client: RedisClient) async throws {
-        let stats = try await client.send(RedisCommand("INFO", "commandstats")).text ?? ""
+    /// Nil if the server or its ACL does not allow `INFO`.
+    init?(_ client: RedisClient) async throws {
+        let stats: String
+        do { stats = try await client.send(RedisCommand("INFO", "commandstats")).text ?? "" } catch {
+            guard ["NOPERM", "ERR"].contains(error.serverPrefix) else { throw error }
+            return nil
+        }
         commands = stats.split(whereSeparator: \.isNewline).reduce(0) { sum, line in
             // cmdstat_hset:calls=12,usec=…
             guard line.hasPrefix("cmdstat_"), let calls = line.split(separator: "=").dropFirst().first else {

@@ -261,4 +261,9 @@ import Testing
             try problems("name: a\nmodel: openai:m\ntools:\n- name: t\n  description: T.\n  command: \(lines)\n")
                 == [])
     }
+
+    @Test func anAddressNeedsItsScheme() throws {
+        let found = try problems("name: a\nmodel: {name: m, base_url: localhost:11434/v1}\n")
+        #expect(found.count == 1 && found[0].contains("model.base_url: ") && found[0].contains("http://"), "\(found)")
+    }
 }

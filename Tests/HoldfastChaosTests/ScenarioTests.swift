@@ -168,7 +168,7 @@ import Testing
 
     @Test func whatTheWorkloadCannotShowIsNamed() throws {
         #expect(complaint(Self.minimal + "sometimes: [job-recovered]")?.contains("never happens") == true)
-        let late = "faults: [{fault: kill, on: node, at: [30s]}]"
+        let late = "faults: [{fault: kill, on: node, at: [1s, 30s]}]"
         let scenario = try read(Self.minimal.replacing("tokens", with: "leases") + late)
         #expect(scenario.doubts.count == 2)
         try scenario.check(.fenceOff)

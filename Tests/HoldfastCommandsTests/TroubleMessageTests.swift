@@ -181,4 +181,50 @@ import Testing
             "$HF" enqueue q f --depends-on bad --depends-on late --or-failed --wait --patience 3s
             """, says: "it is due at ", ", and no worker serves", " failed: ", "boom", "it depends on late")
     }
+
+    @Test func aWaitNamesThePausedQueueOfADependency() async throws {
+        try await expect(
+            """
+            "$HF" enqueue first f --id a; "$HF" queue pause first
+            "$HF" enqueue second f --depends-on a --wait --patience 3s
+            """, says: "it depends on a, and the queue first is paused")
+    }
+
+    @Test func aListHasEachJobOnce() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q f --id only >/dev/null; echo "lines: $("$HF" job list q q | grep -c only)"
+            "$HF" job list --state stopped
+            """, says: "lines: 1", "--state failed includes stopped jobs")
+    }
+
+    @Test func aMissingPasswordIsNotBlamedOnTheDatabase() async throws {
+        try await expect(#"r config set requirepass p; "$HF" info --store "$url/1""#, says: "requires a password")
+    }
+
+    @Test func aPausedServerIsNotStartedAgain() async throws {
+        try await expect(
+            nodes: 1,
+            """
+            pid=$(redis-cli -u "$url" info server | tr -d '\\r' | sed -n 's/^process_id://p')
+            kill -STOP $pid; "$HF" cluster status; kill -CONT $pid
+            """, says: "is paused; continue paused ones with 'kill -CONT ")
+    }
+
+    @Test func theBenchmarkOfJobsDoesWithoutINFO() async throws {
+        try await expect(
+            """
+            r acl setuser default -info; "$HF" bench jobs --redis "$url" --jobs 20; echo status $?
+            r acl setuser default +info
+            """, says: "drained per second", "needs INFO", "status 0")
+    }
+
+    @Test func anOutputThatFailsCostsNoOther() async throws {
+        try await expect(
+            nodes: 3,
+            """
+            "$HF" cluster init --quiet; "$HF" verify --seconds 5 --faults kill --html /dev/full --history h -q
+            echo status $?; test -s h && echo kept
+            """, says: "cannot write /dev/full", "status 2", "kept")
+    }
 }

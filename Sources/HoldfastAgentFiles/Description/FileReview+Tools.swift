@@ -55,7 +55,10 @@ extension FileReview {
             let isURL = server.string?.contains("://") == true && server.string?.contains(" ") == false
             members["mcp"] = isURL ? .array([server]) : words(server, "mcp", node, place)
         }
-        if let embeddings = members["embeddings"] { members["embeddings"] = Self.embeddings(embeddings) }
+        if let embeddings = members["embeddings"] {
+            checkAddress(in: embeddings, node, place, "embeddings")
+            members["embeddings"] = Self.embeddings(embeddings)
+        }
         guard var tool: ToolDescription = try? JSONValue.object(members).decoded() else { return nil }
         if let name = tool.name { checkName(name, node, place) }
         checkArguments(tool.arguments ?? [:], node, place, "arguments")

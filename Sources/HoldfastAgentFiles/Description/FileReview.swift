@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastAgents
+import HoldfastHTTP
 import HoldfastYAML
 
 /// Reads an agent file and checks what a form alone cannot: names that refer to each other, and other files.
@@ -84,6 +85,11 @@ struct FileReview {
         }
     }
 
+    mutating func checkAddress(in server: JSONValue, _ node: FileNode, _ place: String, _ member: String) {
+        guard let url = server["base_url"]?.string else { return }
+        do { try HTTPRequest.check(url: url) } catch { note(node, place, [member, "base_url"], "\(error)") }
+    }
+
     /// The model as runs carry it.
     private mutating func model(_ json: JSONValue, _ root: FileNode) -> JSONValue? {
         var members = json.object ?? [:]
@@ -111,6 +117,7 @@ struct FileReview {
             return nil
         }
         members["api"] = .string(api.rawValue)
+        checkAddress(in: json, root, "", "model")
         // A key is not sent to where it was not meant for.
         if members["base_url"] == nil, members["api_key_env"] == nil {
             members["api_key_env"] = .string(api.keyVariable)

@@ -12,10 +12,11 @@ extension Scenario {
             isUsage: true)
     }
 
-    /// Why a run as the file describes it will probably end undecided, or with a violation that is the file's own.
+    /// Why a run as the file describes it will probably lack a fault, end undecided, or end with a violation that is
+    /// the file's own.
     package var doubts: [String] {
         var doubts: [String] = faults.compactMap { fault in
-            guard case .at(let times) = fault.rhythm, times.allSatisfy({ $0 >= .seconds(budget.seconds) }) else {
+            guard case .at(let times) = fault.rhythm, times.contains(where: { $0 >= .seconds(budget.seconds) }) else {
                 return nil
             }
             return "the fault \(fault.kind.rawValue) is planned after the end, at \(budget.seconds) s"

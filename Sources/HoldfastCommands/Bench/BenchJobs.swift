@@ -21,7 +21,8 @@ struct BenchJobs: AsyncParsableCommand {
             whether or not the previous job had been picked up; round_trips_per_job counts the workers' writes, \
             including renewals and heartbeats; commands_per_job counts all commands that the server executed \
             meanwhile, including those inside scripts; cpu_us_per_job is the processor time of this process, \
-            server_cpu_us_per_job that of the server; rss_mb is the peak memory of this process while the jobs ran.
+            server_cpu_us_per_job that of the server; rss_mb is the peak memory of this process while the jobs ran. \
+            The two fields about the server are missing if it does not allow INFO.
 
             Exit status: 0 measured, 1 jobs are missing, 69 the server does not answer, 130 interrupted.
 

@@ -19,9 +19,9 @@ struct BenchJobsReport: Codable, Sendable {
     var drainPerSecond: Double
     var pickup: Spans
     var roundTripsPerJob: Double
-    var commandsPerJob: Double
+    var commandsPerJob: Double?
     var cpuPerJob: Double
-    var serverCPUPerJob: Double
+    var serverCPUPerJob: Double?
     var residentMegabytes: Double
 
     private enum CodingKeys: String, CodingKey {
@@ -52,9 +52,11 @@ struct BenchJobsReport: Codable, Sendable {
         drainPerSecond = Self.rounded(figures.drain.perSecond)
         pickup = Spans(p50: us(50), p99: us(99))
         roundTripsPerJob = Self.rounded(figures.roundTripsPerJob)
-        commandsPerJob = Self.rounded(figures.commandsPerJob)
         cpuPerJob = Self.rounded(Double(figures.cpuPerJob.nanoseconds) / 1000)
-        serverCPUPerJob = Self.rounded(Double(figures.serverCPUPerJob.nanoseconds) / 1000)
+        if figures.hasServerFigures {
+            commandsPerJob = Self.rounded(figures.commandsPerJob)
+            serverCPUPerJob = Self.rounded(Double(figures.serverCPUPerJob.nanoseconds) / 1000)
+        }
         residentMegabytes = Self.rounded(Double(figures.resident) / 1e6)
     }
 
@@ -74,9 +76,9 @@ struct BenchJobsReport: Codable, Sendable {
             ("picked up when idle, p50", Self.text(pickup.p50, 0) + " us"),
             ("picked up when idle, p99", Self.text(pickup.p99, 0) + " us"),
             ("round trips per job", Self.text(roundTripsPerJob, 3)),
-            ("server's commands per job", Self.text(commandsPerJob, 2)),
+            ("server's commands per job", commandsPerJob.map { Self.text($0, 2) } ?? "needs INFO"),
             ("processor time per job", Self.text(cpuPerJob, 1) + " us"),
-            ("server's processor time per job", Self.text(serverCPUPerJob, 1) + " us"),
+            ("server's processor time per job", serverCPUPerJob.map { Self.text($0, 1) + " us" } ?? "needs INFO"),
             ("memory", Self.text(residentMegabytes, 0) + " MB"),
         ] { table.add([Table.Cell(name), Table.Cell(value)]) }
         for line in table.lines(palette) { try output.line(line) }

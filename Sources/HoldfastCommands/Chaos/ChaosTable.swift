@@ -7,7 +7,11 @@ enum ChaosTable {
         let palette = Palette(for: .standard)
         let output = Output.standard
         if quiet {
-            return try output.line("\(result.scenario) seed \(result.seed): \(result.verdict.rawValue)")
+            try output.line("\(result.scenario) seed \(result.seed): \(result.verdict.rawValue)")
+            for judgement in result.judgements where result.verdict == .unknown {
+                if let doubt = judgement.doubt { try Output.error.line("\(judgement.guarantee): \(doubt)".visible) }
+            }
+            return
         }
         var faults = Table(["fault", "planned", "injected", "confirmed", "skipped because"], right: [1, 2, 3])
         for tally in result.faults {

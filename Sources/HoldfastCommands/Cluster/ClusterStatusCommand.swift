@@ -26,7 +26,12 @@ struct ClusterStatusCommand: AsyncParsableCommand {
         let others = status.members.filter { $0.state != .running }
         if others.isEmpty { return }
         let names = others.map { "\($0.name) is \($0.state.rawValue)" }.joined(separator: ", ")
-        throw CommandFailure(
-            "\(names); start servers that are down with 'holdfast cluster up --dir \(directory.path.shellWord)'")
+        var advice: [String] = []
+        if others.contains(where: { $0.state == .down }) {
+            advice.append("start servers that are down with 'holdfast cluster up --dir \(directory.path.shellWord)'")
+        }
+        let paused: [String] = others.filter { $0.state == .paused }.compactMap { $0.pid.map(String.init) }
+        if !paused.isEmpty { advice.append("continue paused ones with 'kill -CONT \(paused.joined(separator: " "))'") }
+        throw CommandFailure(([names] + advice).joined(separator: "; "))
     }
 }

@@ -15,13 +15,14 @@ struct JobList: AsyncParsableCommand {
               holdfast job list --state started --older-than 1h --json
             """)
 
+    private static let stateNames: String = JobAdministration.listedStates.map(\.rawValue).joined(separator: ", ")
+
     @Argument(help: "The queues' names. All queues if none is given.", completion: .queues)
     var queues: [String] = []
 
     @Option(
-        help: ArgumentHelp(
-            "Only jobs in this state: \(JobAdministration.listedStates.map(\.rawValue).joined(separator: ", ")).",
-            valueName: "state"), completion: .list(JobAdministration.listedStates.map(\.rawValue)))
+        help: ArgumentHelp("Only jobs in this state: \(stateNames).", valueName: "state"),
+        completion: .list(JobAdministration.listedStates.map(\.rawValue)))
     var state: String?
 
     @Option(help: ArgumentHelp("Only jobs whose SINCE is at least this long ago.", valueName: "time"))
@@ -47,7 +48,10 @@ struct JobList: AsyncParsableCommand {
     }
 
     func validate() throws {
-        guard !states.isEmpty else { throw ValidationError("'\(state ?? "")' is not a state that can be listed.") }
+        guard !states.isEmpty else {
+            let advice: String = state == "stopped" ? "--state failed includes stopped jobs" : "use \(Self.stateNames)"
+            throw ValidationError("'\(state ?? "")' is not a state that can be listed; \(advice).")
+        }
         guard (1...10_000).contains(limit) else { throw ValidationError("--limit must be 1 to 10000.") }
     }
 

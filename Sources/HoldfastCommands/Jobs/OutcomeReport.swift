@@ -59,23 +59,25 @@ extension Queue {
     private func reasonToWait(_ id: JobID) async throws -> String? {
         let details: JobDetails = try await JobAdministration(client, keys: keys).details(of: id)
         if details.job.status == .rateLimited { return "other jobs have used up its limit; see 'holdfast limits'" }
-        let unserved: String? = details.job.status == .started ? nil : try await obstacle()
+        let unserved: String? = details.job.status == .started ? nil : try await obstacle(in: name)
         let besides: String = unserved.map { ", and \($0)" } ?? ""
         if let due = details.due { return "it is due at \(due.brief)\(besides)" }
         var gone: JobID?
         for other in details.dependencies where details.job.status == .deferred {
-            switch try await fetch(other)?.status {
-            case nil: gone = other
-            // A failure that the job does not tolerate ends the wait with a message of its own.
-            case .finished, .failed: continue
-            default: return "it depends on \(other)\(besides)"
+            guard let job = try await fetch(other) else {
+                gone = other
+                continue
             }
+            // A failure that the job does not tolerate ends the wait with a message of its own.
+            if job.status == .finished || job.status == .failed { continue }
+            let first: String? = job.status == .started ? nil : try await obstacle(in: job.queue)
+            return "it depends on \(other)\(first.map { ", and \($0)" } ?? besides)"
         }
         return gone.map { "it depends on \($0), which no longer exists. If it stays so, enqueue it again" } ?? unserved
     }
 
-    /// Why no job of this queue begins.
-    private func obstacle() async throws -> String? {
+    /// Why no job of a queue begins.
+    private func obstacle(in name: QueueName) async throws -> String? {
         func exists(_ key: String) async throws -> Bool {
             try await client.send(RedisCommand("EXISTS", RedisArgument(key)).idempotent).integer == 1
         }
@@ -85,6 +87,7 @@ extension Queue {
         if try await exists(keys.paused(name)) {
             return "the queue \(name.text) is paused; 'holdfast queue resume \(name.text.shellWord)' ends that"
         }
-        return try await hasWorkers() ? nil : "no worker serves the queue \(name.text)"
+        return try await Queue(name, client: client, keys: keys).hasWorkers()
+            ? nil : "no worker serves the queue \(name.text)"
     }
 }

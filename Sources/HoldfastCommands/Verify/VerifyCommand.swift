@@ -122,15 +122,17 @@ struct VerifyCommand: AsyncParsableCommand {
     }
 
     private func finish(_ outcome: ChaosRun.Outcome) throws {
-        // A full disk must not hide the verdict, and an output that fails must not cost the files.
+        // A full disk must not hide the verdict, and an output that fails must not cost the others.
         let shown = Result {
             if output.json { return try Output.standard.json(outcome.result) }
             try ChaosTable.write(outcome.result, quiet: output.quiet)
         }
-        if let junit { try OutputFile.write(outcome.junit, to: junit) }
-        if let html { try OutputFile.write(outcome.page(command: repetition), to: html) }
-        if let history { try OutputFile.write(try outcome.history.text(), to: history) }
-        try shown.get()
+        let written: [Result<Void, any Error>] = [
+            Result { if let junit { try OutputFile.write(outcome.junit, to: junit) } },
+            Result { if let html { try OutputFile.write(outcome.page(command: repetition), to: html) } },
+            Result { if let history { try OutputFile.write(try outcome.history.text(), to: history) } },
+        ]
+        for result in written + [shown] { try result.get() }
         if outcome.result.verdict != .valid { throw ArgumentParser.ExitCode(outcome.result.verdict.exitStatus) }
     }
 

@@ -77,7 +77,8 @@ extension JobAdministration {
         if queues.isEmpty {
             queues = try await JobsOverview.queueNames(client, keys: keys).compactMap { try? QueueName($0) }
         }
-        return queues.flatMap { queue in
+        var seen: Set<QueueName> = []
+        return queues.filter { seen.insert($0).inserted }.flatMap { queue in
             states.filter { $0 != .rateLimited }.map { state in
                 let registry = RQKeys.Registry(rawValue: state == .started ? "wip" : state.rawValue) ?? .failed
                 let key: String = state == .queued ? keys.queue(queue) : keys.registry(registry, of: queue)

@@ -67,10 +67,10 @@ struct Handshake {
             // Servers quote the arguments of a command that they do not know.
             let shown = password.map { $0.isEmpty ? text : text.replacing($0, with: "…") } ?? text
             return refuse("the credentials were refused (\(shown)): check user and password")
+        case (_, .error(let text)) where text.hasPrefix("NOAUTH"):
+            return refuse("the server requires a password: give one in the URL")
         case (.select(let number), .error(let text)): return refuse("database \(number) was refused: \(text)")
         case (.name, .error(let text)): return refuse("the client name was refused: \(text)")
-        case (.info, .error(let text)) where text.hasPrefix("NOAUTH"):
-            return refuse("the server requires a password: give one in the URL")
         // An ACL with `-@dangerous` forbids INFO, or `rename-command` has removed it. Jobs and resources do without;
         // lock nodes need the run id.
         case (.info, .error(let text)) where text.hasPrefix("NOPERM") || text.hasPrefix("ERR unknown command"):

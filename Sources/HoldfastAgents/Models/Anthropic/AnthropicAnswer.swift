@@ -42,7 +42,7 @@ struct AnthropicAnswer: AnswerAssembler {
             guard let index = event["index"]?.integer, let block = event["content_block"]?.object else {
                 throw .malformedAnswer("a block has no index or no content")
             }
-            if let old = blocks[index]?.json, old["id"] == nil || old["id"] != block["id"] {
+            if let old = blocks[index]?.json, (old["id"]?.string ?? "").isEmpty || old["id"] != block["id"] {
                 earlier[index, default: []].append(old)
             }
             blocks[index] = Block(members: StreamedMembers(block))
@@ -54,7 +54,7 @@ struct AnthropicAnswer: AnswerAssembler {
             isDone = true
             return true
         case "error": throw Self.failure(event["error"])
-        default: if let error = event["error"], error != .null { throw Self.failure(error) }
+        default: if ReportedError(event["error"]) != nil { throw Self.failure(event["error"]) }
         }
         return false
     }
@@ -89,7 +89,7 @@ struct AnthropicAnswer: AnswerAssembler {
 
     func response(_ whole: [UInt8]) throws(ModelError) -> ModelResponse {
         let root = try AnswerText.json(whole)
-        if let error = root["error"], error != .null { throw Self.failure(error) }
+        if ReportedError(root["error"]) != nil { throw Self.failure(root["error"]) }
         guard let content = root["content"]?.array else {
             throw .malformedAnswer("it has no content array: \(AnswerText.errorMessage(whole))")
         }
@@ -119,11 +119,11 @@ struct AnthropicAnswer: AnswerAssembler {
 
     private static func call(_ block: JSONValue) throws(ModelError) -> ToolCall? {
         guard block["type"] == "tool_use" else { return nil }
-        guard let name = block["name"]?.string, let id = block["id"]?.string, !name.isEmpty, !id.isEmpty else {
-            throw .malformedAnswer("a tool_use block has no name or no id")
+        guard let name = block["name"]?.string, !name.isEmpty else {
+            throw .malformedAnswer("a tool_use block has no name")
         }
         let input = block["input"] ?? [:]
-        return ToolCall(id: id, tool: name, arguments: input.string ?? input.text)
+        return ToolCall(id: block["id"]?.string ?? "", tool: name, arguments: input.string ?? input.text)
     }
 
     private static func reason(

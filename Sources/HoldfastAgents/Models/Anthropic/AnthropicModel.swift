@@ -70,7 +70,7 @@ public struct AnthropicModel: Model {
             body = wire.body(request).adding(options: options)
             return .toModel(baseURL, "/messages", authorized, body, streams: streams, silence: timeout)
         } check: { response in
-            ends.whole(response, from: baseURL, retry)?.cut(at: body["max_tokens"])
+            ends.whole(response, tools: request.tools, from: baseURL, retry)?.cut(at: body["max_tokens"])
         } learn: { status, message in
             if dialect.learn(status: status, refusal: message) {
                 dialects[place] = dialect

@@ -34,9 +34,10 @@ extension AnswerAssembler {
         return isLast
     }
 
-    /// Gateways pass on the half of an event in which the model's server has cut the stream.
+    /// Gateways pass on the half of an event in which the model's server has cut the stream, and may
+    /// write their next event right behind it.
     private static func isHalf(_ data: String) -> Bool {
         guard data.hasPrefix("{"), case .none = try? JSONValue(text: data) else { return false }
-        return !data.hasSuffix("}") || data.count { $0 == "{" } > data.count { $0 == "}" }
+        return !data.hasSuffix("}") || data.contains("data:") || data.count { $0 == "{" } > data.count { $0 == "}" }
     }
 }

@@ -7,30 +7,38 @@ enum AnswerEnds: Sendable {
     case withoutReason
     case withReason
 
-    /// - Parameter canAskAgain: Whether a first answer without a reason can be compared with a second one.
+    /// - Parameters:
+    ///   - tools: Those that the model was offered.
+    ///   - canAskAgain: Whether a first answer without a reason can be compared with a second one.
     /// - Returns: the answer with a reason, or nil if it may have been cut.
-    mutating func whole(_ response: ModelResponse, canAskAgain: Bool) -> ModelResponse? {
+    mutating func whole(_ response: ModelResponse, tools: [AnyTool], canAskAgain: Bool) -> ModelResponse? {
         guard response.finishReason == .missing else {
             self = .withReason
             return response
         }
         let isUsual: Bool = self == .withoutReason || self == .unknown && !canAskAgain
         if self == .unknown { self = .withoutReason }
-        // A call that was cut after its name has `{}` here.
-        let endsWithCall: Bool =
-            response.calls.last.flatMap { try? JSONValue(text: $0.arguments) }?.object?.isEmpty == false
-        guard isUsual || endsWithCall else { return nil }
+        guard isUsual || response.calls.last.map({ Self.isWhole($0, tools) }) == true else { return nil }
         var response: ModelResponse = response
         response.finishReason = response.calls.isEmpty ? .stop : .toolCalls
         return response
     }
+
+    /// A call that was cut after its name has the arguments `{}`. That is all that a tool without arguments needs.
+    private static func isWhole(_ call: ToolCall, _ tools: [AnyTool]) -> Bool {
+        guard let arguments = (try? JSONValue(text: call.arguments))?.object else { return false }
+        return !arguments.isEmpty
+            || tools.contains { $0.name == call.tool && $0.parameters.json["properties"] == [:] }
+    }
 }
 
 extension Learned<AnswerEnds> {
-    func whole(_ response: ModelResponse, from baseURL: String, _ retry: RetryPolicy) -> ModelResponse? {
+    func whole(_ response: ModelResponse, tools: [AnyTool], from baseURL: String, _ retry: RetryPolicy)
+        -> ModelResponse?
+    {
         var ends: AnswerEnds = self[baseURL] ?? .unknown
         defer { self[baseURL] = ends }
-        return ends.whole(response, canAskAgain: retry.attempts > 1)
+        return ends.whole(response, tools: tools, canAskAgain: retry.attempts > 1)
     }
 }
 

@@ -11,7 +11,11 @@ package struct ReportedError {
     private let json: JSONValue
 
     package init?(_ json: JSONValue?) {
-        guard let json, json != .null else { return nil }
+        // Some servers send an error with empty fields with every answer.
+        let blanks: [JSONValue] = [.null, "", 0, false]
+        guard let json, !(json.object.map { Array($0.values) } ?? [json]).allSatisfy(blanks.contains) else {
+            return nil
+        }
         self.json = json
     }
 

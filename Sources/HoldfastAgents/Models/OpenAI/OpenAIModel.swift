@@ -69,7 +69,8 @@ public struct OpenAIModel: Model {
                 baseURL, "/chat/completions", dialect.authorize(headers, apiKey), body, streams: streams,
                 silence: timeout)
         } check: { response in
-            ends.whole(response, from: baseURL, retry)?.cut(at: body["max_tokens"] ?? body["max_completion_tokens"])
+            ends.whole(response, tools: request.tools, from: baseURL, retry)?.cut(
+                at: body["max_tokens"] ?? body["max_completion_tokens"])
         } learn: { status, message in
             guard dialect.learn(status: status, refusal: message, sent: body) else { return false }
             dialects[baseURL] = dialect

@@ -26,7 +26,7 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         }
         let root = try AnswerText.json(data)
         // Venice and Groq have places of their own.
-        for error in [root["error"], root["error_message"], root["x_groq"]?["error"]] where error != "" {
+        for error in [root["error"], root["error_message"], root["x_groq"]?["error"]] {
             try ReportedError.check(error)
         }
         if root["object"] == "error" { try ReportedError.check(root) }

@@ -101,12 +101,12 @@ struct ResponsesAnswer: AnswerAssembler {
 
     private static func call(_ item: JSONValue) throws(ModelError) -> ToolCall? {
         guard item["type"] == "function_call" else { return nil }
-        guard let name = item["name"]?.string, let id = item["call_id"]?.string, !name.isEmpty, !id.isEmpty else {
-            throw .malformedAnswer("a function call has no name or no call_id")
+        guard let name = item["name"]?.string, !name.isEmpty else {
+            throw .malformedAnswer("a function call has no name")
         }
         let given: JSONValue = item["arguments"] ?? .null
         let arguments: JSONValue = given == .null || given == "" ? [:] : given
-        return ToolCall(id: id, tool: name, arguments: arguments.string ?? arguments.text)
+        return ToolCall(id: item["call_id"]?.string ?? "", tool: name, arguments: arguments.string ?? arguments.text)
     }
 
     private static func reason(

@@ -11,7 +11,7 @@ struct StreamedItems {
 
     mutating func begin(_ item: JSONValue, at index: Int64) {
         guard Self.isCall(item) else { return }
-        if let before = begun[index], before["call_id"] != item["call_id"] { finish(before, at: index) }
+        if let before = begun[index], Self.id(before) != Self.id(item) { finish(before, at: index) }
         if begun.updateValue(item, forKey: index) == nil { begunCount += 1 }
     }
 
@@ -21,7 +21,7 @@ struct StreamedItems {
 
     /// Ollama gives several items the same index.
     mutating func finish(_ item: JSONValue, at index: Int64) {
-        done[index]?.removeAll { $0["type"] == item["type"] && $0["call_id"] == item["call_id"] }
+        done[index]?.removeAll { $0["type"] == item["type"] && (!Self.isCall(item) || Self.isSame($0, item)) }
         done[index, default: []].append(Self.isCall(item) ? withDeltas(item, at: index) : item)
         if Self.isCall(item) { (begun[index], arguments[index]) = (nil, nil) }
     }
@@ -48,7 +48,7 @@ struct StreamedItems {
     /// make new ones for the last event, and vLLM ends a call with another id and index than it began with.
     private static func surplus(of items: [JSONValue], count: Int, over known: [JSONValue]) -> [JSONValue] {
         let calls: [JSONValue] = known.filter(isCall)
-        let ids: Set<String?> = Set(calls.map(id))
+        let ids: Set<String?> = Set(calls.compactMap(id))
         return items.filter { isCall($0) && !ids.contains(id($0)) }.suffix(max(0, count - calls.count))
     }
 
@@ -58,7 +58,13 @@ struct StreamedItems {
 
     private static func isCall(_ item: JSONValue) -> Bool { item["type"] == "function_call" }
 
-    private static func id(_ item: JSONValue) -> String? { item["call_id"]?.string ?? item["id"]?.string }
+    private static func id(_ item: JSONValue) -> String? {
+        ["call_id", "id"].compactMap { item[$0]?.string }.first { !$0.isEmpty }
+    }
+
+    private static func isSame(_ call: JSONValue, _ other: JSONValue) -> Bool {
+        id(call) == nil ? call == other : id(call) == id(other)
+    }
 
     private static func filled(_ item: JSONValue, from other: JSONValue?) -> JSONValue {
         let gaps: [JSONValue] = [.null, "", []]
