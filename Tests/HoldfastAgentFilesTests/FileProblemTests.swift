@@ -229,6 +229,7 @@ import Testing
         ("command: echo\n  effect: >\n    pure\n  lock:\n    a\n    b", "one text 'a b'"),
         ("command:\n  - echo\n  - a\n    - --dry-run", "one text 'a - --dry-run'"),
         ("command: echo “a b”", "curly quotes"),
+        ("command: touch refund-{order}\n  arguments: {order: string}", "{order} is not filled in"),
         ("command: >\n    echo a\n\n    touch b", "would be one command"),
         ("command: echo --title=“a b”", "curly quotes"),
         ("command: >\n    echo a\\\n    b", "remove the backslash"),

@@ -77,4 +77,13 @@ import Testing
     func refusedRequests(_ line: String) {
         #expect(throws: Template.Mistake.self) { try RequestLine(line) }
     }
+
+    @Test func aDeclaredBodyIsSentWithAnyMethod() async throws {
+        let request = try await withTool("DELETE https://shop.example/orders") { tool in
+            var tool = tool
+            (tool.declaresBody, tool.query, tool.styles) = (true, ["of", "to"], ["of": .commas])
+            return try tool.httpRequest(["ids": [1, 2], "of": ["a", "b"], "to": .null], context, nil)
+        }
+        #expect(request.url == "https://shop.example/orders?of=a,b" && request.body == Array(#"{"ids":[1,2]}"#.utf8))
+    }
 }

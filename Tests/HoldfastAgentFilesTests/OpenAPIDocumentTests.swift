@@ -52,4 +52,30 @@ import Testing
         let mistake = #expect(throws: OpenAPIDocument.Mistake.self) { try tools(text) }
         #expect(mistake?.message.contains("more than 20000") == true)
     }
+
+    @Test func aCallSendsWhatTheModelGave() throws {
+        let fields = """
+            {required: [owner], properties: {public: {type: boolean, default: true}, title: {type: string},
+             due: {type: string, nullable: true}, tag: {anyOf: [{type: string}, {type: "null"}]},
+             owner: {type: [string, "null"]}, boss: {nullable: true, allOf: [{type: string}]}}}
+            """
+        let schema = try tools(posting("application/json", [fields]))[0].parameters()
+        let nulls: JSONValue = ["due": .null, "tag": .null, "owner": .null, "boss": .null]
+        #expect(try schema.checked(nulls) == nulls)
+        #expect(try schema.checked(["owner": "a", "title": .null]) == ["owner": "a"])
+        #expect(schema.json["properties"]?["public"]?["description"] == "(default: true)")
+    }
+
+    @Test(arguments: [
+        ("", "[1,2]", "p=1&p=2"), ("explode: false", #"["a,b",2]"#, "p=a%2Cb,2"), ("explode: false", "[]", ""),
+        ("style: pipeDelimited", "[1,2]", "p=1%7C2"), ("style: spaceDelimited", "[1,2]", "p=1%202"),
+        ("", #"{"size":5}"#, "size=5"), ("explode: false", #"{"size":5}"#, "p=size,5"),
+        ("style: deepObject", #"{"a":{"b":"c"}}"#, "p%5Ba%5D%5Bb%5D=c"),
+        ("content: {}", #"{"a":1}"#, "p=%7B%22a%22%3A1%7D"),
+    ])
+    func aQueryHasTheStyleOfItsParameter(_ style: String, _ value: String, _ query: String) throws {
+        let tool = try tools(
+            "servers: [{url: 'https://a'}]\npaths: {/a: {get: {parameters: [{name: p, in: query, \(style)}]}}}")[0]
+        #expect(QueryStyle.pairs("p", try JSONValue(text: value), tool.styles?["p"]).joined(separator: "&") == query)
+    }
 }

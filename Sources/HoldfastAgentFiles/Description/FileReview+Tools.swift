@@ -62,6 +62,7 @@ extension FileReview {
         guard var tool: ToolDescription = try? JSONValue.object(members).decoded() else { return nil }
         if let name = tool.name { checkName(name, node, place) }
         checkArguments(tool.arguments ?? [:], node, place, "arguments")
+        checkPlaceholders(tool, node, place)
         checkApproval(tool, node, place)
         checkEffect(tool, node, place)
         for name in tool.lock ?? [] { checkLock(name, tool, node, place) }
@@ -83,6 +84,17 @@ extension FileReview {
         }
         if let agent = tool.agent, AgentFile.isPath(agent) { tool.described = described(agent, node, place) }
         return tool
+    }
+
+    /// `{order}` is filled in for `lock` and `http`, but not in a command. A script that reads `kwargs` has its own use
+    /// for braces.
+    private mutating func checkPlaceholders(_ tool: ToolDescription, _ node: FileNode, _ place: String) {
+        guard let line = tool.command?.joined(separator: " "), !line.contains("kwargs") else { return }
+        for name in (tool.arguments ?? [:]).keys.sorted() where line.contains("{\(name)}") {
+            note(
+                node, place, ["command"],
+                "{\(name)} is not filled in here: the program reads its arguments from standard input, under 'kwargs'")
+        }
     }
 
     /// The words of a command line. The path of its program stays relative: other workers may have another folder.

@@ -86,16 +86,21 @@ struct OpenAPIDocument {
     ) throws(Mistake) -> ToolDescription {
         var arguments: [String: JSONValue] = [:]
         var query: [String] = []
+        var styles: [String: QueryStyle] = [:]
         for parameter in shared + (operation["parameters"]?.array ?? []) {
             let parameter = try schemas.resolved(parameter)
             guard let name = parameter["name"]?.string, let place = parameter["in"]?.string else { continue }
             // Headers are the operator's: 'headers' sets them.
             guard place == "path" || place == "query" else { continue }
-            if place == "query" { query.append(name) }
+            if place == "query" {
+                query.append(name)
+                styles[name] = QueryStyle(parameter: parameter)
+            }
             let isRequired = place == "path" || parameter["required"]?.bool == true
             arguments[name] = try schemas.argument(
-                parameter["schema"] ?? ["type": "string"], isRequired: isRequired, description: parameter["description"]
-            )
+                parameter["schema"] ?? ["type": "string"], isRequired: isRequired,
+                description: parameter["description"],
+                isInURL: true)
         }
         var summary = [operation["summary"]?.string, operation["description"]?.string].compactMap(\.self)
         if let body = operation["requestBody"] {
@@ -121,6 +126,8 @@ struct OpenAPIDocument {
         tool.description = summary.isEmpty ? request : String(summary.joined(separator: "\n").prefix(2000))
         tool.http = request
         tool.query = query.isEmpty ? nil : query
+        tool.styles = styles.isEmpty ? nil : styles
+        tool.hasBody = operation["requestBody"] == nil ? nil : true
         tool.arguments = arguments
         return tool
     }

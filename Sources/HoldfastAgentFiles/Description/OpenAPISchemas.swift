@@ -61,8 +61,13 @@ struct OpenAPISchemas {
     }
 
     /// A schema in the words of agent files.
-    func argument(_ schema: JSONValue, isRequired: Bool, description: JSONValue? = nil) throws(Mistake) -> JSONValue {
+    ///
+    /// - Parameter isInURL: A URL cannot say null. In a body, null may clear a field, so it is kept.
+    func argument(
+        _ schema: JSONValue, isRequired: Bool, description: JSONValue? = nil, isInURL: Bool = false
+    ) throws(Mistake) -> JSONValue {
         var budget = Self.largest
+        let schema: JSONValue = isInURL ? try withoutNull(try resolved(schema)) : schema
         return try argument(schema, isRequired: isRequired, description: description, trail: [], &budget)
     }
 
@@ -71,13 +76,18 @@ struct OpenAPISchemas {
         _ schema: JSONValue, isRequired: Bool, description: JSONValue? = nil, trail: [JSONValue], _ budget: inout Int
     ) throws(Mistake) -> JSONValue {
         try Self.spend(&budget)
-        let schema = try withoutNull(try resolved(schema), isRequired: isRequired)
+        let schema = try resolved(schema)
         var members: [String: JSONValue] = [:]
         if trail.count < Self.deepest, !trail.contains(schema), Self.isPlain(schema) {
             let words = ["default", "enum", "minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems"]
             members = (schema.object ?? [:]).filter { words.contains($0.key) }
-            members["type"] = schema["type"]?.array?.first { $0 != "null" } ?? schema["type"]
+            members["type"] = schema["type"]?[0] ?? schema["type"]
             members["description"] = description ?? schema["description"]
+            // The server assumes the default itself. Sent with a PATCH, it would overwrite the present value.
+            if !isRequired, let value = members.removeValue(forKey: "default"), value != .null {
+                let said: [String?] = [members["description"]?.string, "(default: \(value.text))"]
+                members["description"] = .string(said.compactMap(\.self).joined(separator: " "))
+            }
             if let items = schema["items"] {
                 members["items"] = try argument(items, isRequired: true, trail: trail + [schema], &budget)
             }
@@ -103,23 +113,24 @@ struct OpenAPISchemas {
         guard budget > 0 else { throw Mistake(message: "its schema stands for more than \(largest) others") }
     }
 
-    /// A field that may be left out may also be null, so only its other form matters.
-    private func withoutNull(_ schema: JSONValue, isRequired: Bool) throws(Mistake) -> JSONValue {
-        guard !isRequired, let forms = (schema["anyOf"] ?? schema["oneOf"])?.array else { return schema }
-        let others = forms.filter { $0["type"] != "null" }
-        guard others.count == 1, let other = try resolved(others[0]).object else { return schema }
-        let around = (schema.object ?? [:]).filter { $0.key != "anyOf" && $0.key != "oneOf" && $0.value != .null }
+    private func withoutNull(_ schema: JSONValue) throws(Mistake) -> JSONValue {
+        guard var members = schema.object else { return schema }
+        members["nullable"] = nil
+        if let types = members["type"]?.array { members["type"] = .array(types.filter { $0 != "null" }) }
+        let others = (schema["anyOf"] ?? schema["oneOf"])?.array?.filter { $0["type"] != "null" } ?? []
+        guard others.count == 1, let other = try resolved(others[0]).object else { return .object(members) }
+        let around = members.filter { $0.key != "anyOf" && $0.key != "oneOf" && $0.value != .null }
         return .object(other.merging(around) { _, outer in outer })
     }
 
     private static func isPlain(_ schema: JSONValue) -> Bool {
         let others = compositions + ["const", "patternProperties", "prefixItems", "if"]
-        if others.contains(where: { schema[$0] != nil }) { return false }
+        if others.contains(where: { schema[$0] != nil }) || schema["nullable"] == true { return false }
         if schema["enum"]?.array?.contains(where: { $0.string == nil }) == true { return false }
-        let types = (schema["type"]?.array ?? [schema["type"] ?? .null]).compactMap(\.string).filter { $0 != "null" }
+        let types = (schema["type"]?.array ?? [schema["type"] ?? .null]).compactMap(\.string)
         // Without a type, or without the names of its fields, it may be anything.
         if types.isEmpty { return schema["properties"] != nil || schema["enum"] != nil }
-        return types.count == 1 && (types != ["object"] || schema["properties"] != nil)
+        return types.count == 1 && types != ["null"] && (types != ["object"] || schema["properties"] != nil)
     }
 
     /// A schema with everything that it refers to. Where it holds itself, any value may stand.
@@ -150,7 +161,10 @@ struct OpenAPISchemas {
             default: if !word.hasPrefix("x-") { whole[word] = value }
             }
         }
-        if schema["nullable"]?.bool == true, let type = schema["type"] { whole["type"] = [type, "null"] }
+        if schema["nullable"] == true {
+            guard let type = schema["type"]?.string else { return ["anyOf": [.object(whole), ["type": "null"]]] }
+            whole["type"] = [.string(type), "null"]
+        }
         return .object(whole)
     }
 

@@ -11,6 +11,9 @@ struct ToolDescription: Codable, Sendable, Hashable {
     var headers: [String: String]?
     /// Arguments that a request has in its query, whatever its method.
     var query: [String]?
+    var styles: [String: QueryStyle]?
+    /// Whether a request has a body, whatever its method.
+    var hasBody: Bool?
     /// The command of an MCP server, or its URL alone.
     var mcp: [String]?
     var only: [String]?
@@ -51,10 +54,12 @@ struct ToolDescription: Codable, Sendable, Hashable {
     var timeLimit: Span?
 
     enum CodingKeys: String, CodingKey {
-        case name, description, command, http, headers, query, mcp, only, effects, variables, job, queue, celery,
+        case name, description, command, http, headers, query, styles, mcp, only, effects, variables, job, queue,
+            celery,
             broker, results, expires, agent, described, ledger, values, locks, jobs,
             documents, load, memory, embeddings, library
         case arguments, effect, lock, approve
+        case hasBody = "has_body"
         case takesOver = "takes_over"
         case trustsAnnotations = "trust_annotations"
         case onUnknown = "on_unknown"

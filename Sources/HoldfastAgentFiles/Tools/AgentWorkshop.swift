@@ -115,6 +115,8 @@ public struct AgentWorkshop: Sendable {
                 headers: try (tool.headers ?? [:]).mapValues { try Template($0) },
                 effect: tool.toolEffect, timeLimit: timeLimit, client: http, runtime: runtime, variable: variable)
             request.query = Set(tool.query ?? [])
+            request.styles = tool.styles ?? [:]
+            request.declaresBody = tool.hasBody == true
             body = request.call
         }
         return AnyTool(

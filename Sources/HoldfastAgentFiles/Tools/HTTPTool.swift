@@ -10,6 +10,9 @@ struct HTTPTool: Sendable {
     let headers: [String: Template]
     /// Arguments that stand in the query, whatever the method.
     var query: Set<String> = []
+    var styles: [String: QueryStyle] = [:]
+    /// Some services want a body with DELETE, or even with GET.
+    var declaresBody: Bool = false
     let effect: ToolEffect
     let timeLimit: Duration
     let client: HTTPClient
@@ -49,16 +52,13 @@ struct HTTPTool: Sendable {
         let target = try fill(request.target, arguments)
         try checkPath(target, arguments)
         var url = try fill(request.origin, arguments) + target
-        let hasBody = [.post, .put, .patch].contains(request.method)
+        let hasBody = declaresBody || [.post, .put, .patch].contains(request.method)
         let (asked, body) = (
             rest.filter { !hasBody || query.contains($0.key) }, rest.filter { hasBody && !query.contains($0.key) }
         )
-        if !asked.isEmpty {
-            let pairs = asked.sorted { $0.key < $1.key }.flatMap { name, value in
-                (value.array ?? [value]).map { "\(Self.encoded(name))=\(Self.encoded($0.string ?? $0.text))" }
-            }
-            url += (url.contains("?") ? "&" : "?") + pairs.joined(separator: "&")
-        }
+        let pairs: [String] = asked.filter { $0.value != .null }.sorted { $0.key < $1.key }
+            .flatMap { QueryStyle.pairs($0.key, $0.value, styles[$0.key]) }
+        if !pairs.isEmpty { url += (url.contains("?") ? "&" : "?") + pairs.joined(separator: "&") }
         var fields: HTTPHeaders = ["Accept": "application/json"]
         if hasBody { fields["Content-Type"] = "application/json" }
         for (name, template) in headers { fields[name] = try fill(template, arguments) }

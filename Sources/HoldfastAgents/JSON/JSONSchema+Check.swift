@@ -96,7 +96,7 @@ private struct SchemaCheck {
         var complete: [String: JSONValue] = [:]
         for property in properties {
             let value = members[property.name]
-            if let value, value != .null || property.isRequired {
+            if let value, value != .null || property.isRequired || property.schema.namesNull {
                 complete[property.name] = run(property.schema, value, "\(path).\(property.name)")
             } else if let value = property.schema.defaultValue {
                 complete[property.name] = value
@@ -131,6 +131,13 @@ private struct SchemaCheck {
 }
 
 extension JSONSchema {
+    /// Whether null is one of its values, and so does not stand for a property that was left out.
+    fileprivate var namesNull: Bool {
+        guard let original else { return false }
+        let forms: [JSONValue] = [original] + ((original["anyOf"] ?? original["oneOf"])?.array ?? [])
+        return forms.contains { $0["type"] == "null" || $0["type"]?.array?.contains("null") == true }
+    }
+
     fileprivate var kind: String {
         switch shape {
         case .object: "an object"
