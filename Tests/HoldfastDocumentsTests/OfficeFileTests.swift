@@ -164,4 +164,46 @@ import Testing
         ])
         #expect(try await parse(file).1.remark?.contains("altChunk") == true)
     }
+
+    @Test func symbolsAreWhatTheirFontShows() async throws {
+        let word = """
+            <w:document><w:p><w:r><w:t>5 </w:t><w:sym w:font="Symbol" w:char="F06D"/><w:t>g </w:t></w:r>
+            <w:r><w:rPr><w:rFonts w:ascii="Symbol"/></w:rPr><w:t>&#xF0B3; a &lt; \u{F0E5} ≠</w:t></w:r>
+            <w:r><w:t> a </w:t><w:sym w:font="Wingdings" w:char="F0FE"/></w:r></w:p></w:document>
+            """
+        #expect(try await texts(SampleFiles.archive([("word/document.xml", word)])) == ["5 μg ≥ α < ∑ ≠ a ☑"])
+        let open = """
+            <style:style style:name="T1"><style:text-properties style:font-name="Symbol1"/></style:style>
+            <text:p>5 <text:span text:style-name="T1">\u{F06D}</text:span>g</text:p>
+            """
+        #expect(try await texts(openDocument(open)) == ["5 μg"])
+        let rich = #"""
+            {\rtf1\ansi{\fonttbl{\f0 Segoe UI Symbol;}{\f3\fcharset2{\*\panose 05}Symbol{\*\falt Bookshelf};}}
+            \f0 m {\f3 m}g {\f3\u-3917\'b3} {\field{\*\fldinst {SYMBOL 177 \\f "Symbol" \\s 12}}{\fldrslt\f3}}2
+             {\field{\*\fldinst SYMBOL 97 \\f "Symbol"}{\fldrslt\f3 a}}\par}
+            """#
+        #expect(try await texts(Array(rich.utf8)) == ["m μg ≥ ±2 α"])
+    }
+
+    @Test func mergedCellsKeepValuesInTheirColumns() async throws {
+        let page = """
+            <html><table><tr><th colspan=4>Order<tr><td rowspan="2">Seal<td>S<td>40<td>48
+            <tr><td>M<td>60<td>71<tr><td COLSPAN='2'>Total</td><td>100<td>119</table></html>
+            """
+        #expect(
+            try await texts(Array(page.utf8)) == [
+                "Order", "Seal | S | 40 | 48", "| M | 60 | 71", "Total | | 100 | 119",
+            ])
+        let word = """
+            <w:document><w:tbl><w:tr><w:tc><w:tcPr><w:gridSpan w:val="2"/></w:tcPr><w:p><w:t>Total</w:t></w:p></w:tc>
+            <w:tc><w:p><w:t>100</w:t></w:p></w:tc></w:tr></w:tbl></w:document>
+            """
+        #expect(try await texts(SampleFiles.archive([("word/document.xml", word)])) == ["Total | | 100"])
+        let open = """
+            <table:table><table:table-row><table:table-cell><text:p>Total</text:p></table:table-cell>
+            <table:covered-table-cell/><table:table-cell><text:p>100</text:p></table:table-cell></table:table-row>
+            </table:table>
+            """
+        #expect(try await texts(openDocument(open)) == ["Total | | 100"])
+    }
 }

@@ -14,6 +14,7 @@ struct HTMLReader: BlockReader {
 
     /// Only the first bytes of a tag matter here.
     private static let longestTag = 256
+    private static let deepestTable: Int = 32
     private static let longestEntity = 32
     private static let longestParagraph = 32 << 10
 
@@ -41,6 +42,8 @@ struct HTMLReader: BlockReader {
     /// The hidden element that the reader is in, and how deep.
     private var hiddenBy: (name: String, depth: Int)?
     private var isCell = false
+    /// The open tables, the innermost last.
+    private var tables: [TableColumns] = []
     /// Whether a superscript has just begun behind a digit.
     private var mayBeExponent: Bool = false
     /// Within the reading that stands above Japanese characters. Its end tag is optional.
@@ -203,11 +206,18 @@ struct HTMLReader: BlockReader {
             text.append(0x0A)
         case "td", "th":
             // The cells of a row stay together. A paragraph within a cell ends the row.
-            if !isEnd, isCell {
+            let skipped: Int = isEnd || tables.isEmpty ? 0 : tables[tables.count - 1].beginCell(buffer)
+            for _ in 0..<skipped + (!isEnd && isCell ? 1 : 0) {
                 while text.last == 0x20 { text.removeLast() }
                 text += " | ".utf8
             }
             isCell = true
+        case "table":
+            endBlock(into: &blocks)
+            tables = isEnd ? tables.dropLast() : tables.suffix(Self.deepestTable) + [TableColumns()]
+        case "tr":
+            endBlock(into: &blocks)
+            if !isEnd, !tables.isEmpty { tables[tables.count - 1].beginRow() }
         case "h1", "h2", "h3", "h4", "h5", "h6":
             endBlock(into: &blocks)
             if !isEnd { level = name.utf8.last.map { Int($0 - UInt8(ascii: "0")) } }

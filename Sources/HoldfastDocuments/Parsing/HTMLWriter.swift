@@ -13,6 +13,9 @@ struct HTMLWriter {
     /// Whether the next text is a superscript.
     var isRaised: Bool = false
 
+    /// The font of the next text, if it has characters of its own.
+    var font: SymbolFont?
+
     /// Everything that is written. Closes what is still open.
     var html: [UInt8] {
         var writer = self
@@ -69,6 +72,18 @@ struct HTMLWriter {
     }
 
     mutating func add(_ markup: String) { add(markup.utf8) }
+
+    /// Adds a text of an XML file as its font shows it.
+    mutating func add(text: some Sequence<UInt8>) {
+        if let font { add(font.shown(text)) } else { add(text) }
+    }
+
+    /// Lets the cell that has just begun cover several columns.
+    mutating func widenCell(to columns: Int) {
+        guard flows[flows.count - 1].html.suffix(4).elementsEqual("<td>".utf8) else { return }
+        flows[flows.count - 1].html.removeLast(4)
+        tag("td colspan=\(columns)")
+    }
 
     /// Writes a tag that stands around paragraphs.
     mutating func tag(_ tag: String) { flows[flows.count - 1].html += "<\(tag)>".utf8 }

@@ -13,6 +13,7 @@ enum OpenDocumentText {
     /// The HTML elements of those that stand around paragraphs.
     private static let elements = [
         "list-item": "li", "list-header": "li", "table": "table", "table-row": "tr", "table-cell": "td",
+        "covered-table-cell": "td",
     ]
 
     /// - Throws: ``DocumentError`` with `unreadable`.
@@ -34,19 +35,22 @@ enum OpenDocumentText {
         var writer = HTMLWriter()
         var style: String?
         var raised: Set<String?> = []
-        var outer: [Bool] = []
+        var fonts: [String?: SymbolFont] = [:]
+        var outer: [(Bool, SymbolFont?)] = []
         var objects: Set<String> = []
         while let part = markup.next() {
             switch part {
-            case .text(let text): writer.add(text)
+            case .text(let text): writer.add(text: text)
             case .start(let tag) where hidden.contains(tag.name): markup.skip(tag.name)
             case .start(let tag) where tag.name == "style": style = tag["name"]
             case .start(let tag) where tag.name == "text-properties":
                 if tag["text-position"]?.starts(with: /super|[1-9]/) == true { raised.insert(style) }
+                fonts[style] = tag["font-name"].flatMap(SymbolFont.init)
             case .start(let tag) where tag.name == "span":
-                outer.append(writer.isRaised)
+                outer.append((writer.isRaised, writer.font))
+                writer.font = tag["style-name"].flatMap { fonts[$0] }
                 if raised.contains(tag["style-name"]) { writer.isRaised = true }
-            case .end("span"): writer.isRaised = outer.popLast() ?? false
+            case .end("span"): (writer.isRaised, writer.font) = outer.popLast() ?? (false, nil)
             case .start(let tag) where tag.name == "object":
                 guard let folder = tag["href"], objects.insert(folder).inserted else { continue }
                 writer.add(try MathML.line(try object(folder)))

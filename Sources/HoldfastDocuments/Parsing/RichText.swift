@@ -8,6 +8,9 @@ struct RichText {
         var isInvisible = false
         var isRaised: Bool = false
         var isStyles = false
+        /// What hidden text says, if it matters.
+        var note: Note?
+        var isField: Bool = false
         var font: Int = -1
         /// How many characters after `\u` are there for programs that do not know it.
         var substitutes = 1
@@ -18,9 +21,14 @@ struct RichText {
         var isAside = false
     }
 
+    private enum Note {
+        case fontName
+        case fieldInstruction
+    }
+
     private static let hidden: Set<String> = [
         "colortbl", "info", "pict", "objdata", "header", "headerl", "headerr", "headerf", "footer", "footerl",
-        "footerr", "footerf", "fldinst", "listtable", "revtbl", "sp", "shprslt", "bkmkstart", "bkmkend", "tc", "xe",
+        "footerr", "footerf", "listtable", "revtbl", "sp", "shprslt", "bkmkstart", "bkmkend", "tc", "xe",
         "listtext", "pntext", "nonshppict", "nonesttables", "ftnsep", "ftnsepc", "aftnsep", "aftnsepc", "filetbl",
     ]
 
@@ -44,6 +52,9 @@ struct RichText {
 
     private var standard = TextEncoding.utf8
     private var fonts: [Int: TextEncoding] = [:]
+    private var symbolFonts: [Int: SymbolFont] = [:]
+    /// The name of a font, or the instruction of a field that has shown no result yet.
+    private var noted: [UInt8] = []
     private var standardFont: Int = -1
     /// The levels of the styles that are for headings.
     private var levels: [Int: Int] = [:]
@@ -73,10 +84,11 @@ struct RichText {
             case UInt8(ascii: "{"):
                 try flush()
                 groups.append(group)
-                (group.isAside, group.isOptional) = (false, false)
+                (group.isAside, group.isOptional, group.isField) = (false, false, false)
             case UInt8(ascii: "}"):
                 try flush()
                 left = 0
+                if group.isField { endField() }
                 if group.isAside { writer.endAside() }
                 group = groups.popLast() ?? Group()
             case UInt8(ascii: "\\"): try readControl()
@@ -128,7 +140,22 @@ struct RichText {
             left -= 1
         } else if isVisible {
             bytes.append(byte)
+        } else if group.note == .fontName, byte == UInt8(ascii: ";") {
+            symbolFonts[group.font] = SymbolFont(named: String(decoding: noted, as: UTF8.self))
+            noted = []
+        } else if group.note != nil {
+            noted.append(byte)
         }
+    }
+
+    /// Word writes an inserted symbol as a field without a result.
+    private mutating func endField() {
+        let instruction: String = String(decoding: noted.prefix(200), as: UTF8.self)
+        noted = []
+        guard let match = instruction.prefixMatch(of: /\s*SYMBOL (\d+) .*?\\f "?(\w+)/), let number = UInt32(match.1),
+            let font = SymbolFont(named: match.2)
+        else { return }
+        add(markup: font.text(number))
     }
 
     private mutating func addCharacter(_ number: UInt32) throws(DocumentError) {
@@ -138,6 +165,7 @@ struct RichText {
             half = number
             return
         }
+        if number >> 8 == 0xF0, let font = symbolFonts[group.font] { return add(markup: font.text(number)) }
         let first = half.map { 0x10000 + ($0 - 0xD800) << 10 }
         half = nil
         let scalar = Unicode.Scalar((0xDC00..<0xE000).contains(number) ? (first ?? 0xDC00) + number - 0xDC00 : number)
@@ -147,8 +175,9 @@ struct RichText {
     /// Adds the bytes that were collected.
     private mutating func flush() throws(DocumentError) {
         if bytes.isEmpty { return }
+        defer { bytes = [] }
+        if let font = symbolFonts[group.font] { return add(markup: bytes.map { font.text(UInt32($0)) }.joined()) }
         let text = try TextDecoder(fonts[group.font] ?? standard).decode(bytes, isLast: true)
-        bytes = []
         add(String(decoding: text, as: UTF8.self))
     }
 
@@ -158,6 +187,7 @@ struct RichText {
 
     private mutating func add(markup: String) {
         if !isVisible { return }
+        noted = []
         if writer.element == nil { writer.beginParagraph(group.element) }
         writer.isRaised = group.isRaised
         writer.add(markup)
@@ -203,9 +233,11 @@ struct RichText {
             (group.isAside, group.element) = (true, "p")
         // These have texts of their own within them.
         case "shpinst", "do": break
-        case "fonttbl": group.isHidden = true
+        case "field": group.isField = true
+        case "fldinst": (group.isHidden, group.note, noted) = (true, .fieldInstruction, [])
+        case "fonttbl": (group.isHidden, group.note) = (true, .fontName)
         case "stylesheet": (group.isHidden, group.isStyles) = (true, true)
-        case _ where group.isOptional || Self.hidden.contains(word): group.isHidden = true
+        case _ where group.isOptional || Self.hidden.contains(word): (group.isHidden, group.note) = (true, nil)
         default: return false
         }
         group.isOptional = false

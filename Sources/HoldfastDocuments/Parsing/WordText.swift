@@ -9,7 +9,9 @@ struct WordText {
     }
 
     /// Old versions of the text, and what is there for programs that do not know a newer element.
-    private static let hidden: Set<String> = ["Fallback", "del", "moveFrom", "pPrChange", "tabs", "rt"]
+    private static let hidden: Set<String> = [
+        "Fallback", "del", "moveFrom", "pPrChange", "rPrChange", "tcPrChange", "trPrChange", "tabs", "rt",
+    ]
 
     /// The HTML elements of those that stand around paragraphs.
     private static let elements = ["tbl": "table", "tr": "tr", "tc": "td"]
@@ -99,7 +101,7 @@ struct WordText {
         var isText = false
         while let part = markup.next() {
             switch part {
-            case .text(let text): if isText { writer.add(equation.opening().utf8 + text) }
+            case .text(let text): if isText { writer.add(text: equation.opening().utf8 + text) }
             case .end(end): return writer.html
             case .end("t"): isText = false
             case .end(let name):
@@ -126,7 +128,15 @@ struct WordText {
         case "numId":
             // The number 0 takes a paragraph out of its list. Headings can be numbered too.
             if writer.element == "p" || writer.element == "li" { writer.element = tag["val"] == "0" ? "p" : "li" }
-        case "r": writer.isRaised = false
+        case "r": (writer.isRaised, writer.font) = (false, nil)
+        case "rFonts": writer.font = tag["ascii"].flatMap(SymbolFont.init)
+        case "sym":
+            guard let number = UInt32(tag["char"] ?? "", radix: 16) else { break }
+            writer.add(tag["font"].flatMap(SymbolFont.init)?.text(number) ?? "&#\(number);")
+        case "gridSpan": writer.widenCell(to: Int(tag["val"] ?? "") ?? 1)
+        case "gridBefore" where tag["val"] != "0":
+            writer.tag("td")
+            writer.widenCell(to: Int(tag["val"] ?? "") ?? 1)
         case "vertAlign": writer.isRaised = tag["val"] == "superscript"
         case "tab", "ptab": writer.add(" ")
         case "br", "cr": writer.add("<br>")
