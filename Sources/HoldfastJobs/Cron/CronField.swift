@@ -102,10 +102,11 @@ struct CronField: Hashable, Sendable {
 
     private static func refusal(_ part: Substring, _ kind: Kind) -> JobsError {
         let range = kind.range
+        let article: String = kind == .hour ? "an" : "a"
         let names = kind.names.isEmpty ? "" : " or names such as \(kind.names[1])"
         return JobsError(
             .invalid,
-            "\"\(part.prefix(40))\" is not a \(kind.rawValue) of a crontab line: use \(range.lowerBound) to "
+            "\"\(part.prefix(40))\" is not \(article) \(kind.rawValue) of a crontab line: use \(range.lowerBound) to "
                 + "\(range.upperBound)\(names), lists a,b, ranges a-b and steps up to */\(kind.period); for other "
                 + "intervals write @every, as in @every 90m")
     }

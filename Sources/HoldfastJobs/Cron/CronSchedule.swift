@@ -17,6 +17,8 @@ public struct CronSchedule: Sendable, Hashable, CustomStringConvertible {
 
     private let rule: Rule
     private let timeZone: TimeZone
+    /// Nil if the machine has no `tzdata`. Then the rules are those of `timeZone`.
+    private let zoneRules: ZoneRules?
 
     /// The name of the time zone, such as `Europe/Vienna`.
     public var zone: String { timeZone.identifier }
@@ -52,6 +54,7 @@ public struct CronSchedule: Sendable, Hashable, CustomStringConvertible {
                 .invalid, "\"\(zone.prefix(80))\" is not a time zone: use a name such as Europe/Vienna or UTC")
         }
         self.timeZone = timeZone
+        zoneRules = zone == "UTC" ? nil : ZoneRules(named: timeZone.identifier)
         if text.lowercased().hasPrefix("@every") {
             rule = .every(seconds: try Self.interval(text))
         } else {
@@ -126,10 +129,15 @@ extension CronSchedule {
     }
 
     private func offset(at minute: Int64) -> Int64 {
-        Int64(timeZone.secondsFromGMT(for: Self.date(minute))).quotientAndRemainderFlooring(by: 60).0
+        let seconds: Int64 =
+            zoneRules?.offset(at: minute * 60) ?? Int64(timeZone.secondsFromGMT(for: Self.date(minute)))
+        return seconds.quotientAndRemainderFlooring(by: 60).0
     }
 
     private func nextChange(after minute: Int64) -> Int64? {
+        if let zoneRules {
+            return zoneRules.nextChange(after: minute * 60).map { ($0 + 59).quotientAndRemainderFlooring(by: 60).0 }
+        }
         guard let date = timeZone.nextDaylightSavingTimeTransition(after: Self.date(minute)) else { return nil }
         let change = Int64((date.timeIntervalSince1970 / 60).rounded(.up))
         return change > minute ? change : nil
