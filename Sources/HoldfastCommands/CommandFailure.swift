@@ -59,19 +59,6 @@ extension RedisError: ExplainedFailure {
 }
 
 extension LockError: ExplainedFailure {
-    /// Nodes get their names, but a lock such as `drain node 2` keeps its own.
-    var sentence: String {
-        switch self {
-        case .invalid(let sentence): return NodeName.told(sentence)
-        case .unavailable(let name, _):
-            let end = description.firstRange(of: "\(name): ")?.upperBound ?? description.startIndex
-            return description[..<end] + NodeName.told(String(description[end...]))
-        case .lost(let name, let token, let reason):
-            return LockError.lost(name: name, token: token, reason: NodeName.told(reason)).description
-        case .held, .cancelled: return description
-        }
-    }
-
     var exitCode: ExitCode {
         switch self {
         // The released library reports a missing node with this case.

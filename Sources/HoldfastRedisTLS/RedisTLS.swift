@@ -62,6 +62,11 @@ public struct RedisTLS: Sendable, Hashable {
     private func makeContext() throws(RedisError) -> NIOSSLContext {
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.minimumTLSVersion = .tlsv12
+        // BoringSSL's own list, and the keys that it leaves out: P-521 and Ed25519.
+        tls.verifySignatureAlgorithms = [
+            .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384,
+            .rsaPkcs1Sha384, .rsaPssRsaeSha512, .rsaPkcs1Sha512, .rsaPkcs1Sha1, .ecdsaSecp521R1Sha512, .ed25519,
+        ]
         switch trust {
         case .system: break
         case .authorities(let file):

@@ -7,7 +7,8 @@ enum TLSFailure {
         switch error {
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
             return
-                "the server's certificate does not name this host: set the TLS server name to the certificate's name"
+                "the server's certificate does not name this host: use the certificate's name in the URL, "
+                + "or as the TLS server name"
         case NIOSSLError.unableToValidateCertificate, NIOSSLError.noCertificateToValidate: return untrusted
         case NIOSSLError.failedToLoadPrivateKey: return "the client's key does not match the certificate"
         case NIOSSLError.uncleanShutdown: return "the server closed the connection"

@@ -5,10 +5,14 @@ import HoldfastProcess
 public enum Certificates {
     /// Makes the authorities `ca` and `stranger`. `ca` signs `server` and `client`, for `localhost` and 127.0.0.1, and
     /// `elsewhere`, for another host.
-    public static func make(in directory: String) async throws {
+    ///
+    /// - Parameter kind: The keys, as `openssl req -newkey` takes them.
+    public static func make(
+        in directory: String, kind: [String] = ["ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"]
+    ) async throws {
         try Data("subjectAltName=DNS:localhost,IP:127.0.0.1\n".utf8).write(to: URL(filePath: directory + "/names"))
         try Data("subjectAltName=DNS:elsewhere.example\n".utf8).write(to: URL(filePath: directory + "/other-names"))
-        let key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
+        let key = ["-nodes", "-newkey"] + kind
         for authority in ["ca", "stranger"] {
             try await openssl(
                 [

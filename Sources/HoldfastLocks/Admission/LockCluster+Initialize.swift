@@ -59,6 +59,10 @@ private struct Initializer {
             throw .invalid("a server is listed twice, under two names: every node must be a server of its own")
         }
         for client in clients {
+            let replication: String? = try? await client.send(RedisCommand("INFO", "replication").idempotent).text
+            if ServerInfo.fields(of: replication ?? "")["role"] == "slave" {
+                throw .invalid("\(client.server) is a replica: every node must be an independent server")
+            }
             if let hazard = await client.evictionHazard() { throw .invalid("\(client.server): \(hazard)") }
         }
         let known = Set(records.compactMap(\.descriptor))

@@ -26,6 +26,14 @@ extension LockScripts {
         return denied
         """)
 
+    /// Fails as the lock scripts would on a node that refuses writes.
+    ///
+    /// KEYS: one that does not exist.
+    /// ARGV: none.
+    /// Returns: nil.
+    /// Atomic: it changes nothing, because of XX.
+    static let trialWrite = RedisScript(name: "trialWrite", "return redis.call('SET', KEYS[1], 'v', 'XX', 'PX', 1)")
+
     /// Counts the keys with the cluster's prefix, one step at a time, and finds keys that Holdfast has not written.
     ///
     /// KEYS: none; those that SCAN finds.

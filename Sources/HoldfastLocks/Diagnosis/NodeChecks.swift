@@ -15,7 +15,11 @@ struct NodeChecks {
 
     mutating func run() {
         if let failure = facts.failure { return unreachable(failure) }
-        if let interruption = facts.interruption {
+        if let interruption = facts.interruption, interruption.code == .server {
+            findings.add(
+                .error, .reachable, "cannot serve now (\(interruption.message))",
+                why: "the other findings about it are incomplete", remedy: Self.patience)
+        } else if let interruption = facts.interruption {
             findings.add(
                 .error, .reachable, "stopped answering while it was examined (\(interruption.message))",
                 why: "the other findings about it are incomplete", remedy: "Check its log and the network."
@@ -34,9 +38,16 @@ struct NodeChecks {
         access()
     }
 
+    private static let patience: String = "Wait, and look again. If it stays so, check its log."
+
     private mutating func unreachable(_ failure: RedisError) {
         var remedy = "Start it, or repair the network between this machine and the node."
         switch failure.code {
+        case _ where facts.configuration.secure && failure.message.contains("certificate"):
+            remedy =
+                "Give the authority of the server's certificate with --tls-ca, and use a host name that it has. "
+                + "If the server wants a certificate from its clients, give --tls-cert and --tls-key."
+        case _ where failure.message.contains("the server is busy"): remedy = Self.patience
         case .protocolViolation, .disconnected:
             remedy =
                 "Check the host and the port: another program may listen there. "

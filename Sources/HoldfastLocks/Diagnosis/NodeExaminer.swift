@@ -117,7 +117,7 @@ struct NodeExaminer: Sendable {
             }
             facts.record = record
             facts.isRecordDamaged = record.isDamaged
-        } catch  where error.code == .server {
+        } catch  where error.code == .server && !error.isPassing {
             facts.recordFailure = error
         }
     }
@@ -130,8 +130,15 @@ struct NodeExaminer: Sendable {
                 LockScripts.permissions, keys: [name, "\(keys.counterPrefix)doctor", keys.node],
                 arguments: ["\(keys.prefix)released:doctor"], idempotent: true)
             facts.denied = (reply.array ?? []).compactMap(\.text)
-        } catch  where error.code == .server {
+        } catch  where error.code == .server && !error.isPassing {
             facts.scriptFailure = error
+            return
+        }
+        do throws(RedisError) {
+            _ = try await client.run(
+                LockScripts.trialWrite, keys: ["\(keys.prefix)doctor"], arguments: [], idempotent: true)
+        } catch  where error.code == .server {
+            facts.writeFailure = error
         }
     }
 

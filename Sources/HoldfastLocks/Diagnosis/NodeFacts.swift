@@ -49,6 +49,8 @@ struct NodeFacts: Sendable {
     var census: Census?
     /// The commands that the scripts need and this user may not call.
     var denied: [String] = []
+    /// Why the node refuses a write.
+    var writeFailure: RedisError?
     var scriptFailure: RedisError?
 
     init(index: Int, configuration: RedisConfiguration) {

@@ -172,7 +172,16 @@ struct RecordChecks {
                 remedy: "Allow them. Redis refuses a pattern if the user has * already, which does no harm.",
                 command: [rights, "'~\(keys.prefix)*'", "'&\(keys.prefix)released:*'"]
                     .map { facts.shell("ACL SETUSER \(user) \($0)") }.joined(separator: "; "))
-        } else if facts.denied.isEmpty {
+        } else if let failure = facts.writeFailure, !["READONLY", "OOM"].contains(failure.serverPrefix) {
+            // Replicas and full nodes have findings of their own.
+            let needsReplicas: Bool = failure.serverPrefix == "NOREPLICAS"
+            findings.add(
+                .error, .scripts, "refuses writes (\(failure.message))", why: "it can grant no lock",
+                remedy: needsReplicas
+                    ? "Lock nodes have no replicas, so let it write without them."
+                    : "Remove this cause. docs/cluster.md has the rights that a user needs.",
+                command: needsReplicas ? facts.shell("CONFIG SET min-replicas-to-write 0") : nil)
+        } else if facts.denied.isEmpty, facts.interruption == nil {
             findings.ok(.scripts, "runs the lock scripts")
         }
     }
