@@ -227,4 +227,65 @@ import Testing
             echo status $?; test -s h && echo kept
             """, says: "cannot write /dev/full", "status 2", "kept")
     }
+
+    @Test func theDoctorFindsANodeThatRefusesWrites() async throws {
+        try await expect(
+            nodes: 1,
+            """
+            "$HF" cluster init --quiet
+            redis-cli -p "$(sed -n 's/^port //p' node-1/redis.conf)" config set min-replicas-to-write 1
+            "$HF" cluster doctor; echo status $?
+            """, says: "refuses writes (", "NOREPLICAS", "min-replicas-to-write 0", "status 1")
+    }
+
+    @Test func aReplicaIsNoLockNode() async throws {
+        try await expect(
+            nodes: 1,
+            """
+            node=$(sed -n 's/^port //p' node-1/redis.conf); r replicaof 127.0.0.1 "$node"
+            "$HF" cluster init --nodes "redis://127.0.0.1:$node,$url"; echo "keys: $(redis-cli -p "$node" dbsize)"
+            r config set replica-serve-stale-data no; r replicaof 127.0.0.1 "${url##*:}"
+            "$HF" cluster doctor --nodes "$url"; r replicaof no one
+            """, says: "is a replica: every node", "keys: 0", "MASTERDOWN", "Wait, and look again")
+    }
+
+    @Test func aJobOfPythonIsOnlyAskedToStop() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q f --id a; r del rq:queue:q; r hset rq:job:a status started worker_name py
+            r zadd rq:wip:q 9999999999 a:1; r zadd rq:executions:a 9999999999 1
+            "$HF" job stop a; echo status $?
+            redis-cli -u "$url" subscribe rq:pubsub:py >heard & until [ -s heard ]; do sleep 0.05; done
+            "$HF" job stop a; kill $!
+            """, says: "its worker py does not listen", "status 1", "a asked to stop")
+    }
+
+    @Test func requeueNamesTheJobsThatItLeaves() async throws {
+        try await expect(
+            """
+            for id in a b; do
+              "$HF" enqueue q --id $id --unique k -- false; "$HF" worker q --burst --allow-commands --quiet
+            done
+            "$HF" failed requeue q --all
+            """, says: "1 requeued, 1 not, because a job with the same unique key")
+    }
+
+    @Test func aWaitLooksForObstaclesAtItsEnd() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q f --id a; "$HF" job wait a --patience 4s 2>said & until [ -s said ]; do sleep 0.05; done
+            "$HF" job cancel a; wait $!; echo status $?; cat said
+            """, says: "status 1", "was canceled")
+    }
+
+    @Test func cronFollowsTheZonesOfTheMachine() async throws {
+        try await expect(
+            """
+            mkdir -p zones/Europe; export TZDIR=$PWD/zones
+            python3 -c 'import struct, sys
+            sys.stdout.buffer.write(2 * struct.pack(">5s31xIIi3x", b"TZif2", 1, 1, 25200) + b"\\n<+07>-7\\n")
+            ' >zones/Europe/Vienna
+            "$HF" cron set c '0 9 * * *' q f --zone Europe/Vienna; "$HF" cron list --json
+            """, says: "T02:00:00")
+    }
 }

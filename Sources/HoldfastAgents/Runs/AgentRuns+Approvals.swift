@@ -9,24 +9,20 @@ extension AgentRuns {
     /// - Throws: ``RunError``
     public func approvals(of run: String? = nil, limit: Int = 100) async throws(RunError) -> [RunApproval] {
         var approvals: [RunApproval] = []
-        var seen = 0
-        while true {
+        var pages: OverlappingPages = OverlappingPages()
+        while let range = pages.range {
             let reply = try await store.send(
                 RedisCommand(
-                    "ZRANGE", RedisArgument("\(store.keys.prefix):hf:approvals"), RedisArgument(seen),
-                    RedisArgument(seen + Self.page - 1)))
-            let ids = (reply.array ?? []).compactMap(\.text)
-            for id in ids {
+                    "ZRANGE", RedisArgument("\(store.keys.prefix):hf:approvals"), RedisArgument(range.lowerBound),
+                    RedisArgument(range.upperBound)))
+            for id in pages.unseen(in: (reply.array ?? []).compactMap(\.text), id: \.self) {
                 guard approvals.count < limit else { return approvals }
                 guard let (owner, place) = Self.parts(id), run == nil || run == owner else { continue }
                 if let approval = try await approval(id, owner, place) { approvals.append(approval) }
             }
-            if ids.count < Self.page { return approvals }
-            seen += ids.count
         }
+        return approvals
     }
-
-    private static let page = 1000
 
     private func approval(_ id: String, _ run: String, _ place: CallPlace) async throws(RunError) -> RunApproval? {
         let number = try await store.send(

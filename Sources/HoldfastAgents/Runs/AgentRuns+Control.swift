@@ -54,8 +54,12 @@ extension AgentRuns {
     ///
     /// - Throws: ``RunError``: `notFound`, `wrongState`, `store`.
     public func delete(_ run: String) async throws(RunError) {
+        // The script is sent again if its reply is lost, and then finds no run.
+        let exists: RedisReply = try await store.send(RedisCommand("EXISTS", RedisArgument(store.key("run", run))))
+        if exists.integer == 0 { throw Self.notFound(run) }
         let reply = try await store.call(RunScripts.remove, [RedisArgument(run)])
-        if reply.text == "none" { throw Self.notFound(run) }
-        if reply.text != "ok" { throw .wrongState("the run \(run) is \(reply.text ?? ""): cancel it first") }
+        if reply.text != "ok", reply.text != "none" {
+            throw .wrongState("the run \(run) is \(reply.text ?? ""): cancel it first")
+        }
     }
 }

@@ -137,6 +137,7 @@ struct FailedRequeue: AsyncParsableCommand {
         }
         if output.json { return try Output.standard.json(tally) }
         let vanished = tally.vanished > 0 ? ", \(tally.vanished) had expired" : ""
-        try output.remark("\(tally.requeued) requeued\(vanished)")
+        let doubled: String = tally.doubled.map { ", \($0) not, because a job with the same unique key is live" } ?? ""
+        try output.remark("\(tally.requeued) requeued\(doubled)\(vanished)")
     }
 }

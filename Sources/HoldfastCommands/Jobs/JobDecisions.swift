@@ -1,5 +1,6 @@
 import ArgumentParser
 import HoldfastJobs
+import HoldfastRuntime
 
 /// Several jobs, each dealt with by itself; the first that cannot be ends the command.
 private struct Targets: ParsableArguments {
@@ -20,11 +21,15 @@ private struct Targets: ParsableArguments {
     func each(
         _ done: String, _ body: (JobAdministration, JobID) async throws -> JobAdministration.Dependents?
     ) async throws {
+        try await each { (done, try await body($0, $1)) }
+    }
+
+    func each(_ body: (JobAdministration, JobID) async throws -> (String, JobAdministration.Dependents?)) async throws {
         let ids = try GivenList.words(ids).map { try JobID(existing: $0) }
         try await connection.withJobsClient { client in
             for (index, id) in ids.enumerated() {
-                let dependents: JobAdministration.Dependents?
-                do { dependents = try await body(JobAdministration(client, keys: .configured()), id) } catch {
+                let (done, dependents): (String, JobAdministration.Dependents?)
+                do { (done, dependents) = try await body(JobAdministration(client, keys: .configured()), id) } catch {
                     guard let error = error as? JobsError, index + 1 < ids.count else { throw error }
                     let rest: String =
                         "Not tried: \((ids.count - index - 1).counted("job")), from \(ids[index + 1]) on."
@@ -77,7 +82,7 @@ struct JobStop: AsyncParsableCommand {
             If a Holdfast worker runs the job, the stop is recorded immediately, as in RQ: the job gets the status \
             'stopped' and is listed with the failed jobs, and later results of the job are refused. The worker then \
             cancels the handler or ends the program, at the latest when it next renews the job's lease. A Python \
-            worker is asked to stop the job.
+            worker is asked to stop the job. If it does not listen, the exit status is 1.
 
             Examples:
               holdfast job stop report-2026
@@ -86,9 +91,15 @@ struct JobStop: AsyncParsableCommand {
     @OptionGroup fileprivate var targets: Targets
 
     func run() async throws {
-        try await targets.each("stopped") {
-            try await $0.stop($1)
-            return nil
+        try await targets.each { administration, id in
+            let stops: [JobAdministration.Stop] = try await administration.stop(id)
+            if let deaf = stops.first(where: \.isUnheard) {
+                throw JobsError(
+                    .wrongState,
+                    "the job \(id) was not stopped: its worker \(deaf.workerName) does not listen, and may have died. "
+                        + "'holdfast job delete --running \(id.text.shellWord)' keeps it from running again")
+            }
+            return (stops.allSatisfy(\.isRecorded) ? "stopped" : "asked to stop", nil)
         }
     }
 }

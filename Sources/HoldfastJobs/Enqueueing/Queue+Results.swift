@@ -57,6 +57,7 @@ extension Queue {
         let known = try await outcome(of: id)
         if let result = known.result, known.isFinal { return result }
         guard known.exists else { throw JobsError(.noSuchJob, "there is no job \(id)") }
+        if let obstacle = known.obstacle { throw JobsError(.wrongState, obstacle) }
         throw JobsError(.timedOut, "the job \(id) has no result after \(patience)")
     }
 

@@ -57,6 +57,8 @@ extension JobAdministration {
         /// Whether the stop is already recorded. If not, a Python worker was asked to stop it, and may miss the
         /// message.
         public let isRecorded: Bool
+        /// Whether it is not recorded and its Python worker does not listen, so that nothing stops.
+        public let isUnheard: Bool
     }
 
     /// Stops a running job for good. It ends as `stopped`, even if it has retries left. For Holdfast's workers this is
@@ -83,7 +85,8 @@ extension JobAdministration {
             guard let parts = entry.array, parts.count == 3, let execution = parts[0].text,
                 let worker = parts[1].text, let what = parts[2].text
             else { return nil }
-            return Stop(executionID: execution, workerName: worker, isRecorded: what == "stopped")
+            return Stop(
+                executionID: execution, workerName: worker, isRecorded: what == "stopped", isUnheard: what == "unheard")
         }
     }
 

@@ -19,9 +19,6 @@ extension JobAdministration {
         .started, .queued, .scheduled, .deferred, .rateLimited, .failed, .canceled, .finished,
     ]
 
-    /// How many records one round trip reads.
-    private static let page = 500
-
     /// The jobs of a queue in one state, at most `limit`: waiting jobs in the order of the queue, scheduled jobs by
     /// their time, and the others in the order of RQ's registry. `failed` includes stopped jobs. Jobs whose records
     /// have expired are left out.
@@ -44,11 +41,15 @@ extension JobAdministration {
         let wanted: Set<QueueName> = Set(queues)
         var jobs: [ListedJob] = []
         func collect(_ source: Source) async throws(JobsError) {
-            var first = 0
-            while jobs.count < limit {
-                let entries = try await entries(source, from: first)
-                if entries.isEmpty { break }
-                first += Self.page
+            var pages: OverlappingPages = OverlappingPages(step: 250)
+            while jobs.count < limit, let range = pages.range {
+                let page: [(String, WallTime?)] = try await entries(source, in: range)
+                let entries: [(JobID, WallTime?)] = pages.unseen(in: page, id: \.0).compactMap { entry, due in
+                    // Running jobs are listed as job:execution.
+                    let end: String.Index? = source.state == .started ? entry.lastIndex(of: ":") : nil
+                    return (try? JobID(existing: entry[..<(end ?? entry.endIndex)])).map { ($0, due) }
+                }
+                if entries.isEmpty { continue }
                 for job in try await read(entries, source) where jobs.count < limit {
                     guard wanted.isEmpty || wanted.contains(job.queue) else { continue }
                     if age == .zero || (job.since.map { $0.microseconds <= latest } ?? true) { jobs.append(job) }
@@ -87,22 +88,17 @@ extension JobAdministration {
         }
     }
 
-    /// One page of ids, with their times if they are scheduled.
-    private func entries(_ source: Source, from first: Int) async throws(JobsError) -> [(JobID, WallTime?)] {
+    /// One page of entries, with their times if they are scheduled.
+    private func entries(_ source: Source, in range: ClosedRange<Int>) async throws(JobsError) -> [(String, WallTime?)]
+    {
         let (key, state) = (RedisArgument(source.key), source.state)
-        let (start, end) = (RedisArgument(first), RedisArgument(first + Self.page - 1))
+        let (start, end) = (RedisArgument(range.lowerBound), RedisArgument(range.upperBound))
         if state == .queued {
-            let reply = try await send(RedisCommand("LRANGE", key, start, end))
-            return (reply.array ?? []).compactMap(\.text).compactMap { try? JobID(existing: $0) }.map { ($0, nil) }
+            return (try await send(RedisCommand("LRANGE", key, start, end)).array ?? []).map { ($0.text ?? "", nil) }
         }
-        let reply = try await send(RedisCommand("ZRANGE", key, start, end, "WITHSCORES"))
-        let parts = reply.array ?? []
-        return stride(from: 0, to: parts.count - 1, by: 2).compactMap { index in
-            guard let entry = parts[index].text else { return nil }
-            // Running jobs are listed as job:execution.
-            let end = state == .started ? entry.lastIndex(of: ":") : nil
-            guard let id = try? JobID(existing: entry[..<(end ?? entry.endIndex)]) else { return nil }
-            return (id, state == .scheduled ? ScheduledJob.time(score: parts[index + 1]) : nil)
+        let parts = try await send(RedisCommand("ZRANGE", key, start, end, "WITHSCORES")).array ?? []
+        return stride(from: 0, to: parts.count - 1, by: 2).map { index in
+            (parts[index].text ?? "", state == .scheduled ? ScheduledJob.time(score: parts[index + 1]) : nil)
         }
     }
 

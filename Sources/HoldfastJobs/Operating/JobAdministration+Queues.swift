@@ -114,6 +114,8 @@ extension JobAdministration {
         public var requeued = 0
         /// Jobs whose records had expired. Their entries were removed.
         public var vanished = 0
+        /// Jobs that stay failed, because another job with their unique key is live. Nil if there are none.
+        public var doubled: Int?
 
         public init() {}
     }
@@ -130,17 +132,18 @@ extension JobAdministration {
         var tally = RequeueTally()
         var passed = 0
         var before = ""
+        var doubled: Set<String> = []
         try await inPieces(JobScripts.requeueFailed) {
             left > 0
                 ? [
-                    RedisArgument(queue.text), RedisArgument(min(left, Self.batch)), RedisArgument(passed),
+                    RedisArgument(queue.text), RedisArgument(Self.batch), RedisArgument(passed),
                     RedisArgument(before),
                 ] : nil
         } read: { reply in
             let parts = reply.array ?? []
-            let counts = parts.dropFirst().map { Int($0.integer ?? 0) }
+            let counts = parts.dropFirst().prefix(3).map { Int($0.integer ?? 0) }
             let seen = counts.reduce(0, +)
-            guard parts.count == 4, let time = parts[0].text, seen > 0 else {
+            guard parts.count == 5, let time = parts[0].text else {
                 left = 0
                 return
             }
@@ -148,8 +151,11 @@ extension JobAdministration {
             tally.requeued += counts[0]
             tally.vanished += counts[1]
             passed += counts[2]
-            left -= seen
+            doubled.formUnion((parts[4].array ?? []).compactMap(\.text))
+            // A job that fails again can get in front of older ones, so those that are passed do not count.
+            left = seen < Self.batch ? 0 : left - counts[0] - counts[1]
         }
+        tally.doubled = doubled.isEmpty ? nil : doubled.count
         return tally
     }
 }

@@ -40,9 +40,10 @@ extension JobScripts {
     /// - ARGV: prefix; job; the execution to stop, or '' for all; 1 to tell the workers, else 0; the reason (base64 of
     ///   zlib).
     /// - Returns: for each execution `{execution, worker, what}`. `stopped`: the stop is recorded, and the lease is
-    ///   gone. `asked`: a Python worker was told to stop it, and records that itself (only if workers are told). The
-    ///   list is empty if the job does not run. If one execution was given that had been stopped before, the list has
-    ///   it again, so a repeated call gets the same answer. `missing` if there is no such job.
+    ///   gone. `asked`: a Python worker was told to stop it, and records that itself (only if workers are told).
+    ///   `unheard`: that worker does not listen. The list is empty if the job does not run. If one execution was given
+    ///   that had been stopped before, the list has it again, so a repeated call gets the same answer. `missing` if
+    ///   there is no such job.
     ///
     /// Atomic: either the execution was still registered and is now stopped, or its own outcome was recorded before.
     /// Later outcomes are refused, so a worker that misses the message learns of the stop from its next renewal.
@@ -69,8 +70,8 @@ extension JobScripts {
                   local ours = redis.call('ZSCORE', P .. ':lease:' .. one.queue, job .. ':' .. one.id)
                   if (only == '' or only == one.id) and (ours or told) then
                     if ours then stop(one, ours) end
-                    if told then tell(job, one, ours) end
-                    out[#out + 1] = { one.id, one.worker, ours and 'stopped' or 'asked' }
+                    local heard = told and tell(job, one, ours)
+                    out[#out + 1] = { one.id, one.worker, ours and 'stopped' or heard == 0 and 'unheard' or 'asked' }
                   end
                 end
                 local ended = only ~= '' and field(hash, 'hf_completed_by') == only

@@ -91,7 +91,8 @@ extension Lua {
     ///   until the worker removes it, or until the lease would have ended. RQ's `Job.delete` does the same.
     /// - `tell(job, one, ours)` tells the worker to stop the execution. The message to a Holdfast worker names the
     ///   execution, because the job may run again when the message arrives, even at the same worker. Python's workers
-    ///   only know `stop-job`. If the user may not publish, the worker learns of it from its next renewal.
+    ///   only know `stop-job`. If the user may not publish, the worker learns of it from its next renewal. Returns how
+    ///   many have heard it.
     static let evict = """
         local function evict(job, one, ours)
           local list = P .. ':executions:' .. job
@@ -106,7 +107,7 @@ extension Lua {
         end
         local function tell(job, one, ours)
           if one.worker == '' then return end
-          lenient('PUBLISH', P .. ':pubsub:' .. one.worker, cjson.encode(ours
+          return lenient('PUBLISH', P .. ':pubsub:' .. one.worker, cjson.encode(ours
             and { command = 'stop-execution', job_id = job, execution_id = one.id }
             or { command = 'stop-job', job_id = job }))
         end

@@ -3,8 +3,9 @@ extension Lua {
     ///
     /// It reads the sections. If all jobs of a section are still as plain as they were when they were taken,
     /// `settlePlain` records them. The jobs of the other sections go into `outcomes`, together with those that came
-    /// without a section. A job is plain if it is registered, has its record, has no dependents and no dependencies,
-    /// and no record of its execution. No job is plain while dependents are put aside, because they may be its own.
+    /// without a section. A job is plain if it is registered and not canceled, has its record, has no dependents and
+    /// no dependencies, and no record of its execution. No job is plain while dependents are put aside, because they
+    /// may be its own.
     ///
     /// This repeats what ``success`` does for such a job, because it costs the server a third less. If all jobs are
     /// plain, the script ends here. All tests come before the first write.
@@ -20,12 +21,12 @@ extension Lua {
         -- The first renewal of an execution adds it to this set, which lives longer than the records of executions.
         local renewed = call('EXISTS', P .. ':worker:' .. worker .. ':executions') == 1
         local function check(section)
-          local members, hashes, relations, executions, n = section.members, section.hashes, {}, {}, 0
+          local members, hashes, relations, executions, jobs, n = section.members, section.hashes, {}, {}, {}, 0
           for place = section.first, section.last, 4 do
             local job = ARGV[place]
             local hash, member = records .. job, job .. ':' .. ARGV[place + 1]
             n = n + 1
-            members[n], hashes[n] = member, hash
+            members[n], hashes[n], jobs[n] = member, hash, job
             relations[2 * n - 1], relations[2 * n] = hash .. ':dependents', waits .. job .. ':dependencies'
             if renewed then executions[n] = runs .. member end
           end
@@ -33,6 +34,10 @@ extension Lua {
           for index = 1, n do
             \(JobScripts.completionGuard)
             if not mine then return false end
+          end
+          -- Python's cancel cannot find an execution before its first renewal, and leaves it registered.
+          for _, score in ipairs(redis.pcall('ZMSCORE', P .. ':canceled:' .. section.queue, unpack(jobs))) do
+            if score then return false end
           end
           return call('EXISTS', unpack(hashes)) == n and call('EXISTS', P .. ':hf:wakes', unpack(relations)) == 0
             and not (renewed and call('EXISTS', unpack(executions)) > 0)

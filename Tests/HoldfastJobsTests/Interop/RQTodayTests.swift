@@ -55,6 +55,18 @@ import Testing
         }
     }
 
+    /// Without dependents, the outcome takes the fast path.
+    @Test func aPlainJobThatPythonCancelsWhileItRunsStaysCanceled() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let id = try await queue.enqueue("f")
+            let execution = try await redis.take(from: "q", lease: .seconds(60))[0]
+            _ = try await Python.newest.script(redis, "fetch('\(id)').cancel()")
+            #expect(try await redis.complete([(execution, .success(nil))]) == ["stale"])
+            #expect(try await queue.fetch(id)?.status == .canceled)
+        }
+    }
+
     @Test(arguments: ["app:emails", "my queue", "/", "Grüße"])
     func queuesHaveTheNamesThatRQAccepts(_ name: String) async throws {
         try await withRedis { redis in

@@ -193,7 +193,25 @@ import Testing
             // What failed after the time that applies is passed over, also at the front.
             let reply = try await redis.client.run(
                 JobScripts.requeueFailed, keys: [], arguments: ["rq", "q", 10, 0, "2001-01-01T00:00:00.000000Z"])
-            #expect(reply.array?.dropFirst().map { $0.integer ?? -1 } == [0, 0, 10])
+            #expect(reply.array?.dropFirst().prefix(3).map { $0.integer ?? -1 } == [0, 0, 10])
+        }
+    }
+
+    /// Jobs that are kept for ever are sorted by id, so one that fails again returns to the front.
+    @Test func jobsThatFailAgainTakeNoOtherJobsTurn() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            try await queue.enqueue((0..<1000).map { _ in try NewJob("f", options: .init(failureTTL: .forever)) })
+            var handlers = HandlerRegistry()
+            handlers.register("f") { (_: NoArguments, _) in throw PermanentFailure("kaputt") }
+            try await redis.burst(handlers, queues: "q")
+            var configuration = WorkerConfiguration()
+            (configuration.concurrency, configuration.maximumJobs) = (100, 1000)
+            let worker = try Worker(
+                queues: [queue.name], client: redis.client, handlers: handlers, configuration: configuration)
+            async let running: Void = worker.run()
+            try #require(try await JobAdministration(redis.client).requeueFailed(queue.name).requeued == 1000)
+            try await running
         }
     }
 
