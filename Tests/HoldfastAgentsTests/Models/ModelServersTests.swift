@@ -220,6 +220,8 @@ import Testing
         "This model's maximum prompt length is 131072 but the request contains 537812 tokens",
         "The decoder prompt (length 5951) is longer than the maximum model length of 4096.",
         "Limit 6000, Requested 14810, please reduce your message size and try again.",
+        "prompt token count of 140000 exceeds the limit of 128000",
+        "Input length 600 exceeds maximum allowed token size",
         "Input is too long for requested model.", "Please reduce the length of the messages or completion.",
     ])
     func aConversationThatIsTooLongIsNotSentAgain(_ message: String) {
@@ -406,5 +408,28 @@ import Testing
             Self.call(#""index":0,"id":"a","#, "pay", #"{"n":1}"#), Self.call(#""index":1,"id":"b","#, "", #""""#),
         ]
         #expect(try assembled(deltas).calls.map(\.tool) == ["pay"])
+    }
+
+    /// Bedrock's gateway counts from -1 if the answer has no text.
+    @Test func anIndexMayBeNegative() throws {
+        let deltas = [Self.call(#""index":-1,"id":"a","#, "pay", #""{""#), Self.call(#""index":-1,"#, "", #""}""#)]
+        #expect(try assembled(deltas).calls == [ToolCall(id: "a", tool: "pay", arguments: "{}")])
+    }
+
+    @Test(arguments: [("stop", ModelResponse.FinishReason.toolCalls), ("length", .length)])
+    func theChoicesOfAnAnswerAreItsParts(_ first: String, _ reason: ModelResponse.FinishReason) throws {
+        let calls = ["a", "b"].map {
+            #"{"message":\#(Self.call(#""id":"\#($0)","#, "pay", "{}")),"finish_reason":"tool_calls"}"#
+        }
+        let choices = [#"{"message":{"content":"I pay."},"finish_reason":"\#(first)"}"#] + calls
+        let response = try OpenAIAnswer.response(Array(#"{"choices":[\#(choices.joined(separator: ","))]}"#.utf8))
+        #expect(response.text == "I pay." && response.calls.map(\.id) == ["a", "b"] && response.finishReason == reason)
+    }
+
+    @Test func aGarbledCallGoesBackAsServersAcceptIt() {
+        let call = ToolCall(id: "a", tool: "$pay<|x|>", arguments: "null")
+        let request = ModelRequest(messages: [.assistant(text: nil, calls: [call])])
+        let chat = OpenAIWire.body(request, model: "m", streams: false, OpenAIDialect(baseURL: "http://h/v1"))
+        #expect(chat["messages"]?[0]?["tool_calls"]?[0]?["function"] == ["name": "_pay__x__", "arguments": "{}"])
     }
 }

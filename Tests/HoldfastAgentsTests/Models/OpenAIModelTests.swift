@@ -275,7 +275,7 @@ import Testing
             let error = try await failure(model)
             #expect(error == .endedEarly)
         }
-        for event in ["{]}", #"{"choices":[{"delta":{"tool_calls":[{"index":-1}]}}]}"#] {
+        for event in ["{]}", #"{"choices":[{"delta":{"tool_calls":[{"function":{"arguments":"{}"}}]}}]}"#] {
             try await play(streams: true, [Self.streams([start, event, "[DONE]"])]) { model, _ in
                 guard case .malformedAnswer = try await failure(model) else { throw Unexpected(event) }
             }

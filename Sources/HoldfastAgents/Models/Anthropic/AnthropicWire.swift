@@ -64,7 +64,7 @@ struct AnthropicWire {
                 "assistant",
                 items.items(text.flatMap(Self.text), calls) { call, original in
                     (original ?? [:]).adding([
-                        "type": "tool_use", "id": .string(Self.id(call.id)), "name": .string(call.tool),
+                        "type": "tool_use", "id": .string(Self.id(call.id)), "name": .string(call.sentName),
                         "input": (try? JSONValue(text: call.sentArguments)) ?? [:],
                     ])
                 }

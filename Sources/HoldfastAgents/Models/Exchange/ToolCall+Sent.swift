@@ -1,6 +1,11 @@
 extension ToolCall {
-    /// The arguments. Models may leave them out if there are none.
-    var givenArguments: String { arguments.allSatisfy(\.isWhitespace) ? "{}" : arguments }
+    /// The arguments. Models may leave them out if there are none, and Groq writes `null`.
+    var givenArguments: String { arguments == "null" || arguments.allSatisfy(\.isWhitespace) ? "{}" : arguments }
+
+    /// The tool's name as servers accept it. Bedrock refuses a conversation in which the model has garbled one.
+    var sentName: String {
+        ToolSet.isName(tool) ? tool : String(tool.prefix(64).map { ToolSet.isName(String($0)) ? $0 : "_" })
+    }
 
     /// The arguments as the text of a JSON object, in the model's own words if they are one.
     ///

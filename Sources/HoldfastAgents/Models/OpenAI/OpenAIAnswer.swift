@@ -6,20 +6,28 @@ enum OpenAIAnswer {
         guard let choices = root["choices"]?.array else {
             throw .malformedAnswer("it has no choices array: \(AnswerText.errorMessage(bytes))")
         }
-        guard let choice = choices.first else { throw .emptyAnswer }
-        try ReportedError.check(choice["error"])
-        guard let message = choice["message"], message.object != nil else {
+        guard !choices.isEmpty else { throw .emptyAnswer }
+        // Only one answer is asked for. Copilot and LiteLLM give its text and each of its calls a choice of their own.
+        var finish: String?
+        for choice in choices {
+            try ReportedError.check(choice["error"])
+            finish = Self.finish(of: choice, after: finish)
+        }
+        let messages: [JSONValue] = choices.compactMap { $0["message"] }.filter { $0.object != nil }
+        guard !messages.isEmpty else {
             // Gemini leaves out a message that it has withheld.
-            let reason = try reason(finish(of: choice), hasCalls: false)
+            let reason = try reason(finish, hasCalls: false)
             guard reason.isIncomplete else { throw .malformedAnswer("its first choice has no message") }
             return ModelResponse(text: nil, finishReason: reason, usage: usage(root["usage"]))
         }
         var calls = StreamedCalls()
-        for call in message["tool_calls"]?.array ?? [] { try calls.add(whole: call) }
+        for call in messages.flatMap({ $0["tool_calls"]?.array ?? [] }) { try calls.add(whole: call) }
+        let texts: [String] = messages.compactMap { text($0["content"]) }
         return try response(
-            text: text(message["content"]), refusal: message["refusal"]?.string, thoughts: thoughts(message), calls,
-            echo: echo(message),
-            finish: finish(of: choice), usage: usage(root["usage"]))
+            text: texts.isEmpty ? nil : texts.filter { !$0.isEmpty }.joined(separator: "\n\n"),
+            refusal: messages.compactMap { $0["refusal"]?.string }.joined(), thoughts: messages.map(thoughts).joined(),
+            calls, echo: messages.map(echo).reduce([:]) { $0.merging($1) { first, _ in first } }, finish: finish,
+            usage: usage(root["usage"]))
     }
 
     /// Puts the parts of an answer together, streamed or not.
@@ -56,6 +64,13 @@ enum OpenAIAnswer {
         (message.object ?? [:]).filter {
             ["reasoning_content", "reasoning_details", "thinking_blocks"].contains($0.key) && $0.value != .null
         }
+    }
+
+    /// The reason of an answer that has several. A closing `stop` must not hide that it was cut.
+    static func finish(of choice: JSONValue, after earlier: String?) -> String? {
+        guard let new = finish(of: choice), !new.isEmpty else { return earlier }
+        guard let earlier else { return new }
+        return new == "stop" || (try? reason(earlier, hasCalls: false))?.isIncomplete != false ? earlier : new
     }
 
     /// OpenRouter and LiteLLM say `stop` for some reasons of a provider, and pass them on beside it.

@@ -64,7 +64,9 @@ public struct OpenAIModel: Model {
         var dialect = dialects[baseURL] ?? OpenAIDialect(baseURL: baseURL)
         var body = JSONValue.null
         return try await exchange.ask(request, OpenAIStreamAssembler(), onText: onText) { request in
-            body = OpenAIWire.body(request, model: name, streams: streams, dialect).adding(options)
+            // The calls of alternative answers would all be made.
+            body = OpenAIWire.body(request, model: name, streams: streams, dialect)
+                .adding(options.filter { $0.key != "n" })
             return .toModel(
                 baseURL, "/chat/completions", dialect.authorize(headers, apiKey), body, streams: streams,
                 silence: timeout)

@@ -32,14 +32,15 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         if root["object"] == "error" { try ReportedError.check(root) }
         if let counts = root["usage"], counts != .null { usage = OpenAIAnswer.usage(counts) }
         // The last event before [DONE] has the token usage and no choice.
-        guard let choice = root["choices"]?[0] else { return false }
+        for choice in root["choices"]?.array ?? [] { try add(choice) }
+        return false
+    }
+
+    private mutating func add(_ choice: JSONValue) throws(ModelError) {
         sawChoice = true
         try ReportedError.check(choice["error"])
-        // A gateway's closing `stop` must not hide that the answer was cut.
-        if let reason = OpenAIAnswer.finish(of: choice), !reason.isEmpty, finish == nil || reason != "stop" {
-            finish = reason
-        }
-        guard let delta = choice["delta"] else { return false }
+        finish = OpenAIAnswer.finish(of: choice, after: finish)
+        guard let delta = choice["delta"] else { return }
         if let piece = OpenAIAnswer.text(delta["content"]) {
             if text == nil { text = piece } else { text?.append(piece) }
             fresh += piece
@@ -48,7 +49,6 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         thoughts += OpenAIAnswer.thoughts(delta)
         for (name, value) in OpenAIAnswer.echo(delta) { echo.append(value, to: name) }
         for call in delta["tool_calls"]?.array ?? [] { try calls.add(call) }
-        return false
     }
 
     /// The whole answer. Call this when the stream has ended.

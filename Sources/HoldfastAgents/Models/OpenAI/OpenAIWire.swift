@@ -71,7 +71,7 @@ enum OpenAIWire {
     }
 
     private static func call(_ call: ToolCall) -> JSONValue {
-        let function: JSONValue = ["name": .string(call.tool), "arguments": .string(call.sentArguments)]
+        let function: JSONValue = ["name": .string(call.sentName), "arguments": .string(call.sentArguments)]
         var members: [String: JSONValue] = ["id": .string(call.id), "type": "function", "function": function]
         members["extra_content"] = call.echo?["extra_content"]
         return .object(members)

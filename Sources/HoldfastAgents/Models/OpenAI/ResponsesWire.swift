@@ -55,7 +55,7 @@ struct ResponsesWire {
             if let text, !text.isEmpty { said = ["type": "message", "role": "assistant", "content": .string(text)] }
             return AnswerItems(api: ResponsesAnswer.api, model: model).items(said, calls) { call, original in
                 (original ?? [:]).adding([
-                    "type": "function_call", "call_id": .string(call.id), "name": .string(call.tool),
+                    "type": "function_call", "call_id": .string(call.id), "name": .string(call.sentName),
                     "arguments": .string(call.sentArguments),
                 ])
             }

@@ -41,7 +41,6 @@ struct StreamedCalls {
     /// Adds a piece of a call.
     mutating func add(_ piece: JSONValue) throws(ModelError) {
         let index = piece["index"]?.integer
-        if let index, index < 0 { throw .malformedAnswer("a tool call has the index \(index)") }
         let place: Int
         if let known = calls.lastIndex(where: { index == nil || $0.index == index }),
             !begins(piece, after: calls[known])
