@@ -233,7 +233,7 @@ import Testing
         let schema = try tool.parameters()
         #expect(schema.json["required"] == ["cents"])
         #expect(schema.json["properties"]?.object?.keys.sorted() == ["card", "cents", "iban", "note", "payer"])
-        #expect(schema.json["properties"]?["note"] == ["type": "string"])
+        #expect(schema.json["properties"]?["note"]?["anyOf"] == [["type": "string"], ["type": "null"]])
         let payer: JSONValue = [
             "type": "object", "properties": ["name": ["type": "string"], "parent": [:]],
         ]

@@ -81,9 +81,10 @@ import Testing
     @Test func aDeclaredBodyIsSentWithAnyMethod() async throws {
         let request = try await withTool("DELETE https://shop.example/orders") { tool in
             var tool = tool
-            (tool.declaresBody, tool.query, tool.styles) = (true, ["of", "to"], ["of": .commas])
+            (tool.bodyType, tool.query, tool.styles) = ("application/x+json", ["of", "to"], ["of": .commas])
             return try tool.httpRequest(["ids": [1, 2], "of": ["a", "b"], "to": .null], context, nil)
         }
         #expect(request.url == "https://shop.example/orders?of=a,b" && request.body == Array(#"{"ids":[1,2]}"#.utf8))
+        #expect(request.headers["Content-Type"] == "application/x+json")
     }
 }

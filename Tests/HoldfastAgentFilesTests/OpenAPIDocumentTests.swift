@@ -78,4 +78,25 @@ import Testing
             "servers: [{url: 'https://a'}]\npaths: {/a: {get: {parameters: [{name: p, in: query, \(style)}]}}}")[0]
         #expect(QueryStyle.pairs("p", try JSONValue(text: value), tool.styles?["p"]).joined(separator: "&") == query)
     }
+
+    @Test(arguments: [
+        ("{allOf: [{$ref: '#/schemas/1'}]}", "null"), ("{}", "null"), ("{enum: [a, null]}", "null"),
+        ("{$ref: '#/schemas/2', nullable: true}", "null"), ("{type: string, enum: [a], nullable: true}", "null"),
+        ("{type: object, properties: {}}", #"{"x":1}"#),
+        ("{properties: {b: {type: string}}, additionalProperties: true}", #"{"x":1}"#),
+    ])
+    func whatAFieldAllowsIsSent(_ field: String, _ value: String) throws {
+        let schemas = ["{properties: {a: \(field)}}", "{type: string, nullable: true}", "{type: string}"]
+        let arguments = try JSONValue(text: #"{"a":\#(value)}"#)
+        #expect(try tools(posting("application/json", schemas))[0].parameters().checked(arguments) == arguments)
+    }
+
+    @Test func aPartMayOnlyRequireFields() throws {
+        let schemas = [
+            "{allOf: [{$ref: '#/schemas/1'}, {required: [a, id]}]}",
+            "{properties: {a: {type: string}, id: {$ref: '#/schemas/2'}}}", "{type: string, readOnly: true}",
+        ]
+        let tool = try tools(posting("application/merge-patch+json", schemas))[0]
+        #expect(tool.arguments == ["a": ["type": "string"]] && tool.bodyType == "application/merge-patch+json")
+    }
 }

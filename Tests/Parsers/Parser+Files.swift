@@ -65,7 +65,7 @@ extension Parser {
         tools:
           - name: greet
             description: Greets.
-            command: [echo, "{who}"]
+            command: [echo, "{}"]
             effect: pure
             arguments:
               who: string

@@ -46,14 +46,20 @@ struct OpenAPIDocument {
                 if let only, !only.contains(id) { continue }
                 guard let server = server ?? Self.server(of: [operation, item, root]),
                     server.contains("://") || server.hasPrefix("$")
-                else { throw Mistake(message: "the document names no server; add 'server' with its URL") }
+                else {
+                    let cause: String =
+                        server == nil
+                        ? "the document names no server; add 'server' with its URL" : "'server' needs a URL"
+                    throw Mistake(message: "\(cause), which begins with http:// or https://")
+                }
                 do {
                     let shared = item["parameters"]?.array ?? []
                     let url = (server.hasSuffix("/") ? String(server.dropLast()) : server) + path
                     let tool = try tool(id, operation, shared, "\(method) \(url)")
                     operations.append(Operation(id: id, method: method, tool: tool))
                 } catch {
-                    throw Mistake(message: "the operation \(id) cannot be a tool: \(error.message)")
+                    throw Mistake(
+                        message: "the operation \(id) cannot be a tool: \(error.message); 'only' can leave it out")
                 }
             }
         }
@@ -72,13 +78,28 @@ struct OpenAPIDocument {
         }
     }
 
-    /// The schema of a body that may be sent as `application/json`.
-    private static func jsonSchema(of body: JSONValue) -> JSONValue? {
-        let forms = (body["content"]?.object ?? [:]).sorted { $0.key < $1.key }
-        let fitting = ["application/json", "application/*", "*/*"].flatMap { type in
-            forms.filter { $0.key.lowercased().prefix { $0 != ";" && $0 != " " } == type }
+    /// The media type with which a body is sent as JSON, and the fields that it has.
+    private func form(of body: JSONValue) throws(Mistake) -> (type: String, OpenAPISchemas.Fields) {
+        let forms: [(type: String, schema: JSONValue?)] = (try schemas.resolved(body)["content"]?.object ?? [:])
+            .sorted { $0.key < $1.key }.map {
+                (String($0.key.lowercased().prefix { $0 != ";" && $0 != " " }), $0.value["schema"])
+            }
+        let fitting: [(type: String, schema: JSONValue?)] = ["/json", "+json", "application/*", "*/*"].flatMap { end in
+            forms.filter { $0.type.hasSuffix(end) }
         }
-        return fitting.first?.value["schema"]
+        var reason: String = fitting.isEmpty ? "is not JSON" : "has no schema"
+        for (type, schema) in fitting {
+            guard let schema else { continue }
+            guard let fields = try schemas.fields(of: schema) else {
+                reason = "is not an object"
+                continue
+            }
+            if fields.schemas.isEmpty, OpenAPISchemas.isOpen(try schemas.resolved(schema)) {
+                throw Mistake(message: "its body has no named fields")
+            }
+            return (type.contains("*") ? "application/json" : type, fields)
+        }
+        throw Mistake(message: "its body \(reason)")
     }
 
     private func tool(
@@ -103,13 +124,10 @@ struct OpenAPIDocument {
                 isInURL: true)
         }
         var summary = [operation["summary"]?.string, operation["description"]?.string].compactMap(\.self)
+        var bodyType: String?
         if let body = operation["requestBody"] {
-            guard let schema = Self.jsonSchema(of: try schemas.resolved(body)) else {
-                throw Mistake(message: "its body is not JSON")
-            }
-            guard let fields = try schemas.fields(of: schema) else {
-                throw Mistake(message: "its body is not an object")
-            }
+            let fields: OpenAPISchemas.Fields
+            (bodyType, fields) = try form(of: body)
             for (name, field) in fields.schemas {
                 let argument = try schemas.argument(field, isRequired: fields.required.contains(name))
                 guard arguments.updateValue(argument, forKey: name) == nil else {
@@ -127,7 +145,7 @@ struct OpenAPIDocument {
         tool.http = request
         tool.query = query.isEmpty ? nil : query
         tool.styles = styles.isEmpty ? nil : styles
-        tool.hasBody = operation["requestBody"] == nil ? nil : true
+        tool.bodyType = bodyType
         tool.arguments = arguments
         return tool
     }

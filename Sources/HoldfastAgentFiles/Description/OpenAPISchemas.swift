@@ -28,9 +28,12 @@ struct OpenAPISchemas {
         let schema = try resolved(schema)
         let isObject = schema["type"] == nil || schema["type"] == "object" || schema["properties"] != nil
         let hasParts = Self.compositions.contains { schema[$0] != nil }
-        guard isObject, schema["properties"] != nil || hasParts || schema["type"] != nil else { return nil }
+        // A part may say only which fields are required.
+        guard isObject, depth > 0 || schema["properties"] != nil || hasParts || schema["type"] != nil else {
+            return nil
+        }
         var fields = Fields()
-        for (name, property) in schema["properties"]?.object ?? [:] where property["readOnly"]?.bool != true {
+        for (name, property) in schema["properties"]?.object ?? [:] where !isReadOnly(property) {
             fields.schemas[name] = property
         }
         fields.required = Set((schema["required"]?.array ?? []).compactMap(\.string))
@@ -49,10 +52,23 @@ struct OpenAPISchemas {
             guard let first = forms.first else { continue }
             for form in forms { fields.schemas.merge(form.schemas) { $0 == $1 ? $0 : Self.either($0, $1) } }
             fields.required.formUnion(forms.dropFirst().reduce(first.required) { $0.intersection($1.required) })
-            if forms.count > 1 { fields.forms += forms.map { $0.schemas.keys.sorted() } }
+            if forms.count > 1 { fields.forms += forms.map { $0.required.union($0.schemas.keys).sorted() } }
         }
-        fields.required.formIntersection(fields.schemas.keys)
+        if depth == 0 { fields.required.formIntersection(fields.schemas.keys) }
         return fields
+    }
+
+    private func isReadOnly(_ property: JSONValue) -> Bool {
+        property["readOnly"] == true || (try? resolved(property))?["readOnly"] == true
+    }
+
+    /// Whether an object may have fields that the schema does not name.
+    static func isOpen(_ schema: JSONValue) -> Bool { schema["additionalProperties"].map { $0 != false } == true }
+
+    /// OpenAPI 3.0 ignores the words beside `$ref`, but many documents have `nullable` there.
+    private static func unfolded(_ schema: JSONValue) -> JSONValue {
+        guard schema["nullable"] == true, let reference = schema["$ref"] else { return schema }
+        return ["nullable": true, "allOf": [["$ref": reference]]]
     }
 
     private static func either(_ first: JSONValue, _ second: JSONValue) -> JSONValue {
@@ -76,7 +92,7 @@ struct OpenAPISchemas {
         _ schema: JSONValue, isRequired: Bool, description: JSONValue? = nil, trail: [JSONValue], _ budget: inout Int
     ) throws(Mistake) -> JSONValue {
         try Self.spend(&budget)
-        let schema = try resolved(schema)
+        let schema = try resolved(Self.unfolded(schema))
         var members: [String: JSONValue] = [:]
         if trail.count < Self.deepest, !trail.contains(schema), Self.isPlain(schema) {
             let words = ["default", "enum", "minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems"]
@@ -128,6 +144,7 @@ struct OpenAPISchemas {
         if others.contains(where: { schema[$0] != nil }) || schema["nullable"] == true { return false }
         if schema["enum"]?.array?.contains(where: { $0.string == nil }) == true { return false }
         let types = (schema["type"]?.array ?? [schema["type"] ?? .null]).compactMap(\.string)
+        if isOpen(schema) || schema["properties"] == [:] { return false }
         // Without a type, or without the names of its fields, it may be anything.
         if types.isEmpty { return schema["properties"] != nil || schema["enum"] != nil }
         return types.count == 1 && types != ["null"] && (types != ["object"] || schema["properties"] != nil)
@@ -136,6 +153,7 @@ struct OpenAPISchemas {
     /// A schema with everything that it refers to. Where it holds itself, any value may stand.
     private func inlined(_ schema: JSONValue, _ trail: [String], _ budget: inout Int) throws(Mistake) -> JSONValue {
         try Self.spend(&budget)
+        let schema: JSONValue = Self.unfolded(schema)
         if let reference = schema["$ref"]?.string {
             if trail.contains(reference) { return [:] }
             return try inlined(try target(reference), trail + [reference], &budget)
@@ -151,7 +169,7 @@ struct OpenAPISchemas {
             case "not", "items", "additionalProperties": whole[word] = try inlined(value, trail, &budget)
             case "properties", "patternProperties":
                 var properties: [String: JSONValue] = [:]
-                for (name, property) in value.object ?? [:] where property["readOnly"]?.bool != true {
+                for (name, property) in value.object ?? [:] where !isReadOnly(property) {
                     properties[name] = try inlined(property, trail, &budget)
                 }
                 whole[word] = .object(properties)
@@ -164,6 +182,7 @@ struct OpenAPISchemas {
         if schema["nullable"] == true {
             guard let type = schema["type"]?.string else { return ["anyOf": [.object(whole), ["type": "null"]]] }
             whole["type"] = [.string(type), "null"]
+            if let values = whole["enum"]?.array, !values.contains(.null) { whole["enum"] = .array(values + [.null]) }
         }
         return .object(whole)
     }

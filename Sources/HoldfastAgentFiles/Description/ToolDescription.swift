@@ -12,8 +12,8 @@ struct ToolDescription: Codable, Sendable, Hashable {
     /// Arguments that a request has in its query, whatever its method.
     var query: [String]?
     var styles: [String: QueryStyle]?
-    /// Whether a request has a body, whatever its method.
-    var hasBody: Bool?
+    /// The media type of a request's body, if it has one whatever its method.
+    var bodyType: String?
     /// The command of an MCP server, or its URL alone.
     var mcp: [String]?
     var only: [String]?
@@ -59,7 +59,7 @@ struct ToolDescription: Codable, Sendable, Hashable {
             broker, results, expires, agent, described, ledger, values, locks, jobs,
             documents, load, memory, embeddings, library
         case arguments, effect, lock, approve
-        case hasBody = "has_body"
+        case bodyType = "body_type"
         case takesOver = "takes_over"
         case trustsAnnotations = "trust_annotations"
         case onUnknown = "on_unknown"

@@ -116,7 +116,7 @@ public struct AgentWorkshop: Sendable {
                 effect: tool.toolEffect, timeLimit: timeLimit, client: http, runtime: runtime, variable: variable)
             request.query = Set(tool.query ?? [])
             request.styles = tool.styles ?? [:]
-            request.declaresBody = tool.hasBody == true
+            request.bodyType = tool.bodyType
             body = request.call
         }
         return AnyTool(

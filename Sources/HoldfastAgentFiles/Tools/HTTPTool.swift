@@ -11,8 +11,8 @@ struct HTTPTool: Sendable {
     /// Arguments that stand in the query, whatever the method.
     var query: Set<String> = []
     var styles: [String: QueryStyle] = [:]
-    /// Some services want a body with DELETE, or even with GET.
-    var declaresBody: Bool = false
+    /// The media type of the body. With one, DELETE and GET can have a body too.
+    var bodyType: String?
     let effect: ToolEffect
     let timeLimit: Duration
     let client: HTTPClient
@@ -52,7 +52,8 @@ struct HTTPTool: Sendable {
         let target = try fill(request.target, arguments)
         try checkPath(target, arguments)
         var url = try fill(request.origin, arguments) + target
-        let hasBody = declaresBody || [.post, .put, .patch].contains(request.method)
+        let hasBody =
+            [.post, .put, .patch].contains(request.method) || bodyType != nil && !query.isSuperset(of: rest.keys)
         let (asked, body) = (
             rest.filter { !hasBody || query.contains($0.key) }, rest.filter { hasBody && !query.contains($0.key) }
         )
@@ -60,7 +61,7 @@ struct HTTPTool: Sendable {
             .flatMap { QueryStyle.pairs($0.key, $0.value, styles[$0.key]) }
         if !pairs.isEmpty { url += (url.contains("?") ? "&" : "?") + pairs.joined(separator: "&") }
         var fields: HTTPHeaders = ["Accept": "application/json"]
-        if hasBody { fields["Content-Type"] = "application/json" }
+        if hasBody { fields["Content-Type"] = bodyType ?? "application/json" }
         for (name, template) in headers { fields[name] = try fill(template, arguments) }
         fields[FencingHeaders.key] = try IdempotencyKey(context.idempotencyKey).headerText
         if let token { fields[FencingHeaders.token] = token.description }

@@ -96,7 +96,7 @@ private struct SchemaCheck {
         var complete: [String: JSONValue] = [:]
         for property in properties {
             let value = members[property.name]
-            if let value, value != .null || property.isRequired || property.schema.namesNull {
+            if let value, value != .null || property.isRequired || property.schema.allowsNull {
                 complete[property.name] = run(property.schema, value, "\(path).\(property.name)")
             } else if let value = property.schema.defaultValue {
                 complete[property.name] = value
@@ -132,10 +132,14 @@ private struct SchemaCheck {
 
 extension JSONSchema {
     /// Whether null is one of its values, and so does not stand for a property that was left out.
-    fileprivate var namesNull: Bool {
-        guard let original else { return false }
-        let forms: [JSONValue] = [original] + ((original["anyOf"] ?? original["oneOf"])?.array ?? [])
-        return forms.contains { $0["type"] == "null" || $0["type"]?.array?.contains("null") == true }
+    fileprivate var allowsNull: Bool { original.map(Self.allowsNull) ?? false }
+
+    private static func allowsNull(_ schema: JSONValue) -> Bool {
+        let types: [JSONValue]? = schema["type"].map { $0.array ?? [$0] }
+        let values: [JSONValue]? = schema["const"].map { [$0] } ?? schema["enum"]?.array
+        return types?.contains("null") != false && values?.contains(.null) != false
+            && schema["allOf"]?.array?.allSatisfy(allowsNull) != false
+            && ["anyOf", "oneOf"].allSatisfy { schema[$0]?.array?.contains(where: allowsNull) != false }
     }
 
     fileprivate var kind: String {
