@@ -51,6 +51,10 @@ import Testing
             try await words.delete("drive")
             let vectors = try await store.file.read { db in try Int.fetchOne(db, sql: "SELECT count(*) FROM vector") }
             #expect(vectors == 1)
+            // llamafile ignores the name, so another model can answer under it.
+            try await store.file.write { db in try db.execute(sql: "UPDATE vector SET value = zeroblob(8)") }
+            let error = await #expect(throws: DocumentError.self) { try await memory.search("puppy") }
+            #expect(error?.message.contains("gives 4 numbers, but gave 2") == true)
             #expect(try await words.search("puppy").isEmpty)
         }
     }

@@ -177,6 +177,12 @@ import Testing
             <text:p>5 <text:span text:style-name="T1">\u{F06D}</text:span>g</text:p>
             """
         #expect(try await texts(openDocument(open)) == ["5 μg"])
+        let page = """
+            <html><p>5 <span style='font-family:Symbol'><span lang=EN>m</span></span>g
+            <font face="Symbol">&sup3;</font> 3
+            <span style="mso-bidi-font-family:Symbol">a</span> <font face="Wingdings 2">P</font></p></html>
+            """
+        #expect(try await texts(Array(page.utf8)) == ["5 μg ≥ 3 a ✓"])
         let rich = #"""
             {\rtf1\ansi{\fonttbl{\f0 Segoe UI Symbol;}{\f3\fcharset2{\*\panose 05}Symbol{\*\falt Bookshelf};}}
             \f0 m {\f3 m}g {\f3\u-3917\'b3} {\field{\*\fldinst {SYMBOL 177 \\f "Symbol" \\s 12}}{\fldrslt\f3}}2
@@ -205,5 +211,35 @@ import Testing
             </table:table>
             """
         #expect(try await texts(openDocument(open)) == ["Total | | 100"])
+    }
+
+    @Test func stylesHaveFontsAndSuperscripts() async throws {
+        let word = SampleFiles.archive([
+            ("word/_rels/document.xml.rels", #"<R><Relationship Target="styles.xml" Type="x/styles"/></R>"#),
+            (
+                "word/styles.xml",
+                #"<s><w:style w:styleId="G"><w:rFonts w:ascii="Symbol"/></w:style>"#
+                    + #"<w:style w:styleId="U"><w:vertAlign w:val="superscript"/></w:style></s>"#
+            ),
+            (
+                "word/document.xml",
+                #"<w:document><w:p><w:r><w:t>10</w:t></w:r><w:r><w:rStyle w:val="U"/><w:t>6</w:t></w:r>"#
+                    + #"<w:r><w:rStyle w:val="G"/><w:t> m</w:t></w:r><w:r><w:t>g</w:t></w:r></w:p></w:document>"#
+            ),
+        ])
+        #expect(try await texts(word) == ["10^6 μg"])
+        let open = """
+            <style:style style:name="G"><style:text-properties style:font-name="Symbol"/></style:style>
+            <style:style style:name="P" style:parent-style-name="G"/><style:style style:name="Bold"></style:style>
+            <text:list-style><style:text-properties style:font-name="Symbol"/></text:list-style>
+            <text:p text:style-name="P">a<text:span text:style-name="Bold">b</text:span></text:p>
+            <text:p><text:span text:style-name="Bold">5 mg</text:span></text:p>
+            """
+        #expect(try await texts(openDocument(open)) == ["αβ", "5 mg"])
+    }
+
+    @Test func aListStaysInItsCell() async throws {
+        let page = "<html><table><tr><td>Pump<td><ul><li>Dry<li>Oil</ul><td>40</table><ul><li>Next</ul></html>"
+        #expect(try await texts(Array(page.utf8)) == ["Pump | - Dry - Oil | 40", "- Next"])
     }
 }

@@ -18,8 +18,14 @@ enum Ranking {
     static func nearest(to vector: [Float], among rows: RowCursor, count: Int) throws -> [Int64] {
         var best: [(id: Int64, similarity: Float)] = []
         while let row = try rows.next() {
-            let similarity = try row.withUnsafeData(atIndex: 1) { data in
-                data.map { $0.withUnsafeBytes { Vector.similarity(vector, $0) } } ?? -1
+            let similarity = try row.withUnsafeData(atIndex: 1) { data -> Float in
+                guard let data, data.count == vector.count * 4 else {
+                    throw DocumentError(
+                        .invalid,
+                        "the embedding model gives \(vector.count) numbers, but gave \((data?.count ?? 0) / 4) for the "
+                            + "index: use that model again, or give this one another name and add the documents again")
+                }
+                return data.withUnsafeBytes { Vector.similarity(vector, $0) }
             }
             if best.count == count, let last = best.last, similarity <= last.similarity { continue }
             let place = best.firstIndex { $0.similarity < similarity } ?? best.endIndex

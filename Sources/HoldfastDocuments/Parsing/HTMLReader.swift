@@ -42,6 +42,8 @@ struct HTMLReader: BlockReader {
     /// The hidden element that the reader is in, and how deep.
     private var hiddenBy: (name: String, depth: Int)?
     private var isCell = false
+    /// The font of the text from a place on, if it has characters of its own. Mails from Outlook have such parts.
+    private var symbols: (font: SymbolFont, start: Int)?
     /// The open tables, the innermost last.
     private var tables: [TableColumns] = []
     /// Whether a superscript has just begun behind a digit.
@@ -141,6 +143,7 @@ struct HTMLReader: BlockReader {
     }
 
     private mutating func endBlock(into blocks: inout [Block], keepingLevel: Bool = false) {
+        endSymbols()
         let text = String(decoding: self.text, as: UTF8.self).trimmed
         self.text.removeAll(keepingCapacity: true)
         let isItem = isCell || text.hasPrefix("- ")
@@ -169,6 +172,11 @@ struct HTMLReader: BlockReader {
             if !isEnd, !isWhole, Self.raw.contains(name) { (state, buffer) = (.raw(name), []) }
             return
         }
+        if isEnd || !Self.inline.contains(name) {
+            endSymbols()
+        } else if name == "span" || name == "font" {
+            beginFont()
+        }
         if name == "rt" || name == "rp" {
             isReading = !isEnd && !isWhole
         } else if name == "ruby" || name == "rb" || !Self.inline.contains(name) {
@@ -193,6 +201,22 @@ struct HTMLReader: BlockReader {
             return
         }
         readElement(name, isEnd: isEnd, into: &blocks)
+    }
+
+    private mutating func beginFont() {
+        let tag: [UInt8] = buffer.map { $0.isASCIILetter ? $0 | 0x20 : $0 }
+        guard symbols != nil || tag.contains("symbol".utf8) || tag.contains("wingdings".utf8),
+            let name = String(decoding: tag, as: UTF8.self)
+                .firstMatch(of: /[^-](?:face|font-family)\s*[=:]\s*(?:["']|&quot;)?([\w ]+)/)?.1
+        else { return }
+        endSymbols()
+        symbols = SymbolFont(named: name).map { ($0, text.count) }
+    }
+
+    private mutating func endSymbols() {
+        guard let (font, start) = symbols else { return }
+        symbols = nil
+        text.replaceSubrange(start..., with: font.shown(String(decoding: text[start...], as: UTF8.self)).utf8)
     }
 
     private var endsWithLongWord: Bool {
@@ -227,6 +251,10 @@ struct HTMLReader: BlockReader {
         case "pre":
             endBlock(into: &blocks)
             preformatted = max(0, preformatted + (isEnd ? -1 : 1))
+        // A list must not end the row of its cell.
+        case "ul" where isCell, "ol" where isCell, "li" where isCell:
+            if let last = text.last, last != 0x20, last != 0x0A { text.append(0x20) }
+            if name == "li", !isEnd { text += "- ".utf8 }
         case "li":
             endBlock(into: &blocks)
             if !isEnd { text += "- ".utf8 }

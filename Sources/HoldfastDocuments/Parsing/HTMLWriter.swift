@@ -75,7 +75,7 @@ struct HTMLWriter {
 
     /// Adds a text of an XML file as its font shows it.
     mutating func add(text: some Sequence<UInt8>) {
-        if let font { add(font.shown(text)) } else { add(text) }
+        if let font { add(font.shown(markup: text)) } else { add(text) }
     }
 
     /// Lets the cell that has just begun cover several columns.

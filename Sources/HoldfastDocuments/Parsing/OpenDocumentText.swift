@@ -10,6 +10,7 @@ enum OpenDocumentText {
         "note-body", "text-box", "image", "custom-shape", "rect", "line", "polyline", "polygon", "regular-polygon",
         "path", "circle", "ellipse", "connector", "caption", "measure",
     ]
+    private static let styled: Set<String> = ["p", "h", "span"]
     /// The HTML elements of those that stand around paragraphs.
     private static let elements = [
         "list-item": "li", "list-header": "li", "table": "table", "table-row": "tr", "table-cell": "td",
@@ -23,34 +24,34 @@ enum OpenDocumentText {
         guard let content = try archive.content(of: "content.xml") else {
             throw DocumentError(.unreadable, "it has no text")
         }
-        return try html(content) { folder in
+        return try html(content, named: try archive.content(of: "styles.xml") ?? []) { folder in
             let name: Substring = folder.trimmingPrefix("./")
             return try archive.content(of: name + (name.hasSuffix("/") ? "" : "/") + "content.xml") ?? []
         }
     }
 
-    /// - Parameter object: The content of an embedded object, by the name of its folder.
-    static func html(_ content: [UInt8], object: (String) throws -> [UInt8]) throws -> [UInt8] {
+    /// - Parameters:
+    ///   - named: The styles that the author has named.
+    ///   - object: The content of an embedded object, by the name of its folder.
+    static func html(_ content: [UInt8], named: [UInt8] = [], object: (String) throws -> [UInt8]) throws -> [UInt8] {
         var markup = try XMLMarkup(content)
         var writer = HTMLWriter()
-        var style: String?
-        var raised: Set<String?> = []
-        var fonts: [String?: SymbolFont] = [:]
+        var styles: OpenDocumentStyles = OpenDocumentStyles()
+        for xml in [named, content] { try styles.read(xml) }
         var outer: [(Bool, SymbolFont?)] = []
         var objects: Set<String> = []
         while let part = markup.next() {
             switch part {
             case .text(let text): writer.add(text: text)
             case .start(let tag) where hidden.contains(tag.name): markup.skip(tag.name)
-            case .start(let tag) where tag.name == "style": style = tag["name"]
-            case .start(let tag) where tag.name == "text-properties":
-                if tag["text-position"]?.starts(with: /super|[1-9]/) == true { raised.insert(style) }
-                fonts[style] = tag["font-name"].flatMap(SymbolFont.init)
-            case .start(let tag) where tag.name == "span":
+            case .start(let tag) where styled.contains(tag.name):
                 outer.append((writer.isRaised, writer.font))
-                writer.font = tag["style-name"].flatMap { fonts[$0] }
-                if raised.contains(tag["style-name"]) { writer.isRaised = true }
-            case .end("span"): (writer.isRaised, writer.font) = outer.popLast() ?? (false, nil)
+                if tag.name != "span" { (writer.isRaised, writer.font) = (false, nil) }
+                styles.apply(tag["style-name"], to: &writer)
+                begin(tag, &writer)
+            case .end(let name) where styled.contains(name):
+                end(name, &writer)
+                (writer.isRaised, writer.font) = outer.popLast() ?? (false, nil)
             case .start(let tag) where tag.name == "object":
                 guard let folder = tag["href"], objects.insert(folder).inserted else { continue }
                 writer.add(try MathML.line(try object(folder)))

@@ -155,7 +155,7 @@ struct RichText {
         guard let match = instruction.prefixMatch(of: /\s*SYMBOL (\d+) .*?\\f "?(\w+)/), let number = UInt32(match.1),
             let font = SymbolFont(named: match.2)
         else { return }
-        add(markup: font.text(number))
+        add(markup: font.markup(number))
     }
 
     private mutating func addCharacter(_ number: UInt32) throws(DocumentError) {
@@ -165,7 +165,7 @@ struct RichText {
             half = number
             return
         }
-        if number >> 8 == 0xF0, let font = symbolFonts[group.font] { return add(markup: font.text(number)) }
+        if number >> 8 == 0xF0, let font = symbolFonts[group.font] { return add(markup: font.markup(number)) }
         let first = half.map { 0x10000 + ($0 - 0xD800) << 10 }
         half = nil
         let scalar = Unicode.Scalar((0xDC00..<0xE000).contains(number) ? (first ?? 0xDC00) + number - 0xDC00 : number)
@@ -176,7 +176,7 @@ struct RichText {
     private mutating func flush() throws(DocumentError) {
         if bytes.isEmpty { return }
         defer { bytes = [] }
-        if let font = symbolFonts[group.font] { return add(markup: bytes.map { font.text(UInt32($0)) }.joined()) }
+        if let font = symbolFonts[group.font] { return add(markup: bytes.map { font.markup(UInt32($0)) }.joined()) }
         let text = try TextDecoder(fonts[group.font] ?? standard).decode(bytes, isLast: true)
         add(String(decoding: text, as: UTF8.self))
     }

@@ -2,11 +2,14 @@
 enum SymbolFont {
     case symbol
     case wingdings
+    case wingdings2
 
+    /// LibreOffice adds a digit to a name that it has twice.
     init?(named name: some StringProtocol) {
-        switch name.lowercased().filter(\.isLetter) {
-        case "symbol", "symbolmt": self = .symbol
-        case "wingdings": self = .wingdings
+        switch name.lowercased().split(separator: " ").joined(separator: " ") {
+        case "symbol", "symbol1", "symbol2", "symbolmt", "symbol mt": self = .symbol
+        case "wingdings", "wingdings1", "wingdings2": self = .wingdings
+        case "wingdings 2", "wingdings 21": self = .wingdings2
         default: return nil
         }
     }
@@ -22,27 +25,35 @@ enum SymbolFont {
         0xE0: "→", 0xE7: "←", 0xE8: "→",
     ]
 
-    /// The character with this number in the font. Programs also add 0xF000 to the numbers.
-    func text(_ number: UInt32) -> String {
+    private static let moreMarks: [UInt32: Character] = [
+        0x4F: "✗", 0x50: "✓", 0x51: "☒", 0x52: "☑", 0x53: "☒", 0x54: "☒", 0xA3: "☐",
+    ]
+
+    /// The character with this number in the font, as HTML.
+    func markup(_ number: UInt32) -> String { HTMLWriter.escaped(text(number)) }
+
+    /// Programs also add 0xF000 to the numbers.
+    private func text(_ number: UInt32) -> String {
         let code: Int = Int(number & 0xFF)
         let character: Character? =
             switch self {
             case .wingdings: Self.marks[UInt32(code)]
+            case .wingdings2: Self.moreMarks[UInt32(code)]
             case .symbol where code == 0xF2: "∫"
             case .symbol where code > 0xA0: Self.high.dropFirst(code - 0xA1).first
             case .symbol: code > 0x20 ? Self.low.dropFirst(code - 0x21).first : nil
             }
-        return HTMLWriter.escaped(String(character ?? " "))
+        return String(character ?? " ")
     }
 
-    /// A text of an XML file as this font shows it. Characters that are not the font's own stay.
-    func shown(_ markup: some Sequence<UInt8>) -> String {
-        String(decoding: Array(markup), as: UTF8.self).replacing(/&(#?\w+);|./.matchingSemantics(.unicodeScalar)) {
-            let meant: String = $0.1.flatMap { HTMLEntity.text(String($0)) } ?? String($0.0)
-            guard let number = meant.unicodeScalars.first?.value, number < 0x80 || number >> 8 == 0xF0 else {
-                return String($0.0)
-            }
-            return text(number)
-        }
+    /// A text as this font shows it. Characters that are not the font's own stay.
+    func shown(_ plain: String) -> String {
+        plain.unicodeScalars.map { $0.value >> 8 == 0 || $0.value >> 8 == 0xF0 ? text($0.value) : String($0) }.joined()
+    }
+
+    /// The same for a text with XML's entities.
+    func shown(markup: some Sequence<UInt8>) -> String {
+        let written: String = String(decoding: Array(markup), as: UTF8.self)
+        return HTMLWriter.escaped(shown(written.replacing(/&(#?\w+);/) { HTMLEntity.text(String($0.1)) ?? "" }))
     }
 }

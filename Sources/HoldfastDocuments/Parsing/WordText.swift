@@ -5,6 +5,8 @@ struct WordText {
         var isItem = false
         /// The lines of a table of contents are the headings once more.
         var isContents = false
+        var font: String?
+        var isRaised: Bool?
         var base: String?
     }
 
@@ -70,6 +72,8 @@ struct WordText {
                     style.isContents = name.hasPrefix("toc ") && Int(name.dropFirst(4)) != nil
                 case "outlineLvl": style.level = Self.level(value)
                 case "numPr": style.isItem = true
+                case "rFonts": style.font = tag["ascii"]
+                case "vertAlign": style.isRaised = value == "superscript"
                 case "basedOn": style.base = value
                 default: break
                 }
@@ -87,6 +91,7 @@ struct WordText {
             guard let base = style.base.flatMap({ styles[$0] }) else { break }
             style.level = style.level ?? base.level
             style.isItem = style.isItem || base.isItem
+            (style.font, style.isRaised) = (style.font ?? base.font, style.isRaised ?? base.isRaised)
             style.base = base.base
         }
         return style
@@ -129,10 +134,13 @@ struct WordText {
             // The number 0 takes a paragraph out of its list. Headings can be numbered too.
             if writer.element == "p" || writer.element == "li" { writer.element = tag["val"] == "0" ? "p" : "li" }
         case "r": (writer.isRaised, writer.font) = (false, nil)
-        case "rFonts": writer.font = tag["ascii"].flatMap(SymbolFont.init)
+        case "rStyle":
+            let style: Style = style(tag["val"] ?? "")
+            (writer.isRaised, writer.font) = (style.isRaised == true, style.font.flatMap(SymbolFont.init))
+        case "rFonts": if let name = tag["ascii"] { writer.font = SymbolFont(named: name) }
         case "sym":
             guard let number = UInt32(tag["char"] ?? "", radix: 16) else { break }
-            writer.add(tag["font"].flatMap(SymbolFont.init)?.text(number) ?? "&#\(number);")
+            writer.add(tag["font"].flatMap(SymbolFont.init)?.markup(number) ?? "&#\(number);")
         case "gridSpan": writer.widenCell(to: Int(tag["val"] ?? "") ?? 1)
         case "gridBefore" where tag["val"] != "0":
             writer.tag("td")

@@ -1,0 +1,39 @@
+/// What the styles of an OpenDocument file say about the meaning of characters.
+struct OpenDocumentStyles {
+    private struct Style {
+        var parent: String?
+        var font: String?
+        var isRaised: Bool?
+    }
+
+    private var styles: [String: Style] = [:]
+
+    /// Adds the styles of an XML file. Those of the content stand before its body.
+    mutating func read(_ xml: [UInt8]) throws(DocumentError) {
+        var name: String?
+        for part in try XMLMarkup(xml) {
+            switch part {
+            case .start(let tag) where tag.name == "body": return
+            case .start(let tag) where tag.name == "style":
+                name = tag["name"]
+                if let name { styles[name] = Style(parent: tag["parent-style-name"]) }
+            // The bullets of lists have such properties too.
+            case .end("style"): name = nil
+            case .start(let tag) where tag.name == "text-properties":
+                guard let name else { break }
+                styles[name]?.font = tag["font-name"]
+                styles[name]?.isRaised = tag["text-position"]?.starts(with: /super|[1-9]/)
+            default: break
+            }
+        }
+    }
+
+    /// Changes what this style and its parents say, and leaves the rest.
+    func apply(_ name: String?, to writer: inout HTMLWriter) {
+        // Some files have circles.
+        let line: [Style] = Array(
+            sequence(first: name.flatMap { styles[$0] } ?? Style()) { $0.parent.flatMap { styles[$0] } }.prefix(10))
+        if let font = line.lazy.compactMap(\.font).first { writer.font = SymbolFont(named: font) }
+        if let isRaised = line.lazy.compactMap(\.isRaised).first { writer.isRaised = isRaised }
+    }
+}
