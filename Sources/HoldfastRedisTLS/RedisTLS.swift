@@ -62,7 +62,8 @@ public struct RedisTLS: Sendable, Hashable {
     private func makeContext() throws(RedisError) -> NIOSSLContext {
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.minimumTLSVersion = .tlsv12
-        // BoringSSL's own list, and the keys that it leaves out: P-521 and Ed25519.
+        // BoringSSL's own lists, and the keys that it leaves out: P-521 and Ed25519.
+        tls.curves = [.x25519_MLKEM768, .x25519, .secp256r1, .secp384r1, .secp521r1]
         tls.verifySignatureAlgorithms = [
             .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384,
             .rsaPkcs1Sha384, .rsaPssRsaeSha512, .rsaPkcs1Sha512, .rsaPkcs1Sha1, .ecdsaSecp521R1Sha512, .ed25519,
@@ -109,7 +110,7 @@ public struct RedisTLS: Sendable, Hashable {
         }
         let bytes = (try? String(given: data)).map { Array($0.utf8) } ?? Array(data)
         do { return try read(bytes, bytes.contains(Array("-----BEGIN".utf8)) ? .pem : .der) } catch {
-            throw refuse("it must be PEM or DER, without a pass phrase")
+            throw refuse("it must be PEM or DER, without a pass phrase, and a key must be plain RSA, ECDSA or Ed25519")
         }
     }
 }

@@ -129,11 +129,14 @@ import Testing
             "\(String(describing: error))")
     }
 
-    @Test(arguments: [["ed25519"], ["ec", "-pkeyopt", "ec_paramgen_curve:secp521r1"], ["rsa:2048"]])
-    func serversHaveKeysOfManyKinds(_ kind: [String]) async throws {
+    @Test(
+        arguments: [["ed25519"], ["ec", "-pkeyopt", "ec_paramgen_curve:secp521r1"], ["rsa:2048"]],
+        ["TLSv1.2", "TLSv1.3"])
+    func serversHaveKeysOfManyKinds(_ kind: [String], _ version: String) async throws {
         let directory = try TemporaryDirectory().path
         try await Certificates.make(in: directory, kind: kind)
-        try await RedisServer.with(tls: true, in: directory, Certificates.redisArguments(in: directory)) { server in
+        let arguments = Certificates.redisArguments(in: directory) + ["--tls-protocols", version]
+        try await RedisServer.with(tls: true, in: directory, arguments) { server in
             let failure = try await outcome(server, RedisTLS(trust: .authorities(file: directory + "/ca.pem")))
             #expect(failure == nil)
         }

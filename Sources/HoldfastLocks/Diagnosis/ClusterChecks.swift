@@ -80,6 +80,12 @@ struct ClusterChecks {
                     why: "clients use the record that a majority of the listed nodes shows",
                     remedy: "List exactly the nodes of one cluster, in the order in which it was initialised.")
             }
+            guard facts.allSatisfy({ $0.record != nil }) else {
+                return findings.add(
+                    .error, .descriptor, "the nodes that could be read are blank",
+                    why: "the others may still have the cluster's record and tokens",
+                    remedy: "Bring the others back first; see the findings about them.")
+            }
             return findings.add(
                 .error, .descriptor, "no node shows the record of a cluster of \(facts.count)",
                 why: "blank servers must be initialised before they can grant locks",
@@ -99,7 +105,7 @@ struct ClusterChecks {
     /// Which nodes vote. If there is no majority, and there will be none by itself, which nodes the operator must
     /// admit.
     private mutating func quorum() {
-        let answering = facts.count { $0.failure == nil }
+        let answering = facts.count(where: \.isPresent)
         let voting = verdicts.count { $0 == .voting }
         let what = "\(voting) of \(facts.count) nodes vote, \(majority) are needed"
         if voting >= majority {

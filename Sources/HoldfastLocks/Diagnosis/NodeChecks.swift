@@ -205,7 +205,7 @@ struct NodeChecks {
             faults.append(("does not sync while its file is rewritten", "no-appendfsync-on-rewrite no"))
         }
         if faults.isEmpty {
-            if !facts.ownName.isEmpty || facts.configuration.neverFailsOver {
+            if !facts.ownName.isEmpty || facts.configuration.neverFailsOver || facts.interruption != nil {
                 return findings.ok(.persistence, "syncs every write before it answers")
             }
             return findings.add(

@@ -125,20 +125,27 @@ struct NodeExaminer: Sendable {
     private func tryScripts(_ facts: inout NodeFacts) async throws(RedisError) {
         // The script only checks permissions for these keys, and writes nothing.
         let name: RedisArgument = "\(keys.ownerPrefix)doctor"
+        let digest: String
         do throws(RedisError) {
             let reply = try await client.run(
                 LockScripts.permissions, keys: [name, "\(keys.counterPrefix)doctor", keys.node],
                 arguments: ["\(keys.prefix)released:doctor"], idempotent: true)
             facts.denied = (reply.array ?? []).compactMap(\.text)
+            // Clients load their scripts, and call them by digest.
+            let load: RedisCommand = RedisCommand("SCRIPT", "LOAD", RedisArgument(LockScripts.trialWrite.source))
+            digest = try await client.send(load.idempotent).text ?? ""
         } catch  where error.code == .server && !error.isPassing {
             facts.scriptFailure = error
             return
         }
         do throws(RedisError) {
-            _ = try await client.run(
-                LockScripts.trialWrite, keys: ["\(keys.prefix)doctor"], arguments: [], idempotent: true)
+            try await client.send(RedisCommand("EVALSHA", RedisArgument(digest), 1, "\(keys.prefix)doctor").idempotent)
         } catch  where error.code == .server {
-            facts.writeFailure = error
+            if error.message.lowercased().contains("'evalsha'") {
+                facts.scriptFailure = error
+            } else {
+                facts.writeFailure = error
+            }
         }
     }
 
@@ -156,7 +163,7 @@ struct NodeExaminer: Sendable {
                         RedisArgument(keys.ownerPrefix), RedisArgument(keys.counterPrefix),
                     ], idempotent: true)
             } catch  where error.code == .server {
-                facts.scriptFailure = error
+                facts.censusFailure = error
                 return
             }
             guard let fields = reply.array, fields.count == 4, let next = fields[0].text,

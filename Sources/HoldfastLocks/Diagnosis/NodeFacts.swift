@@ -51,6 +51,11 @@ struct NodeFacts: Sendable {
     var denied: [String] = []
     /// Why the node refuses a write.
     var writeFailure: RedisError?
+    /// Why its keys could not be counted.
+    var censusFailure: RedisError?
+
+    /// Whether it answered, and was able to show its record.
+    var isPresent: Bool { failure == nil && (interruption == nil || record != nil) }
     var scriptFailure: RedisError?
 
     init(index: Int, configuration: RedisConfiguration) {

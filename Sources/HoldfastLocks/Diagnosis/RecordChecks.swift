@@ -137,6 +137,12 @@ struct RecordChecks {
     }
 
     private mutating func keysFound() {
+        if let failure = facts.censusFailure {
+            return findings.add(
+                .warning, .keys, "its keys could not be counted (\(failure.message))",
+                why: "locks work without that, but 'holdfast locks' does not, and foreign keys stay unnoticed",
+                remedy: "Allow this user SCAN, TYPE and PTTL.")
+        }
         guard let census = facts.census else { return }
         let counted = "\(census.locks) locks, \(census.counters) counters" + (census.isComplete ? "" : " and more")
         if census.counters >= 100_000 {
@@ -160,7 +166,7 @@ struct RecordChecks {
         if let failure = facts.scriptFailure {
             return findings.add(
                 .error, .scripts, "refuses scripts (\(failure.message))", why: "every step of a lock is a script",
-                remedy: "Allow this user EVAL, EVALSHA and SCRIPT LOAD.")
+                remedy: "Allow this user EVAL, EVALSHA and SCRIPT LOAD, and the keys \(keys.prefix)*.")
         }
         let denied = facts.denied.filter { $0 != "?" }
         if !denied.isEmpty {
@@ -179,7 +185,7 @@ struct RecordChecks {
                 .error, .scripts, "refuses writes (\(failure.message))", why: "it can grant no lock",
                 remedy: needsReplicas
                     ? "Lock nodes have no replicas, so let it write without them."
-                    : "Remove this cause. docs/cluster.md has the rights that a user needs.",
+                    : "Remove the cause that the server names. docs/cluster.md lists the rights of a lock user.",
                 command: needsReplicas ? facts.shell("CONFIG SET min-replicas-to-write 0") : nil)
         } else if facts.denied.isEmpty, facts.interruption == nil {
             findings.ok(.scripts, "runs the lock scripts")
