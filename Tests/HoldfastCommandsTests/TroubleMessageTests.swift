@@ -193,7 +193,8 @@ import Testing
     @Test func aListHasEachJobOnce() async throws {
         try await expect(
             """
-            "$HF" enqueue q f --id only >/dev/null; echo "lines: $("$HF" job list q q | grep -c only)"
+            "$HF" enqueue q f --id only >/dev/null; r zadd rq:finished:q 9999999999 only
+            echo "lines: $("$HF" job list q q | grep -c only)"
             "$HF" job list --state stopped
             """, says: "lines: 1", "--state failed includes stopped jobs")
     }
@@ -257,7 +258,7 @@ import Testing
             "$HF" job stop a; echo status $?
             redis-cli -u "$url" subscribe rq:pubsub:py >heard & until [ -s heard ]; do sleep 0.05; done
             "$HF" job stop a; kill $!
-            """, says: "its worker py does not listen", "status 1", "a asked to stop")
+            """, says: "its worker py has died", "status 1", "a asked to stop")
     }
 
     @Test func requeueNamesTheJobsThatItLeaves() async throws {
@@ -287,5 +288,57 @@ import Testing
             ' >zones/Europe/Vienna
             "$HF" cron set c '0 9 * * *' q f --zone Europe/Vienna; "$HF" cron list --json
             """, says: "T02:00:00")
+    }
+
+    @Test func aListForProgramsSaysThatItIsCut() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q f; "$HF" enqueue q f; "$HF" job list --json --limit 1 2>&1 >/dev/null
+            """, says: "there are more")
+    }
+
+    @Test func aVerificationNeedsAStoreThatTakesWrites() async throws {
+        try await expect(
+            nodes: 1,
+            """
+            "$HF" cluster init --quiet; r config set min-replicas-to-write 1
+            "$HF" verify --store "$url"; echo status $?
+            """, says: "it refuses writes (NOREPLICAS", "status 2")
+    }
+
+    @Test func theJobOfAWorkerOfRQ2IsGivenBack() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q f --id a; r del rq:queue:q; r hset rq:job:a status started worker_name py
+            r zadd rq:wip:q 9999999999 a:1; r zadd rq:executions:a 9999999999 1
+            r hset rq:worker:py current_job a state busy queues q; r sadd rq:workers rq:worker:py
+            "$HF" info --json | tr -d ' '; "$HF" workers forget py --alive
+            """, says: #""running":1"#, "1 job")
+    }
+
+    @Test func aVeryLongRetentionIsNotTheUsualOne() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q holdfast.echo 1 --id a; r hset rq:job:a result_ttl 99999999999; "$HF" worker q --burst -q
+            echo "kept: $(redis-cli -u "$url" ttl rq:job:a)"
+            """, says: "kept: 99999999")
+    }
+
+    @Test func theDoctorNamesTheRightThatIsMissing() async throws {
+        try await expect(
+            """
+            "$HF" cluster init --nodes "$url" --quiet
+            for right in scan evalsha script; do
+              r acl setuser default +@all -$right; "$HF" cluster doctor --nodes "$url"; echo "without $right"
+            done
+            """, says: "could not be counted", "without scan", "refuses scripts", "without evalsha", "refuses scripts",
+            "without script")
+    }
+
+    @Test func theDoctorDeclaresNoDataLostThatItCouldNotRead() async throws {
+        try await expect(
+            """
+            "$HF" cluster doctor --nodes "$url,unix://$PWD/a.sock,unix://$PWD/b.sock"
+            """, says: "the nodes that could be read are blank")
     }
 }

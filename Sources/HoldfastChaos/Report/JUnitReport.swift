@@ -30,7 +30,7 @@ enum JUnitReport {
                 ([violation.sentence] + violation.operations + violation.faults.map { "fault: \($0)" })
                     .joined(separator: "\n")
             }.joined(separator: "\n\n")
-            let message = escape(judgement.violations.first?.sentence ?? "violated")
+            let message = escape(judgement.violations.first?.sentence ?? "violated: \(judgement.counted)")
             return ["\(head)>", "      <failure message=\"\(message)\">\(escape(text))</failure>", "    </testcase>"]
         case .unknown:
             return [

@@ -37,7 +37,7 @@ public actor HoldfastAdapter {
         } catch let failure as AdapterReply.Failure {
             return AdapterReply(id: request.id, error: failure)
         } catch let error as LockError {
-            return AdapterReply(id: request.id, error: .init(Self.kind(error), "\(error)"))
+            return AdapterReply(id: request.id, error: .init(Self.kind(error), error.sentence))
         } catch let error as ResourceError {
             return AdapterReply(id: request.id, error: .init(Self.kind(error), "\(error)"))
         } catch {

@@ -22,6 +22,14 @@ public struct StoreExamination: Sendable, Hashable {
                 let text = try await client.send(RedisCommand("INFO", section).idempotent).text ?? ""
                 examination.doubts += doubts(ServerInfo.fields(of: text))
             }
+            do throws(RedisError) {
+                // Because of XX, it writes nothing.
+                _ = try await client.send(RedisCommand("SET", "holdfast-verify/trial", "v", "XX").idempotent)
+            } catch  where error.code == .server {
+                if ["NOREPLICAS", "MISCONF", "OOM"].contains(error.serverPrefix) {
+                    examination.doubts.append("it refuses writes (\(error.message))")
+                }
+            }
             if info.mode != "standalone" {
                 examination.doubts.append("it runs as \(info.mode): its keys may lie on several servers")
             }

@@ -99,7 +99,7 @@ struct RegisterWork: Sendable {
     ) async throws {
         let seek = LockSeek(seat.history, lock.text, atMost: limit)
         do { try await body(seek) } catch {
-            seek.end(.fail, error: "\(error)")
+            seek.end(.fail, error: (error as? LockError)?.sentence ?? "\(error)")
             throw error
         }
         seek.end(.ok)

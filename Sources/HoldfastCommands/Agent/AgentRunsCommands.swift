@@ -29,7 +29,11 @@ struct AgentList: AsyncParsableCommand {
 
     func run() async throws {
         let found = try await connection.withAgentRuns { try await $0.list(Set(state.map(\.status)), limit: limit + 1) }
-        let runs: ArraySlice<RunInfo> = found.prefix(limit)
+        try show(found.prefix(limit))
+        if found.count > limit { try output.remarkOnRest("there are more: see --limit") }
+    }
+
+    private func show(_ runs: ArraySlice<RunInfo>) throws {
         if output.json { return try Output.standard.json(runs.map(RunRow.init)) }
         if output.quiet { return try runs.forEach { try Output.standard.line(Output.standard.shown($0.id)) } }
         if runs.isEmpty { return try output.remark("No runs found.") }
@@ -42,7 +46,6 @@ struct AgentList: AsyncParsableCommand {
             ])
         }
         for line in table.lines(Palette(for: .standard)) { try Output.standard.line(line) }
-        if found.count > limit { try output.remark("there are more: see --limit") }
     }
 }
 

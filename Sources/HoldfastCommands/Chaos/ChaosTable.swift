@@ -28,10 +28,9 @@ enum ChaosTable {
         }
         var table = Table(["guarantee", "verdict", "counted"])
         for judgement in result.judgements {
-            let figures = judgement.figures.filter { $0.value != 0 }.map { "\($0.value) \($0.name)" }
             table.add([
                 Table.Cell(judgement.guarantee), cell(judgement.verdict),
-                Table.Cell(judgement.guarantee == ChaosResult.faultsHappened ? "" : figures.joined(separator: ", ")),
+                Table.Cell(judgement.guarantee == ChaosResult.faultsHappened ? "" : judgement.counted),
             ])
         }
         for line in table.lines(palette) { try output.line(line) }

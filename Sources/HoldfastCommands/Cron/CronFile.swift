@@ -19,6 +19,7 @@ struct CronFile {
         var zone = "UTC"
         var names: Set<String> = []
         for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
+            try Task.checkCancellation()
             // Files that were joined keep their byte-order marks.
             let line: Substring = line.trimmingPrefix("\u{FEFF}")
             do {

@@ -58,6 +58,13 @@ struct FailedList: AsyncParsableCommand {
                 try await Queue(name, client: client, keys: .configured()).counts().failed
             )
         }
+        try show(jobs, of: total)
+        if !jobs.isEmpty, total > offset + jobs.count {
+            try output.remarkOnRest("… of \(total) jobs; see --limit and --offset")
+        }
+    }
+
+    private func show(_ jobs: [JobAdministration.FailedJob], of total: Int) throws {
         if output.json {
             return try Output.standard.json(
                 jobs.map {
@@ -79,7 +86,6 @@ struct FailedList: AsyncParsableCommand {
             ])
         }
         for line in table.lines(Palette(for: .standard)) { try Output.standard.line(line) }
-        if total > offset + jobs.count { try output.remark("… of \(total) jobs; see --limit and --offset") }
     }
 }
 

@@ -1,6 +1,5 @@
 import ArgumentParser
 import HoldfastJobs
-import HoldfastRuntime
 
 /// Several jobs, each dealt with by itself; the first that cannot be ends the command.
 private struct Targets: ParsableArguments {
@@ -91,16 +90,7 @@ struct JobStop: AsyncParsableCommand {
     @OptionGroup fileprivate var targets: Targets
 
     func run() async throws {
-        try await targets.each { administration, id in
-            let stops: [JobAdministration.Stop] = try await administration.stop(id)
-            if let deaf = stops.first(where: \.isUnheard) {
-                throw JobsError(
-                    .wrongState,
-                    "the job \(id) was not stopped: its worker \(deaf.workerName) does not listen, and may have died. "
-                        + "'holdfast job delete --running \(id.text.shellWord)' keeps it from running again")
-            }
-            return (stops.allSatisfy(\.isRecorded) ? "stopped" : "asked to stop", nil)
-        }
+        try await targets.each { (try await $0.stop($1).allSatisfy(\.isRecorded) ? "stopped" : "asked to stop", nil) }
     }
 }
 

@@ -62,6 +62,11 @@ struct JobList: AsyncParsableCommand {
             try await JobAdministration(client, keys: .configured()).jobs(
                 in: names, states, olderThan: olderThan.duration, limit: limit + 1)
         }
+        try show(jobs)
+        if jobs.count > limit { try output.remarkOnRest("there are more: see --limit") }
+    }
+
+    private func show(_ jobs: [JobAdministration.ListedJob]) throws {
         if output.json {
             return try Output.standard.json(
                 jobs.prefix(limit).map {
@@ -81,7 +86,6 @@ struct JobList: AsyncParsableCommand {
             ])
         }
         for line in table.lines(Palette(for: .standard)) { try Output.standard.line(line) }
-        if jobs.count > limit { try output.remark("there are more: see --limit") }
     }
 }
 

@@ -58,7 +58,7 @@ struct LocksList: AsyncParsableCommand {
             try Self.report(held)
         } else {
             for line in Self.lines(held, Palette(for: .standard)) { try Output.standard.line(line) }
-            if !held.isComplete { try output.remark("There are more locks; list them with a larger --limit.") }
+            if !held.isComplete { try output.remarkOnRest("There are more locks; list them with a larger --limit.") }
             for node in held.nodes {
                 if let failure = node.failure { try Output.error.line("\(node.server): \(failure.message.visible)") }
             }

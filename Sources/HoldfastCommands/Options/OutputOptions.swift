@@ -21,6 +21,11 @@ struct OutputOptions: ParsableArguments {
         if json { try Output.standard.json(facts) } else { try remark(text) }
     }
 
+    /// Says that a list is not complete. Programs that read only the list must not take it for the whole.
+    func remarkOnRest(_ text: String) throws {
+        if json || quiet { try Output.error.line(text) } else { try remark(text) }
+    }
+
     /// Prints a remark for people, not a result. With --json and --quiet it prints nothing.
     func remark(_ text: String) throws {
         if !json, !quiet { try Output.standard.line(text.visible) }

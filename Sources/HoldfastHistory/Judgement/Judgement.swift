@@ -42,6 +42,11 @@ public struct Judgement: Sendable, Hashable, Codable {
         doubt = doubt ?? reason
     }
 
+    /// The figures that are not zero, for people.
+    package var counted: String {
+        figures.filter { $0.value != 0 }.map { "\($0.value) \($0.name)" }.joined(separator: ", ")
+    }
+
     /// The number that was counted under a name.
     public func figure(_ name: String) -> Int64? { figures.first { $0.name == name }?.value }
 }

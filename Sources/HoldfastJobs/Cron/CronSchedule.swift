@@ -88,6 +88,16 @@ public struct CronSchedule: Sendable, Hashable, CustomStringConvertible {
         }
     }
 
+    /// The right time for one that was computed before the rules of the zone changed, if that is up to an hour later.
+    /// Otherwise the job would run at both times. Nil if the schedule has a time in the hour up to `due`.
+    func postponed(_ due: WallTime) -> WallTime? {
+        let hour: Int64 = 3_600_000_000
+        guard let right = next(after: WallTime(microseconds: due.microseconds - hour - 1)), right > due else {
+            return nil
+        }
+        return right.microseconds - due.microseconds <= hour ? right : nil
+    }
+
     private static func interval(_ text: String) throws(JobsError) -> Int64 {
         guard text.last(where: { !$0.isWhitespace })?.isLetter == true,
             let (seconds, fraction) = Duration(written: String(text.dropFirst("@every".count)))?.components,

@@ -111,9 +111,10 @@ public struct CronScheduler: Sendable {
 
     private func tick(_ entry: StoredCronEntry, due: WallTime, now: WallTime) async throws(JobsError) {
         let job = JobID(unchecked: "\(entry.name)-\(CronTable.seconds(due))")
-        let next = CronTable.seconds(entry.schedule.next(after: max(due, now)))
+        let postponed: WallTime? = entry.schedule.postponed(due).flatMap { $0 > now ? $0 : nil }
+        let next = CronTable.seconds(postponed ?? entry.schedule.next(after: max(due, now)))
         var arguments = [table.keys.prefix, entry.name, entry.json, CronTable.seconds(due), next, entry.queue.text]
-        arguments += [job.text, entry.placement] + entry.fields.flatMap { $0 }
+        arguments += [postponed == nil ? job.text : "", entry.placement] + entry.fields.flatMap { $0 }
         let call = arguments.map { RedisArgument($0) }
         let reply = try await JobsError.wrapping { () async throws(RedisError) in
             try await table.client.run(JobScripts.cronTick, keys: [], arguments: call)

@@ -57,15 +57,16 @@ extension JobAdministration {
         /// Whether the stop is already recorded. If not, a Python worker was asked to stop it, and may miss the
         /// message.
         public let isRecorded: Bool
-        /// Whether it is not recorded and its Python worker does not listen, so that nothing stops.
-        public let isUnheard: Bool
+        /// Whether the message did not reach the Python worker, so that nothing stops.
+        let isUnheard: Bool
     }
 
     /// Stops a running job for good. It ends as `stopped`, even if it has retries left. For Holdfast's workers this is
     /// recorded immediately. The worker cancels the handler when it gets the message, at the latest at its next
     /// renewal.
     ///
-    /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it does not run; `redis`.
+    /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it does not run, or its Python worker cannot be
+    ///   reached; `redis`.
     @discardableResult
     public func stop(_ id: JobID) async throws(JobsError) -> [Stop] {
         let reason = JobResult.encode(failure: Self.stopReason)
@@ -74,6 +75,12 @@ extension JobAdministration {
         let stops = Self.stops(reply)
         guard !stops.isEmpty else {
             throw JobsError(.wrongState, "the job \(id) does not run: if it waits, cancel it")
+        }
+        if let deaf = stops.first(where: \.isUnheard) {
+            throw JobsError(
+                .wrongState,
+                "the job \(id) was not stopped: its worker \(deaf.workerName) has died, or this user may not "
+                    + "publish to \(keys.pubsub(deaf.workerName)). Delete the job to keep it from running again")
         }
         return stops
     }

@@ -40,6 +40,8 @@ extension JobAdministration {
         let latest = now.microseconds - age.nanoseconds / 1000
         let wanted: Set<QueueName> = Set(queues)
         var jobs: [ListedJob] = []
+        // A job that changes its state meanwhile is found in two places.
+        var listed: Set<JobID> = []
         func collect(_ source: Source) async throws(JobsError) {
             var pages: OverlappingPages = OverlappingPages(step: 250)
             while jobs.count < limit, let range = pages.range {
@@ -52,7 +54,8 @@ extension JobAdministration {
                 if entries.isEmpty { continue }
                 for job in try await read(entries, source) where jobs.count < limit {
                     guard wanted.isEmpty || wanted.contains(job.queue) else { continue }
-                    if age == .zero || (job.since.map { $0.microseconds <= latest } ?? true) { jobs.append(job) }
+                    guard age == .zero || (job.since.map { $0.microseconds <= latest } ?? true) else { continue }
+                    if listed.insert(job.id).inserted { jobs.append(job) }
                 }
             }
         }
@@ -78,8 +81,7 @@ extension JobAdministration {
         if queues.isEmpty {
             queues = try await JobsOverview.queueNames(client, keys: keys).compactMap { try? QueueName($0) }
         }
-        var seen: Set<QueueName> = []
-        return queues.filter { seen.insert($0).inserted }.flatMap { queue in
+        return queues.flatMap { queue in
             states.filter { $0 != .rateLimited }.map { state in
                 let registry = RQKeys.Registry(rawValue: state == .started ? "wip" : state.rawValue) ?? .failed
                 let key: String = state == .queued ? keys.queue(queue) : keys.registry(registry, of: queue)

@@ -19,7 +19,7 @@ extension JobAdministration {
     /// - Throws: ``JobsError`` with `redis`.
     @discardableResult
     public func resume(_ queue: QueueName) async throws(JobsError) -> Bool {
-        try await send(RedisCommand("DEL", RedisArgument(keys.paused(queue)))).integer == 1
+        try await unset(keys.paused(queue))
     }
 
     /// Stops all workers, including Python's, from taking any job: `rq suspend`.
@@ -35,7 +35,14 @@ extension JobAdministration {
     /// - Throws: ``JobsError`` with `redis`.
     @discardableResult
     public func resume() async throws(JobsError) -> Bool {
-        try await send(RedisCommand("DEL", RedisArgument(keys.suspended))).integer == 1
+        try await unset(keys.suspended)
+    }
+
+    /// `DEL` is sent again if its reply is lost, so it cannot tell whether the key was there.
+    private func unset(_ key: String) async throws(JobsError) -> Bool {
+        guard try await send(RedisCommand("EXISTS", RedisArgument(key))).integer == 1 else { return false }
+        try await send(RedisCommand("DEL", RedisArgument(key)))
+        return true
     }
 
     private func set(_ key: String, for span: Duration?) async throws(JobsError) {
@@ -91,7 +98,13 @@ extension JobAdministration {
             RedisCommand(
                 "ZREVRANGE", RedisArgument(keys.registry(.failed, of: queue)), RedisArgument(first),
                 RedisArgument(last)))
-        let ids = (reply.array ?? []).compactMap(\.text).filter(JobID.mayExist).map { JobID(unchecked: $0) }
+        return try await failedJobs((reply.array ?? []).compactMap(\.text))
+            .sorted { $0.endedAt?.microseconds ?? 0 > $1.endedAt?.microseconds ?? 0 }
+    }
+
+    private func failedJobs(_ entries: [String]) async throws(JobsError) -> [FailedJob] {
+        let ids = entries.filter(JobID.mayExist).map { JobID(unchecked: $0) }
+        if ids.isEmpty { return [] }
         let commands = ids.map { RedisCommand("XREVRANGE", RedisArgument(keys.results($0)), "+", "-", "COUNT", 1) }
         let records = try await JobsError.wrapping { () async throws(RedisError) in
             let results = try await client.pipeline(commands).map { (reply) throws(RedisError) in try reply.get() }
@@ -106,7 +119,7 @@ extension JobAdministration {
                     id: id, status: status, description: fields[1].text ?? "",
                     endedAt: fields[2].text.flatMap(RQTime.parse), reason: result?.reason ?? ""))
         }
-        return jobs.sorted { $0.endedAt?.microseconds ?? 0 > $1.endedAt?.microseconds ?? 0 }
+        return jobs
     }
 
     /// The result of ``requeueFailed(_:)``.
@@ -127,35 +140,39 @@ extension JobAdministration {
     ///   failed.
     @discardableResult
     public func requeueFailed(_ queue: QueueName) async throws(JobsError) -> RequeueTally {
-        let key = RedisArgument(keys.registry(.failed, of: queue))
-        var left = Int(try await send(RedisCommand("ZCARD", key)).integer ?? 0)
-        var tally = RequeueTally()
-        var passed = 0
-        var before = ""
-        var doubled: Set<String> = []
-        try await inPieces(JobScripts.requeueFailed) {
-            left > 0
-                ? [
-                    RedisArgument(queue.text), RedisArgument(Self.batch), RedisArgument(passed),
-                    RedisArgument(before),
-                ] : nil
-        } read: { reply in
-            let parts = reply.array ?? []
-            let counts = parts.dropFirst().prefix(3).map { Int($0.integer ?? 0) }
-            let seen = counts.reduce(0, +)
-            guard parts.count == 5, let time = parts[0].text else {
-                left = 0
-                return
+        try await requeueFailed(queue, only: nil)
+    }
+
+    /// The same for those jobs that `isWanted` accepts.
+    @discardableResult
+    package func requeueFailed(
+        _ queue: QueueName, only isWanted: ((FailedJob) -> Bool)?
+    ) async throws(JobsError) -> RequeueTally {
+        // All ids are read first, because requeued jobs can fail again and return to the registry.
+        let key: RedisArgument = RedisArgument(keys.registry(.failed, of: queue))
+        var (pages, ids): (OverlappingPages, [String]) = (OverlappingPages(), [])
+        while let range = pages.range {
+            let page: RedisReply = try await send(
+                RedisCommand("ZRANGE", key, RedisArgument(range.lowerBound), RedisArgument(range.upperBound)))
+            let new: [String] = pages.unseen(in: (page.array ?? []).map { $0.text ?? "" }, id: \.self)
+            guard let isWanted else {
+                ids += new
+                continue
             }
-            before = time
+            ids += try await failedJobs(new).filter(isWanted).map(\.id.text)
+        }
+        var (tally, rest, began): (RequeueTally, ArraySlice<String>, String) = (RequeueTally(), ids[...], "")
+        try await inPieces(JobScripts.requeueFailed) {
+            rest.isEmpty ? nil : ([queue.text, began] + rest.prefix(Self.batch)).map { RedisArgument($0) }
+        } read: { reply in
+            rest = rest.dropFirst(Self.batch)
+            guard let parts = reply.array, parts.count == 4 else { return }
+            began = parts[0].text ?? ""
+            let counts: [Int] = parts.dropFirst().map { Int($0.integer ?? 0) }
             tally.requeued += counts[0]
             tally.vanished += counts[1]
-            passed += counts[2]
-            doubled.formUnion((parts[4].array ?? []).compactMap(\.text))
-            // A job that fails again can get in front of older ones, so those that are passed do not count.
-            left = seen < Self.batch ? 0 : left - counts[0] - counts[1]
+            if counts[2] > 0 { tally.doubled = (tally.doubled ?? 0) + counts[2] }
         }
-        tally.doubled = doubled.isEmpty ? nil : doubled.count
         return tally
     }
 }

@@ -134,7 +134,8 @@ public struct JobsOverview: Sendable, Hashable {
             return WorkerInfo(
                 name: name, queues: text("queues").split(separator: ",").map(String.init),
                 state: text("state").isEmpty ? "?" : text("state"), hostname: text("hostname"), pid: Int(text("pid")),
-                running: try outcomes[index * 2 + 1].get().array?.count ?? 0,
+                // RQ 2 lists no executions of a worker, but names its job.
+                running: max(try outcomes[index * 2 + 1].get().array?.count ?? 0, text("current_job").isEmpty ? 0 : 1),
                 succeeded: Int(text("successful_job_count")) ?? 0, failed: Int(text("failed_job_count")) ?? 0,
                 lastHeartbeat: RQTime.parse(text("last_heartbeat")))
         }

@@ -41,7 +41,7 @@ extension JobScripts {
     ///   zlib).
     /// - Returns: for each execution `{execution, worker, what}`. `stopped`: the stop is recorded, and the lease is
     ///   gone. `asked`: a Python worker was told to stop it, and records that itself (only if workers are told).
-    ///   `unheard`: that worker does not listen. The list is empty if the job does not run. If one execution was given
+    ///   `unheard`: the message did not reach it. The list is empty if the job does not run. If one execution was given
     ///   that had been stopped before, the list has it again, so a repeated call gets the same answer. `missing` if
     ///   there is no such job.
     ///
@@ -70,7 +70,7 @@ extension JobScripts {
                   local ours = redis.call('ZSCORE', P .. ':lease:' .. one.queue, job .. ':' .. one.id)
                   if (only == '' or only == one.id) and (ours or told) then
                     if ours then stop(one, ours) end
-                    local heard = told and tell(job, one, ours)
+                    local heard = told and tell(job, one, ours) or 0
                     out[#out + 1] = { one.id, one.worker, ours and 'stopped' or heard == 0 and 'unheard' or 'asked' }
                   end
                 end

@@ -79,6 +79,7 @@ extension JobScripts {
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; name; the entry as it was read; when it was due (Unix seconds); when it is due next ('' for
     ///   never); its queue; the job's id; the placement; then the job's fields (field, value, …), as for ``enqueue``.
+    ///   With '' as the id, only the time is set, and the reply is `moved`.
     /// - Returns: `enqueued`. `live` if a job with this id or unique key is live; the tick is then skipped. `taken` if
     ///   another scheduler was first or the entry has changed; nothing is written. Or an error that names a key of the
     ///   wrong type; nothing is written, so the tick is tried again.
@@ -92,6 +93,10 @@ extension JobScripts {
             local times, extras = P .. ':hf:cron:next', ARGV[8] ~= '' and cjson.decode(ARGV[8]) or NOTHING
             if redis.call('HGET', P .. ':hf:cron', name) ~= entry then return 'taken' end
             \(tickGuard)
+            if job == '' then
+              redis.call('ZADD', times, after, name)
+              return 'moved'
+            end
             local state = standing(job)
             local live = state == 'live' or (extras.unique and liveHolder(extras.unique))
             local made = { queue = queue, id = job, over = state == 'over', extras = extras,

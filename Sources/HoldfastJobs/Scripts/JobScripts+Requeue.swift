@@ -20,37 +20,29 @@ extension JobScripts {
             return out
             """)
 
-    /// Enqueues failed jobs of a queue again, oldest first: a batch of those that had failed before a given time.
+    /// Enqueues a batch of a queue's failed jobs again, except those that have failed again since the first batch.
     ///
     /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; queue; how many entries to look at; how many to skip first; the time (as in a job's `ended_at`),
-    ///   or '' for now.
-    /// - Returns: `{time, requeued, vanished, passed, doubled}`: the time that was used. `vanished` counts entries
-    ///   without a record, which are removed. `passed` counts jobs that failed after that time or are not failed, and
-    ///   those in `doubled`, which lists the jobs that stay because another job with their unique key is live.
+    /// - ARGV: prefix; queue; the time of the first batch (as in a job's `ended_at`), or '' for now; the jobs.
+    /// - Returns: `{time, requeued, vanished, doubled}`: the time that was used. `vanished` counts entries without a
+    ///   record, which are removed. `doubled` counts jobs that stay because another job with their unique key is live.
     ///
-    /// Without the time, a job that fails again immediately would be requeued again by every batch.
+    /// Without the time, two operators at once could each requeue a job that fails again immediately. An end that lies
+    /// in the future was written by a Python worker whose clock is ahead.
     static let requeueFailed = RedisScript(
         name: "requeueFailed",
         Lua.prelude + Lua.lenient + Lua.push + Lua.standing + Lua.requeue + """
-            local key, count, skip = P .. ':failed:' .. ARGV[2], tonumber(ARGV[3]), tonumber(ARGV[4])
-            local before = ARGV[5] == '' and ISO or ARGV[5]
-            local requeued, vanished, passed, doubled = 0, 0, 0, {}
-            for _, job in ipairs(redis.call('ZRANGE', key, skip, skip + count - 1)) do
+            local key, began = P .. ':failed:' .. ARGV[2], ARGV[3] == '' and ISO or ARGV[3]
+            local counts = { requeued = 0, missing = 0, doubled = 0 }
+            for at = 4, #ARGV do
+              local job = ARGV[at]
               local hash = P .. ':job:' .. job
+              local ended = field(hash, 'ended_at')
               local verdict = redis.call('HEXISTS', hash, 'data') == 0 and 'missing'
-                or field(hash, 'ended_at') <= before and requeue(job, false)
-              if verdict == 'missing' then
-                redis.call('ZREM', key, job)
-                vanished = vanished + 1
-              elseif verdict == 'requeued' then
-                redis.call('ZREM', key, job)
-                requeued = requeued + 1
-              else
-                passed = passed + 1
-                if verdict == 'doubled' then doubled[#doubled + 1] = job end
-              end
+                or (ended <= began or ended > ISO) and requeue(job, false)
+              if verdict == 'missing' or verdict == 'requeued' then redis.call('ZREM', key, job) end
+              if counts[verdict] then counts[verdict] = counts[verdict] + 1 end
             end
-            return { before, requeued, vanished, passed, doubled }
+            return { began, counts.requeued, counts.missing, counts.doubled }
             """)
 }

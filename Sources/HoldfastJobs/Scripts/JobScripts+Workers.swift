@@ -101,6 +101,11 @@ extension JobScripts {
             for _, member in ipairs(redis.call('SRANDMEMBER', P .. ':claims:' .. worker, ARGV[4] + 1)) do
               members[#members + 1] = member
             end
+            -- RQ 2 lists no executions of a worker, but names its job.
+            local current = field(key, 'current_job')
+            for _, one in ipairs(#members == 0 and current ~= '' and running(current) or {}) do
+              if one.worker == worker then members[#members + 1] = current .. ':' .. one.id end
+            end
             if left <= 0 and #members == 0 and redis.call('SISMEMBER', P .. ':workers', key) == 0 then
               return { 'missing' }
             end

@@ -1,9 +1,10 @@
 extension Lua {
-    /// `span(text, otherwise)` reads a TTL or a counter of at most ten digits, else `otherwise`. An invalid value in
-    /// one record (`nan`, 1e999) must not fail the command for a whole batch.
+    /// `span(text, otherwise)` reads a TTL or a counter, else `otherwise`. Larger numbers are reduced to ten digits. An
+    /// invalid value in one record (`nan`, 1e999) must not fail the command for a whole batch.
     static let span = """
         local function span(text, otherwise)
-          return #text <= 10 and string.find(text, '^%-?%d+$') and tonumber(text) or otherwise
+          if not string.find(text, '^%-?%d+$') then return otherwise end
+          return #text <= 10 and tonumber(text) or string.byte(text) == 45 and -1 or 9999999999
         end
 
         """

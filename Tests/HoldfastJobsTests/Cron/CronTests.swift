@@ -67,6 +67,21 @@ import Testing
         }
     }
 
+    /// The rules of the zone have changed since the time was stored.
+    @Test func aTimeThatIsTooEarlyIsMovedAndNotDoubled() async throws {
+        try await withRedis { redis in
+            let now = Int(try await redis.client.time().microseconds / 1_000_000)
+            let right = now / 60 * 60 + 1800
+            let scheduler = CronScheduler(client: redis.client)
+            try await scheduler.table.define(try entry("report", "\(right / 60 % 60) \(right / 3600 % 24) * * *"))
+            try await makeDue(redis, right - 3600)
+            try await withSchedulers([scheduler]) {
+                try await eventually { try await redis.text("ZSCORE", "rq:hf:cron:next", "report") == "\(right)" }
+            }
+            #expect(try await redis.queue("q").counts().queued == 0)
+        }
+    }
+
     @Test func anElectedSchedulerWorksAndTheOtherTakesOver() async throws {
         try await withTemporaryCluster(nodes: 1, stores: 1) { cluster in
             let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all)

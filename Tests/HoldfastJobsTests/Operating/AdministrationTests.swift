@@ -190,10 +190,13 @@ import Testing
             #expect(try await queue.counts().failed == 0)
             try await runAll()
             #expect(try await queue.counts().failed == 1099)
-            // What failed after the time that applies is passed over, also at the front.
+            // What has failed since the first batch is passed over, but not what Python says will fail in the future.
+            _ = try await redis.text("HSET", "rq:job:\(ids[1])", "ended_at", "2999-01-01T00:00:00.000000Z")
             let reply = try await redis.client.run(
-                JobScripts.requeueFailed, keys: [], arguments: ["rq", "q", 10, 0, "2001-01-01T00:00:00.000000Z"])
-            #expect(reply.array?.dropFirst().prefix(3).map { $0.integer ?? -1 } == [0, 0, 10])
+                JobScripts.requeueFailed, keys: [],
+                arguments: ["rq", "q", "2001-01-01T00:00:00.000000Z", "\(ids[0])", "\(ids[1])"])
+            #expect(reply.array?.dropFirst().map { $0.integer ?? -1 } == [1, 0, 0])
+            #expect(try await queue.waiting() == [ids[1]])
         }
     }
 

@@ -41,23 +41,9 @@ extension Dashboard {
 
     @Sendable private func requeue(_ call: Call, _ form: Form) async throws {
         let queue = try QueueName(call["queue"])
-        guard !form["reason"].isEmpty else {
-            try await services.jobs.requeueFailed(queue)
-            return
-        }
-        // All are read first, because requeueing moves the others in the list.
-        let total: Int = try await Queue(queue, client: services.store, keys: services.keys).counts().failed
-        var ids: [JobID] = []
-        for offset in stride(from: 0, to: total, by: 500) {
-            ids += try await services.jobs.failed(queue, limit: 500, offset: offset)
-                .filter { FailureGroup.key(of: $0.reason) == form["reason"] }.map(\.id)
-        }
-        for id in ids {
-            do { try await services.jobs.requeue(id) } catch {
-                // Somebody else has requeued or deleted it.
-                guard [.wrongState, .noSuchJob, .alreadyLive].contains(error.code) else { throw error }
-            }
-        }
+        let reason: String = form["reason"]
+        try await services.jobs.requeueFailed(
+            queue, only: reason.isEmpty ? nil : { FailureGroup.key(of: $0.reason) == reason })
     }
 
     @Sendable private func queue(_ call: Call) async throws -> Page {
