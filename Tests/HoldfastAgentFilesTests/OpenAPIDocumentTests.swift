@@ -82,6 +82,7 @@ import Testing
     @Test(arguments: [
         ("{allOf: [{$ref: '#/schemas/1'}]}", "null"), ("{}", "null"), ("{enum: [a, null]}", "null"),
         ("{$ref: '#/schemas/2', nullable: true}", "null"), ("{type: string, enum: [a], nullable: true}", "null"),
+        ("{type: string, nullable: true, allOf: [{$ref: '#/schemas/2'}]}", "null"),
         ("{type: object, properties: {}}", #"{"x":1}"#),
         ("{properties: {b: {type: string}}, additionalProperties: true}", #"{"x":1}"#),
     ])

@@ -206,7 +206,8 @@ import Testing
             """
         #expect(try await texts(SampleFiles.archive([("word/document.xml", word)])) == ["Total | | 100"])
         let open = """
-            <table:table><table:table-row><table:table-cell><text:p>Total</text:p></table:table-cell>
+            <table:table><table:table-row>
+            <table:table-cell table:number-columns-spanned="2"><text:p>Total</text:p></table:table-cell>
             <table:covered-table-cell/><table:table-cell><text:p>100</text:p></table:table-cell></table:table-row>
             </table:table>
             """
@@ -241,5 +242,25 @@ import Testing
     @Test func aListStaysInItsCell() async throws {
         let page = "<html><table><tr><td>Pump<td><ul><li>Dry<li>Oil</ul><td>40</table><ul><li>Next</ul></html>"
         #expect(try await texts(Array(page.utf8)) == ["Pump | - Dry - Oil | 40", "- Next"])
+    }
+
+    @Test func outlooksCellsStayInTheirRow() async throws {
+        let cells = ["Bob", "", "<center>50</center>"].map { "<td><p>\($0)<o:p></o:p></p></td>" }.joined()
+        #expect(try await texts(Array("<html><table><tr>\(cells)</tr></table></html>".utf8)) == ["Bob | | 50"])
+    }
+
+    @Test func struckTextIsMarked() async throws {
+        let word = "<w:p><w:r><w:strike/><w:t>30</w:t></w:r><w:r><w:strike w:val=\"0\"/><w:t>14 days</w:t></w:r></w:p>"
+        let open = """
+            <style:style style:name="S"><style:text-properties style:text-line-through-style="solid"/></style:style>
+            <text:p><text:span text:style-name="S">30</text:span>14 days</text:p>
+            """
+        for file in [
+            Array("<html><p><del>3</del><s>0</s><ins>14</ins> days<s></s></p></html>".utf8),
+            Array(#"{\rtf1 {\strike 30}14 days\par}"#.utf8), openDocument(open),
+            SampleFiles.archive([("word/document.xml", "<w:document>\(word)</w:document>")]),
+        ] {
+            #expect(try await texts(file) == ["~~30~~14 days"])
+        }
     }
 }

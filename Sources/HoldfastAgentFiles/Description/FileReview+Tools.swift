@@ -87,10 +87,10 @@ extension FileReview {
     }
 
     /// `{order}` is filled in for `lock` and `http`, but not in a command. A script that reads `kwargs` has its own use
-    /// for braces.
+    /// for braces, and so has curl with `%{url}`.
     private mutating func checkPlaceholders(_ tool: ToolDescription, _ node: FileNode, _ place: String) {
         guard let line = tool.command?.joined(separator: " "), !line.contains("kwargs") else { return }
-        for name in (tool.arguments ?? [:]).keys.sorted() where line.contains("{\(name)}") {
+        for name in (tool.arguments ?? [:]).keys.sorted() where line.replacing("%{", with: "").contains("{\(name)}") {
             note(
                 node, place, ["command"],
                 "{\(name)} is not filled in here: the program reads its arguments from standard input, under 'kwargs'")

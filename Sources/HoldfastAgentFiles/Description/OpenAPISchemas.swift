@@ -180,7 +180,9 @@ struct OpenAPISchemas {
             }
         }
         if schema["nullable"] == true {
-            guard let type = schema["type"]?.string else { return ["anyOf": [.object(whole), ["type": "null"]]] }
+            guard let type = schema["type"]?.string, Self.compositions.allSatisfy({ schema[$0] == nil }) else {
+                return ["anyOf": [.object(whole), ["type": "null"]]]
+            }
             whole["type"] = [.string(type), "null"]
             if let values = whole["enum"]?.array, !values.contains(.null) { whole["enum"] = .array(values + [.null]) }
         }

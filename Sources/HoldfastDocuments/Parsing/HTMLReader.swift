@@ -13,7 +13,7 @@ struct HTMLReader: BlockReader {
     }
 
     /// Only the first bytes of a tag matter here.
-    private static let longestTag = 256
+    private static let longestTag = 4096
     private static let deepestTable: Int = 32
     private static let longestEntity = 32
     private static let longestParagraph = 32 << 10
@@ -164,6 +164,8 @@ struct HTMLReader: BlockReader {
         // With hyphens: <style-guide> is no <style>.
         let letters = buffer.dropFirst(isEnd ? 1 : 0).prefix { $0.isASCIIWord || $0 == UInt8(ascii: "-") }
         let name = String(decoding: letters, as: UTF8.self).lowercased()
+        // Word writes <o:p> into every paragraph and cell. Such elements of other languages mean nothing here.
+        if buffer.dropFirst(letters.count + (isEnd ? 1 : 0)).first == UInt8(ascii: ":") { return }
         if let hidden = hiddenBy {
             if name == hidden.name {
                 let depth = hidden.depth + (isEnd ? -1 : isWhole ? 0 : 1)
@@ -182,6 +184,7 @@ struct HTMLReader: BlockReader {
         } else if name == "ruby" || name == "rb" || !Self.inline.contains(name) {
             isReading = false
         }
+        if ["del", "s", "strike"].contains(name), !isWhole { markStruck() }
         if name == "sup" { mayBeExponent = !isEnd && (0x30...0x39).contains(text.last ?? 0) }
         // The mark of a footnote is no part of the word before it. A short word may be a unit, as in km².
         if !isEnd, name == "a" && buffer.contains("noteref".utf8) || name == "sup" && !mayBeExponent && endsWithLongWord
@@ -196,11 +199,17 @@ struct HTMLReader: BlockReader {
             return
         }
         if !isEnd, !isWhole, Self.hidden.contains(name) {
-            endBlock(into: &blocks)
+            if !isCell { endBlock(into: &blocks) }
             hiddenBy = (name, 1)
             return
         }
         readElement(name, isEnd: isEnd, into: &blocks)
+    }
+
+    /// As in Markdown. A price that is struck out must neither count nor join the one beside it.
+    private mutating func markStruck() {
+        endSymbols()
+        if text.suffix(2).elementsEqual("~~".utf8) { text.removeLast(2) } else { text += "~~".utf8 }
     }
 
     private mutating func beginFont() {
@@ -251,16 +260,16 @@ struct HTMLReader: BlockReader {
         case "pre":
             endBlock(into: &blocks)
             preformatted = max(0, preformatted + (isEnd ? -1 : 1))
-        // A list must not end the row of its cell.
-        case "ul" where isCell, "ol" where isCell, "li" where isCell:
+        // Lists and quotations must not end the row of their cell.
+        case _ where isCell:
             if let last = text.last, last != 0x20, last != 0x0A { text.append(0x20) }
             if name == "li", !isEnd { text += "- ".utf8 }
         case "li":
             endBlock(into: &blocks)
             if !isEnd { text += "- ".utf8 }
         case "p", "div":
-            // Editors wrap the text of list items, cells and headings in paragraphs.
-            if isCell || text == Array("- ".utf8) || level != nil {
+            // Editors wrap the text of list items and headings in paragraphs.
+            if text == Array("- ".utf8) || level != nil {
                 if let last = text.last, last != 0x20, last != 0x0A { text.append(0x20) }
             } else {
                 endBlock(into: &blocks)

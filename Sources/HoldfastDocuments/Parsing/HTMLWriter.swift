@@ -1,5 +1,11 @@
 /// Writes the text of an office document as HTML, for ``HTMLReader``.
 struct HTMLWriter {
+    struct Look {
+        var isRaised: Bool = false
+        var isStruck: Bool = false
+        var font: SymbolFont?
+    }
+
     private struct Flow {
         var html: [UInt8] = []
         /// The element that the open paragraph becomes; nil between paragraphs.
@@ -7,14 +13,12 @@ struct HTMLWriter {
         var paragraph: [UInt8] = []
         var asides: [UInt8] = []
         var isRaised: Bool = false
+        var isStruck: Bool = false
     }
 
     private var flows = [Flow()]
-    /// Whether the next text is a superscript.
-    var isRaised: Bool = false
-
-    /// The font of the next text, if it has characters of its own.
-    var font: SymbolFont?
+    /// How the next text looks, where that changes its meaning.
+    var look: Look = Look()
 
     /// Everything that is written. Closes what is still open.
     var html: [UInt8] {
@@ -37,6 +41,7 @@ struct HTMLWriter {
 
     mutating func endParagraph() {
         var flow = flows.removeLast()
+        if flow.isStruck { flow.paragraph += "</s>".utf8 }
         if let element = flow.element {
             flow.html += Array("<\(element)>".utf8) + flow.paragraph + Array("</\(element)>".utf8)
         }
@@ -66,8 +71,9 @@ struct HTMLWriter {
     mutating func add(_ markup: some Sequence<UInt8>) {
         if element == nil { return }
         let last: Int = flows.count - 1
-        if flows[last].isRaised != isRaised { flows[last].paragraph += (isRaised ? "<sup>" : "</sup>").utf8 }
-        flows[last].isRaised = isRaised
+        if flows[last].isRaised != look.isRaised { flows[last].paragraph += (look.isRaised ? "<sup>" : "</sup>").utf8 }
+        if flows[last].isStruck != look.isStruck { flows[last].paragraph += (look.isStruck ? "<s>" : "</s>").utf8 }
+        (flows[last].isRaised, flows[last].isStruck) = (look.isRaised, look.isStruck)
         flows[last].paragraph += markup
     }
 
@@ -75,7 +81,7 @@ struct HTMLWriter {
 
     /// Adds a text of an XML file as its font shows it.
     mutating func add(text: some Sequence<UInt8>) {
-        if let font { add(font.shown(markup: text)) } else { add(text) }
+        if let font = look.font { add(font.shown(markup: text)) } else { add(text) }
     }
 
     /// Lets the cell that has just begun cover several columns.

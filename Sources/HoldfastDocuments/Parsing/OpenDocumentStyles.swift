@@ -4,6 +4,7 @@ struct OpenDocumentStyles {
         var parent: String?
         var font: String?
         var isRaised: Bool?
+        var isStruck: Bool?
     }
 
     private var styles: [String: Style] = [:]
@@ -23,6 +24,7 @@ struct OpenDocumentStyles {
                 guard let name else { break }
                 styles[name]?.font = tag["font-name"]
                 styles[name]?.isRaised = tag["text-position"]?.starts(with: /super|[1-9]/)
+                styles[name]?.isStruck = tag["text-line-through-style"].map { $0 != "none" }
             default: break
             }
         }
@@ -33,7 +35,8 @@ struct OpenDocumentStyles {
         // Some files have circles.
         let line: [Style] = Array(
             sequence(first: name.flatMap { styles[$0] } ?? Style()) { $0.parent.flatMap { styles[$0] } }.prefix(10))
-        if let font = line.lazy.compactMap(\.font).first { writer.font = SymbolFont(named: font) }
-        if let isRaised = line.lazy.compactMap(\.isRaised).first { writer.isRaised = isRaised }
+        if let font = line.lazy.compactMap(\.font).first { writer.look.font = SymbolFont(named: font) }
+        if let isRaised = line.lazy.compactMap(\.isRaised).first { writer.look.isRaised = isRaised }
+        if let isStruck = line.lazy.compactMap(\.isStruck).first { writer.look.isStruck = isStruck }
     }
 }

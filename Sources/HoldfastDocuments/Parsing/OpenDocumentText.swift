@@ -14,7 +14,6 @@ enum OpenDocumentText {
     /// The HTML elements of those that stand around paragraphs.
     private static let elements = [
         "list-item": "li", "list-header": "li", "table": "table", "table-row": "tr", "table-cell": "td",
-        "covered-table-cell": "td",
     ]
 
     /// - Throws: ``DocumentError`` with `unreadable`.
@@ -38,20 +37,20 @@ enum OpenDocumentText {
         var writer = HTMLWriter()
         var styles: OpenDocumentStyles = OpenDocumentStyles()
         for xml in [named, content] { try styles.read(xml) }
-        var outer: [(Bool, SymbolFont?)] = []
+        var outer: [HTMLWriter.Look] = []
         var objects: Set<String> = []
         while let part = markup.next() {
             switch part {
             case .text(let text): writer.add(text: text)
             case .start(let tag) where hidden.contains(tag.name): markup.skip(tag.name)
             case .start(let tag) where styled.contains(tag.name):
-                outer.append((writer.isRaised, writer.font))
-                if tag.name != "span" { (writer.isRaised, writer.font) = (false, nil) }
+                outer.append(writer.look)
+                if tag.name != "span" { writer.look = HTMLWriter.Look() }
                 styles.apply(tag["style-name"], to: &writer)
                 begin(tag, &writer)
             case .end(let name) where styled.contains(name):
                 end(name, &writer)
-                (writer.isRaised, writer.font) = outer.popLast() ?? (false, nil)
+                writer.look = outer.popLast() ?? HTMLWriter.Look()
             case .start(let tag) where tag.name == "object":
                 guard let folder = tag["href"], objects.insert(folder).inserted else { continue }
                 writer.add(try MathML.line(try object(folder)))
@@ -67,6 +66,9 @@ enum OpenDocumentText {
         case "p": writer.beginParagraph()
         case "h": writer.beginParagraph(HTMLWriter.heading(tag["outline-level"].flatMap { Int($0) } ?? 1))
         case "s", "tab": writer.add(" ")
+        case "table-cell":
+            let spans: [Int] = ["columns", "rows"].map { tag["number-\($0)-spanned"].flatMap { Int($0) } ?? 1 }
+            writer.tag("td colspan=\(spans[0]) rowspan=\(spans[1])")
         case "line-break": writer.add("<br>")
         case let name where asides.contains(name): writer.beginAside()
         default: if let element = elements[tag.name] { writer.tag(element) }

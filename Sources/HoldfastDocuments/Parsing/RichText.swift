@@ -6,7 +6,7 @@ struct RichText {
         var isHidden = false
         /// Whether the author has hidden or deleted the text.
         var isInvisible = false
-        var isRaised: Bool = false
+        var look: HTMLWriter.Look = HTMLWriter.Look()
         var isStyles = false
         /// What hidden text says, if it matters.
         var note: Note?
@@ -189,7 +189,7 @@ struct RichText {
         if !isVisible { return }
         noted = []
         if writer.element == nil { writer.beginParagraph(group.element) }
-        writer.isRaised = group.isRaised
+        writer.look = group.look
         writer.add(markup)
     }
 
@@ -217,7 +217,8 @@ struct RichText {
             if isRow { writer.tag("/tr") }
             isRow = false
         case "v", "deleted": group.isInvisible = number != 0
-        case "super", "sub", "nosupersub": group.isRaised = word == "super" && number != 0
+        case "super", "sub", "nosupersub": group.look.isRaised = word == "super" && number != 0
+        case "strike", "striked": group.look.isStruck = number != 0
         case "uc": group.substitutes = max(0, number ?? 1)
         case "bin": place += min(rtf.count - place, max(0, number ?? 0))
         default: readFont(word, number)
@@ -253,7 +254,7 @@ struct RichText {
         case ("f", let number?): group.font = number
         case ("fcharset", let set?): fonts[group.font] = Self.encodings[set].map(Self.known)
         case ("deff", let number?): (standardFont, group.font) = (number, number)
-        case ("plain", _): (group.font, group.isInvisible, group.isRaised) = (standardFont, false, false)
+        case ("plain", _): (group.font, group.isInvisible, group.look) = (standardFont, false, HTMLWriter.Look())
         default: break
         }
     }

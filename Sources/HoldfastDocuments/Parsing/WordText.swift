@@ -133,11 +133,12 @@ struct WordText {
         case "numId":
             // The number 0 takes a paragraph out of its list. Headings can be numbered too.
             if writer.element == "p" || writer.element == "li" { writer.element = tag["val"] == "0" ? "p" : "li" }
-        case "r": (writer.isRaised, writer.font) = (false, nil)
+        case "r": writer.look = HTMLWriter.Look()
         case "rStyle":
             let style: Style = style(tag["val"] ?? "")
-            (writer.isRaised, writer.font) = (style.isRaised == true, style.font.flatMap(SymbolFont.init))
-        case "rFonts": if let name = tag["ascii"] { writer.font = SymbolFont(named: name) }
+            (writer.look.isRaised, writer.look.font) = (style.isRaised == true, style.font.flatMap(SymbolFont.init))
+        case "rFonts": if let name = tag["ascii"] { writer.look.font = SymbolFont(named: name) }
+        case "strike", "dstrike": if !["0", "false", "off"].contains(tag["val"]) { writer.look.isStruck = true }
         case "sym":
             guard let number = UInt32(tag["char"] ?? "", radix: 16) else { break }
             writer.add(tag["font"].flatMap(SymbolFont.init)?.markup(number) ?? "&#\(number);")
@@ -145,7 +146,7 @@ struct WordText {
         case "gridBefore" where tag["val"] != "0":
             writer.tag("td")
             writer.widenCell(to: Int(tag["val"] ?? "") ?? 1)
-        case "vertAlign": writer.isRaised = tag["val"] == "superscript"
+        case "vertAlign": writer.look.isRaised = tag["val"] == "superscript"
         case "tab", "ptab": writer.add(" ")
         case "br", "cr": writer.add("<br>")
         case "noBreakHyphen": writer.add("-")

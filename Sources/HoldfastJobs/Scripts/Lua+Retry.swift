@@ -16,6 +16,8 @@ extension Lua {
           call('ZADD', P .. ':scheduled:' .. queue, string.format('%.3f', NOW + pause), job)
           return 'scheduled'
         end
+        -- Python's sys.maxsize would be written with an exponent, which RQ cannot read.
+        local function fewer(left) return int(math.min(left, 1e15) - 1) end
         local function intervals(hash, name)
           local valid, list = pcall(cjson.decode, field(hash, name))
           return valid and type(list) == 'table' and list or {}
@@ -33,7 +35,7 @@ extension Lua {
           local pauses, jitter = intervals(hash, 'retry_intervals'), tonumber(field(hash, 'hf_retry_jitter')) or 0
           local pause = tonumber(pauses[math.max(#pauses - left, 0) + 1]) or 0
           pause = pause * (1 - jitter + jitter * (tonumber(rule) or 1))
-          call('HSET', hash, 'retries_left', left - 1, 'hf_completed_by', execution, 'ended_at', ISO)
+          call('HSET', hash, 'retries_left', fewer(left), 'hf_completed_by', execution, 'ended_at', ISO)
           follow('failure', queue, job, execution, true, nil, reason)
           return later(queue, job, pause, field(hash, 'enqueue_at_front_on_retry') == '1')
         end

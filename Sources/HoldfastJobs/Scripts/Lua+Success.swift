@@ -9,7 +9,8 @@ extension Lua {
             table.remove(pauses, 1)
             call('HSET', hash, 'repeat_intervals', cjson.encode(pauses))
           end
-          call('HSET', hash, 'repeats_left', left - 1, 'hf_repeats', int(span(field(hash, 'hf_repeats'), 0) + 1))
+          call('HSET', hash, 'repeats_left', fewer(left),
+            'hf_repeats', int(span(field(hash, 'hf_repeats'), 0) + 1))
           -- Each run counts its own crashes.
           call('HDEL', hash, 'hf_crashes')
           later(queue, job, pause, false)

@@ -40,7 +40,7 @@ struct Diagnostician {
     private func summary(_ place: Int, _ verdict: AdmissionRule.Verdict?, _ waits: Duration?) -> Diagnosis.Node {
         let facts = facts[place]
         var node = Diagnosis.Node(index: facts.index, server: facts.configuration.address.description)
-        node.failure = facts.failure?.message
+        node.failure = facts.isPresent ? nil : (facts.failure ?? facts.interruption)?.message
         node.version = facts.version
         node.uptime = facts.server.map { max($0.uptime, .zero) }
         node.roundTrip = facts.roundTrips.min()

@@ -55,6 +55,21 @@ import Testing
         }
     }
 
+    @Test(arguments: [("retry=Retry", Outcome.failure(reason: "no", retry: .policy)), ("repeat=Repeat", .success(nil))])
+    func pythonCanReadAJobThatRunsForEver(_ option: String, _ outcome: Outcome) async throws {
+        try await withRedis { redis in
+            _ = try await Python.newest.script(
+                redis,
+                "import sys; from rq import Retry, Repeat\n"
+                    + "Queue('q', connection=redis, serializer='json').enqueue('f', job_id='a', \(option)(sys.maxsize))"
+            )
+            _ = try await redis.complete([(try await redis.take(from: "q", lease: .seconds(60))[0], outcome)])
+            let left = try await Python.newest.script(
+                redis, "job = fetch('a'); print(job.retries_left or job.repeats_left)")
+            #expect(left == "999999999999999")
+        }
+    }
+
     /// Without dependents, the outcome takes the fast path.
     @Test func aPlainJobThatPythonCancelsWhileItRunsStaysCanceled() async throws {
         try await withRedis { redis in
