@@ -2,6 +2,7 @@ import TestWorld
 import Foundation
 import HoldfastHTTP
 import LocalHTTPServer
+import Synchronization
 import Testing
 
 @testable import HoldfastDocuments
@@ -83,6 +84,22 @@ import Testing
             ])
             #expect(vectors == [[0], [1], [2]])
             await client.close()
+        }
+    }
+
+    @Test func vectorsOfZerosAreAskedForAgain() async throws {
+        let requests = Mutex(0)
+        try await LocalHTTPServer.run { _, responder in
+            let number = requests.withLock { count in
+                defer { count += 1 }
+                return count
+            }
+            try await responder.answer(200, [], #"{"data": [{"embedding": [0, \#(number)]}]}"#)
+        } _: { server in
+            let client = HTTPClient()
+            let vectors = try await OpenAIEmbeddings(name: "m", baseURL: server.url, client: client).vectors(for: ["a"])
+            await client.close()
+            #expect(vectors == [[0, 1]])
         }
     }
 }

@@ -69,9 +69,13 @@ public struct OpenAIEmbeddings: EmbeddingModel {
                 if error.kind == .cancelled { throw DocumentError(.cancelled, "cancelled while \(name) was asked") }
                 trouble = error.description
             }
-            if let answer {
-                let status: Int = Self.status(of: answer)
-                if status == 200 { return try read(answer.body, count: texts.count) }
+            let status: Int = answer.map(Self.status) ?? 0
+            if let answer, status == 200 {
+                let vectors: [[Float]] = try read(answer.body, count: texts.count)
+                // Ollama and llama.cpp answer so under load.
+                if vectors.joined().contains(where: { $0 != 0 }) { return vectors }
+                trouble = "its vectors are all zero"
+            } else if let answer {
                 trouble = "status \(status): \((key?.redacted(answer.text) ?? answer.text).prefix(300))"
                 if TokenLimit.isReached(trouble) { return nil }
                 // Servers have no common words for too many texts. Another fault shows again with the first text.

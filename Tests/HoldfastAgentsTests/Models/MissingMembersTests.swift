@@ -3,7 +3,7 @@ import Testing
 
 @testable import HoldfastAgents
 
-/// Answers in which a server leaves out members, or sends them empty.
+/// Answers in which a server leaves out members, sends them empty, or puts them in another place.
 @Suite struct MissingMembersTests {
     private func assembled(_ fresh: some AnswerAssembler, _ events: [JSONValue]) throws -> ModelResponse {
         var assembler = fresh
@@ -65,5 +65,64 @@ import Testing
         var (decoder, assembler) = (ServerSentEventDecoder(), OpenAIStreamAssembler())
         let event = try #require(try decoder.feed("data: {\"choices\":[]}data: {\"choices\":[]}\n\n".utf8).first)
         #expect(throws: ModelError.endedEarly) { try assembler.feed(event) }
+    }
+
+    @Test(arguments: [0, 1]) func claudesTextNeedsNoBlockOfItsOwn(_ index: Int64) throws {
+        let events: [JSONValue] = [
+            ["type": "content_block_start", "index": 0, "content_block": ["type": "thinking", "thinking": "Hm."]],
+            ["type": "content_block_delta", "index": .integer(index), "delta": ["type": "text_delta", "text": "hi"]],
+            ["type": "message_delta", "delta": ["stop_reason": "end_turn"]],
+        ]
+        #expect(try assembled(AnthropicAnswer(model: "m"), events).text == "hi")
+    }
+
+    @Test(arguments: [(JSONValue.null, 1), ("done", 0)])
+    func anMCPCallWithoutOutputIsOurs(_ output: JSONValue, _ count: Int) throws {
+        let item: JSONValue = ["type": "mcp_call", "id": "m1", "name": "pay", "arguments": "{}", "output": output]
+        #expect(
+            try ResponsesAnswer(model: "m").response(JSONValue.object(["output": [item]]).bytes).calls.count == count)
+    }
+
+    @Test(arguments: [(#","parameters":{"n":1}"#, [#"{"n":1}"#]), ("", ["{}"]), (#","n":1"#, [])])
+    func aWrittenCallLosesNoArguments(_ members: String, _ arguments: [String]) {
+        let tool = AnyTool(name: "pay", description: "Pays.", parameters: .object(), effect: .pure) { _, _ in nil }
+        let written = ModelResponse(text: #"<tool_call>{"name":"pay"\#(members)}</tool_call>"#)
+        let found = WrittenCalls.found(in: written, ModelRequest(messages: [], tools: [tool]))
+        #expect(found.calls.map(\.arguments) == arguments)
+    }
+
+    @Test func aTextThatIsRepeatedCountsOnce() throws {
+        let texts: [JSONValue] = ["It is 1", "It is 12.", "It is 12."]
+        let chat: JSONValue = ["choices": .array(texts.map { ["message": ["content": $0], "finish_reason": "stop"] })]
+        #expect(try OpenAIAnswer.response(chat.bytes).text == "It is 12.")
+        let items: JSONValue = ["output": .array(texts.map { ["type": "message", "content": [["text": $0]]] })]
+        #expect(try ResponsesAnswer(model: "m").response(items.bytes).text == "It is 12.")
+    }
+
+    @Test func aCallGoesBackWithItsSignaturesAndWithoutAnEmptyTextIfThatIsRefused() throws {
+        let call: JSONValue = [
+            "id": "a", "type": "function", "thoughtSignature": "s1",
+            "function": ["name": "pay", "arguments": "{}", "thought_signature": "s2"],
+        ]
+        let answer = try OpenAIAnswer.response(
+            JSONValue.object(["choices": [["message": ["tool_calls": [call]]]]]).bytes)
+        var dialect = OpenAIDialect(baseURL: "http://h/v1")
+        let learned = (0..<2).map { _ in
+            dialect.learn(status: 400, refusal: "messages: text content blocks must be non-empty", sent: [:])
+        }
+        let request = ModelRequest(messages: answer.continued([], []))
+        let sent = OpenAIWire.body(request, model: "m", streams: false, dialect)["messages"]?[0]
+        #expect(learned == [true, false] && sent == ["role": "assistant", "tool_calls": [call]])
+    }
+
+    @Test func alternativesAreNotAskedFor() async throws {
+        let answer = #"{"choices":[{"message":{"content":"hi"},"finish_reason":"stop"}]}"#
+        try await PlayedServer.run([PlayedServer.sends(200, answer)]) { url, client, log in
+            var model = OpenAIModel(name: "m", baseURL: url, apiKey: nil, streams: false, client: client)
+            model.options = ["n": 2, "seed": 1]
+            _ = try await model.complete(ModelRequest(messages: [.user("Go.")]))
+            let sent = try JSONValue(text: log.all[0])
+            #expect(sent["seed"] == 1 && sent.object?.keys.contains("n") == false)
+        }
     }
 }

@@ -8,6 +8,8 @@ struct AnthropicAnswer: AnswerAssembler {
     private var blocks: [Int64: Block] = [:]
     /// Some gateways give an index to several blocks. These are all but the last.
     private var earlier: [Int64: [JSONValue]] = [:]
+    /// Text that a gateway has sent under the index of another kind of block.
+    private var strayText: String = ""
     private var stop: [String: JSONValue] = [:]
     private var usage: [String: JSONValue] = [:]
     private var isDone = false
@@ -17,6 +19,9 @@ struct AnthropicAnswer: AnswerAssembler {
         var members: StreamedMembers
         /// The arguments of a call arrive in pieces of JSON.
         var input = ""
+        let isText: Bool
+
+        init(_ start: [String: JSONValue]) { (members, isText) = (StreamedMembers(start), start["type"] == "text") }
 
         var json: JSONValue {
             input.isEmpty
@@ -45,7 +50,7 @@ struct AnthropicAnswer: AnswerAssembler {
             if let old = blocks[index]?.json, (old["id"]?.string ?? "").isEmpty || old["id"] != block["id"] {
                 earlier[index, default: []].append(old)
             }
-            blocks[index] = Block(members: StreamedMembers(block))
+            blocks[index] = Block(block)
         case "content_block_delta": try add(event["delta"], to: event["index"]?.integer)
         case "message_delta":
             stop.merge((event["delta"]?.object ?? [:]).filter { $0.value != .null }) { _, new in new }
@@ -60,13 +65,21 @@ struct AnthropicAnswer: AnswerAssembler {
     }
 
     private mutating func add(_ delta: JSONValue?, to index: Int64?) throws(ModelError) {
+        // Ollama sometimes leaves out the start of a text.
+        if let index, blocks[index] == nil, delta?["type"] == "text_delta" {
+            blocks[index] = Block(["type": "text"])
+        }
         // The block is taken out, so that it grows without being copied.
         guard let index, var block = blocks.removeValue(forKey: index) else {
             throw .malformedAnswer("a piece belongs to no block")
         }
         switch delta?["type"]?.string {
         case "text_delta":
-            block.members.append(delta?["text"], to: "text")
+            if block.isText {
+                block.members.append(delta?["text"], to: "text")
+            } else {
+                strayText += delta?["text"]?.string ?? ""
+            }
             fresh += delta?["text"]?.string ?? ""
         case "thinking_delta": block.members.append(delta?["thinking"], to: "thinking")
         case "signature_delta": block.members.replace("signature", with: delta?["signature"])
@@ -84,7 +97,8 @@ struct AnthropicAnswer: AnswerAssembler {
     func response() throws(ModelError) -> ModelResponse {
         guard isDone || stop["stop_reason"] != nil else { throw .endedEarly }
         let content = blocks.sorted { $0.key < $1.key }.flatMap { (earlier[$0.key] ?? []) + [$0.value.json] }
-        return try response(content, stop, usage)
+        let stray: [JSONValue] = strayText.isEmpty ? [] : [["type": "text", "text": .string(strayText)]]
+        return try response(content + stray, stop, usage)
     }
 
     func response(_ whole: [UInt8]) throws(ModelError) -> ModelResponse {

@@ -10,6 +10,12 @@ enum AnswerText {
 
     static func json(_ data: String) throws(ModelError) -> JSONValue { try json(Array(data.utf8)) }
 
+    /// The parts of an answer, without those that the next one repeats. Gateways send a text twice, or while it grows.
+    static func withoutRepeats<Part>(_ parts: [Part], text: (Part) -> String) -> [Part] {
+        let texts: [String] = parts.map(text)
+        return parts.indices.filter { $0 + 1 == parts.count || !texts[$0 + 1].hasPrefix(texts[$0]) }.map { parts[$0] }
+    }
+
     /// The message in an error body, or the beginning of the body.
     static func errorMessage(_ bytes: [UInt8]) -> String {
         let whole = try? JSONValue(bytes: bytes)

@@ -25,8 +25,11 @@ enum WrittenCalls {
                 let json = try? JSONValue(text: String(rest[..<end.lowerBound].dropFirst(opening.count))),
                 let name = json["name"]?.string, request.tools.contains(where: { $0.name == name })
             else { return response }
-            let arguments = json["arguments"]?.string ?? (json["arguments"] ?? [:]).text
-            calls.append(ToolCall(id: "call_\(calls.count)", tool: name, arguments: arguments))
+            // Other members may be arguments that the model has put beside the name.
+            guard
+                let given = json["arguments"] ?? json["parameters"] ?? (json.object?.count == 1 ? .object([:]) : .none)
+            else { return response }
+            calls.append(ToolCall(id: "call_\(calls.count)", tool: name, arguments: given.string ?? given.text))
             rest = rest[end.upperBound...].drop(while: \.isWhitespace)
         }
         var response = response

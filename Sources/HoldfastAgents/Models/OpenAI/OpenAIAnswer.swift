@@ -24,7 +24,8 @@ enum OpenAIAnswer {
         for call in messages.flatMap({ $0["tool_calls"]?.array ?? [] }) { try calls.add(whole: call) }
         let texts: [String] = messages.compactMap { text($0["content"]) }
         return try response(
-            text: texts.isEmpty ? nil : texts.filter { !$0.isEmpty }.joined(separator: "\n\n"),
+            text: texts.isEmpty
+                ? nil : AnswerText.withoutRepeats(texts.filter { !$0.isEmpty }, text: \.self).joined(separator: "\n\n"),
             refusal: messages.compactMap { $0["refusal"]?.string }.joined(), thoughts: messages.map(thoughts).joined(),
             calls, echo: messages.map(echo).reduce([:]) { $0.merging($1) { first, _ in first } }, finish: finish,
             usage: usage(root["usage"]))

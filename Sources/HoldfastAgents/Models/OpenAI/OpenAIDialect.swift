@@ -15,6 +15,8 @@ package struct OpenAIDialect: Sendable {
     private(set) var unknown: Set<String> = []
     /// DeepSeek wants thoughts in every earlier answer, although they are kept only with calls.
     private(set) var needsThoughts: Bool = false
+    /// Bedrock, Databricks and Kimi refuse an empty text beside calls. Others refuse a message without one.
+    private(set) var refusesEmptyText: Bool = false
 
     package init(baseURL: String) {
         let host = URLComponents(string: baseURL)?.host?.lowercased() ?? ""
@@ -34,6 +36,10 @@ package struct OpenAIDialect: Sendable {
         }
         if !needsThoughts, refusal.contains(/reasoning.content.*(passed back|missing)/) {
             needsThoughts = true
+            return true
+        }
+        if !refusesEmptyText, refusal.contains(/text (content|field).*(empty|blank|whitespace)/) {
+            refusesEmptyText = true
             return true
         }
         let refused = Self.optional.first { body[$0] != nil && refusal.contains($0) }

@@ -58,8 +58,9 @@ enum OpenAIWire {
         case .tool(let id, let content):
             return ["role": "tool", "tool_call_id": .string(id), "content": .string(content)]
         case .assistant(let text, let calls):
-            // Servers accept an empty text. Some refuse null.
+            // Some servers refuse null.
             var members: [String: JSONValue] = ["role": "assistant", "content": .string(text ?? "")]
+            if dialect.refusesEmptyText, (text ?? "").allSatisfy(\.isWhitespace) { members["content"] = nil }
             if !calls.isEmpty { members["tool_calls"] = .array(calls.map(call)) }
             for (name, value) in calls.first?.echo?["message"]?.object ?? [:] { members[name] = value }
             // Empty thoughts count as none.
@@ -71,9 +72,11 @@ enum OpenAIWire {
     }
 
     private static func call(_ call: ToolCall) -> JSONValue {
-        let function: JSONValue = ["name": .string(call.sentName), "arguments": .string(call.sentArguments)]
+        let function: JSONValue = (call.echo?["function"] ?? [:]).adding([
+            "name": .string(call.sentName), "arguments": .string(call.sentArguments),
+        ])
         var members: [String: JSONValue] = ["id": .string(call.id), "type": "function", "function": function]
-        members["extra_content"] = call.echo?["extra_content"]
+        for name in StreamedCalls.signatures { members[name] = call.echo?[name] }
         return .object(members)
     }
 

@@ -62,7 +62,9 @@ struct ResponsesAnswer: AnswerAssembler {
         if root["status"] == "failed" {
             throw .refused(status: 502, message: "the answer failed without a cause", attempts: 1)
         }
-        guard let items = items ?? root["output"]?.array else { throw .malformedAnswer("it has no output array") }
+        guard let items = (items ?? root["output"]?.array)?.map(Self.corrected) else {
+            throw .malformedAnswer("it has no output array")
+        }
         let usage = TokenUsage(
             input: TokenUsage.count(root["usage"]?["input_tokens"]),
             output: TokenUsage.count(root["usage"]?["output_tokens"]))
@@ -87,6 +89,17 @@ struct ResponsesAnswer: AnswerAssembler {
             finishReason: try Self.reason(root, hasCalls: hasCalls), usage: usage)
     }
 
+    /// vLLM takes a call for one of an MCP server if the model has left out `functions.`. Nobody has made that call.
+    private static func corrected(_ item: JSONValue) -> JSONValue {
+        guard item["type"] == "mcp_call", ["output", "error"].allSatisfy({ (item[$0] ?? .null) == .null }) else {
+            return item
+        }
+        return [
+            "type": "function_call", "call_id": item["id"] ?? "", "name": item["name"] ?? "",
+            "arguments": item["arguments"] ?? "",
+        ]
+    }
+
     /// Models may say the same twice, or as commentary and then as the final answer, which may also be blank.
     private static func parts(ofMessagesIn items: [JSONValue]) -> [JSONValue] {
         let messages: [JSONValue] = items.filter { $0["type"] == "message" }
@@ -96,7 +109,10 @@ struct ResponsesAnswer: AnswerAssembler {
             return message["phase"] == "final_answer" && !texts.joined().allSatisfy(\.isWhitespace)
         }
         let contents: [[JSONValue]] = (final.isEmpty ? messages : final).map { $0["content"]?.array ?? [] }
-        return zip(contents, [[]] + contents).flatMap { content, before in content == before ? [] : content }
+        return AnswerText.withoutRepeats(contents) {
+            $0.compactMap { $0["text"]?.string ?? $0["refusal"]?.string }.joined()
+        }
+        .flatMap(\.self)
     }
 
     private static func call(_ item: JSONValue) throws(ModelError) -> ToolCall? {

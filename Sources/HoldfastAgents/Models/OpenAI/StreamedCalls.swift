@@ -4,12 +4,15 @@
 /// and Gemini send each call whole, all with the index 0 or without an index; some omit the ids, repeat the name with
 /// every piece, or send the arguments as an object.
 struct StreamedCalls {
+    /// The members of a call, or of its function, in which Gemini's gateways put what must come back with it.
+    static let signatures: Set<String> = ["extra_content", "thought_signature", "thoughtSignature"]
+
     private struct Call {
         let index: Int64?
         var id = ""
         var name = ""
         var arguments = ""
-        var extraContent: JSONValue?
+        var echo: [String: JSONValue] = [:]
 
         /// Whether nothing can follow.
         var isComplete: Bool {
@@ -95,7 +98,11 @@ struct StreamedCalls {
         case .null, nil: break
         case .some(let value): calls[place].arguments = value.text
         }
-        if let extra = piece["extra_content"], extra != .null { calls[place].extraContent = extra }
+        func signed(_ part: JSONValue?) -> [String: JSONValue] {
+            (part?.object ?? [:]).filter { Self.signatures.contains($0.key) && $0.value != .null }
+        }
+        calls[place].echo.merge(signed(piece)) { _, new in new }
+        if case let inner = signed(piece["function"]), !inner.isEmpty { calls[place].echo["function"] = .object(inner) }
     }
 
     /// The calls in the order of their indices.
@@ -110,8 +117,7 @@ struct StreamedCalls {
             if call.name.isEmpty, call.arguments.isEmpty { continue }
             guard !call.name.isEmpty else { throw .malformedAnswer("tool call \(place) names no function") }
             var made = ToolCall(id: call.id, tool: call.name, arguments: call.arguments.isEmpty ? "{}" : call.arguments)
-            var members: [String: JSONValue] = [:]
-            members["extra_content"] = call.extraContent
+            var members: [String: JSONValue] = call.echo
             if complete.all.isEmpty, !echo.isEmpty { members["message"] = .object(echo) }
             if !members.isEmpty { made.echo = .object(members) }
             try complete.add(made)
