@@ -267,8 +267,9 @@ import Testing
             for id in a b; do
               "$HF" enqueue q --id $id --unique k -- false; "$HF" worker q --burst --allow-commands --quiet
             done
-            "$HF" failed requeue q --all
-            """, says: "1 requeued, 1 not, because a job with the same unique key")
+            "$HF" failed requeue q --all; "$HF" enqueue q --id c -- false
+            "$HF" worker q --burst --allow-commands --quiet; "$HF" failed requeue q a b c
+            """, says: "1 requeued, 1 not, because a job with the same unique key", "Not tried: 1 job, from c on")
     }
 
     @Test func aWaitLooksForObstaclesAtItsEnd() async throws {
@@ -340,5 +341,13 @@ import Testing
             """
             "$HF" cluster doctor --nodes "$url,unix://$PWD/a.sock,unix://$PWD/b.sock"
             """, says: "the nodes that could be read are blank")
+    }
+
+    @Test func aJobThatWaitsAgainIsNotListedAsFailed() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q f --id a; r zadd rq:failed:q 9999999999 a
+            "$HF" job list --state failed; "$HF" failed list q
+            """, says: "no such jobs", "no failed jobs")
     }
 }

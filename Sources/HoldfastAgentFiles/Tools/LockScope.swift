@@ -26,9 +26,9 @@ struct LockScope: Sendable {
                 return try await body(lease)
             }
         } catch let error as LockError {
-            if hasBegun.load(ordering: .sequentiallyConsistent) { throw ToolError.outcomeUnknown(error.description) }
+            if hasBegun.load(ordering: .sequentiallyConsistent) { throw ToolError.outcomeUnknown(error.sentence) }
             if case .invalid(let sentence) = error { throw ToolError.refused(sentence) }
-            throw Postponement.of(context, after: nil, because: error.description, runtime)
+            throw Postponement.of(context, after: nil, because: error.sentence, runtime)
         }
     }
 }

@@ -102,7 +102,7 @@ private struct TransferTool: Tool {
         } catch let error as LockError {
             // The account's name is not valid as the name of a lock.
             if case .invalid(let sentence) = error { throw ToolError.refused(sentence) }
-            throw ToolError.outcomeUnknown(error.description)
+            throw ToolError.outcomeUnknown(error.sentence)
         }
     }
 }

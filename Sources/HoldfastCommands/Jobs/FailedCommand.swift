@@ -59,7 +59,7 @@ struct FailedList: AsyncParsableCommand {
             )
         }
         try show(jobs, of: total)
-        if !jobs.isEmpty, total > offset + jobs.count {
+        if total - limit > offset {
             try output.remarkOnRest("… of \(total) jobs; see --limit and --offset")
         }
     }
@@ -135,8 +135,10 @@ struct FailedRequeue: AsyncParsableCommand {
                         "the job \(id) is not in the queue \(name); see 'holdfast job show \(id.text.shellWord)'")
                 }
             }
-            for id in ids {
-                try await administration.requeue(id)
+            for (index, id) in ids.enumerated() {
+                do throws(JobsError) { try await administration.requeue(id) } catch {
+                    throw CommandFailure(error, before: ids[(index + 1)...])
+                }
                 tally.requeued += 1
             }
             return tally

@@ -29,10 +29,8 @@ private struct Targets: ParsableArguments {
             for (index, id) in ids.enumerated() {
                 let (done, dependents): (String, JobAdministration.Dependents?)
                 do { (done, dependents) = try await body(JobAdministration(client, keys: .configured()), id) } catch {
-                    guard let error = error as? JobsError, index + 1 < ids.count else { throw error }
-                    let rest: String =
-                        "Not tried: \((ids.count - index - 1).counted("job")), from \(ids[index + 1]) on."
-                    throw CommandFailure("\(error.sentence)\n\(rest)", code: error.exitCode)
+                    guard let error = error as? JobsError else { throw error }
+                    throw CommandFailure(error, before: ids[(index + 1)...])
                 }
                 if output.json {
                     try Output.standard.jsonLine(Report(id: id.text, done: done, dependents: dependents))
@@ -141,5 +139,13 @@ struct JobDelete: AsyncParsableCommand {
         try await targets.each("deleted") {
             try await $0.delete($1, evenIfRunning: running, enqueueDependents: enqueueDependents)
         }
+    }
+}
+
+extension CommandFailure {
+    /// The failure of one job among several. It says where to go on.
+    init(_ error: JobsError, before rest: ArraySlice<JobID>) {
+        let untried: String = rest.first.map { "\nNot tried: \(rest.count.counted("job")), from \($0) on." } ?? ""
+        self.init(error.sentence + untried, code: error.exitCode)
     }
 }

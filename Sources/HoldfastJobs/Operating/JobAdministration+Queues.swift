@@ -113,6 +113,8 @@ extension JobAdministration {
         var jobs: [FailedJob] = []
         for (id, (fields, results)) in zip(ids, records) {
             guard let fields, let status = fields[0].text.flatMap(JobStatus.init(rawValue:)) else { continue }
+            // Python enqueues an id again without removing it from the registry.
+            guard status == .failed || status == .stopped else { continue }
             let result = try Queue.newest(of: id, entries: results.array ?? [])
             jobs.append(
                 FailedJob(
@@ -148,6 +150,7 @@ extension JobAdministration {
     package func requeueFailed(
         _ queue: QueueName, only isWanted: ((FailedJob) -> Bool)?
     ) async throws(JobsError) -> RequeueTally {
+        let now: WallTime = try await JobsError.wrapping { () async throws(RedisError) in try await client.time() }
         // All ids are read first, because requeued jobs can fail again and return to the registry.
         let key: RedisArgument = RedisArgument(keys.registry(.failed, of: queue))
         var (pages, ids): (OverlappingPages, [String]) = (OverlappingPages(), [])
@@ -161,14 +164,12 @@ extension JobAdministration {
             }
             ids += try await failedJobs(new).filter(isWanted).map(\.id.text)
         }
-        var (tally, rest, began): (RequeueTally, ArraySlice<String>, String) = (RequeueTally(), ids[...], "")
+        var (tally, rest): (RequeueTally, ArraySlice<String>) = (RequeueTally(), ids[...])
         try await inPieces(JobScripts.requeueFailed) {
-            rest.isEmpty ? nil : ([queue.text, began] + rest.prefix(Self.batch)).map { RedisArgument($0) }
+            rest.isEmpty ? nil : ([queue.text, RQTime.format(now)] + rest.prefix(Self.batch)).map { RedisArgument($0) }
         } read: { reply in
             rest = rest.dropFirst(Self.batch)
-            guard let parts = reply.array, parts.count == 4 else { return }
-            began = parts[0].text ?? ""
-            let counts: [Int] = parts.dropFirst().map { Int($0.integer ?? 0) }
+            guard let counts = reply.array?.map({ Int($0.integer ?? 0) }), counts.count == 3 else { return }
             tally.requeued += counts[0]
             tally.vanished += counts[1]
             if counts[2] > 0 { tally.doubled = (tally.doubled ?? 0) + counts[2] }

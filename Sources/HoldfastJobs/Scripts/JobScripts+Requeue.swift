@@ -20,19 +20,19 @@ extension JobScripts {
             return out
             """)
 
-    /// Enqueues a batch of a queue's failed jobs again, except those that have failed again since the first batch.
+    /// Enqueues a batch of a queue's failed jobs again, except those that have failed again since a time.
     ///
     /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; queue; the time of the first batch (as in a job's `ended_at`), or '' for now; the jobs.
-    /// - Returns: `{time, requeued, vanished, doubled}`: the time that was used. `vanished` counts entries without a
-    ///   record, which are removed. `doubled` counts jobs that stay because another job with their unique key is live.
+    /// - ARGV: prefix; queue; the time (as in a job's `ended_at`); the jobs.
+    /// - Returns: `{requeued, vanished, doubled}`. `vanished` counts entries without a record, which are removed.
+    ///   `doubled` counts jobs that stay because another job with their unique key is live.
     ///
     /// Without the time, two operators at once could each requeue a job that fails again immediately. An end that lies
     /// in the future was written by a Python worker whose clock is ahead.
     static let requeueFailed = RedisScript(
         name: "requeueFailed",
         Lua.prelude + Lua.lenient + Lua.push + Lua.standing + Lua.requeue + """
-            local key, began = P .. ':failed:' .. ARGV[2], ARGV[3] == '' and ISO or ARGV[3]
+            local key, began = P .. ':failed:' .. ARGV[2], ARGV[3]
             local counts = { requeued = 0, missing = 0, doubled = 0 }
             for at = 4, #ARGV do
               local job = ARGV[at]
@@ -43,6 +43,6 @@ extension JobScripts {
               if verdict == 'missing' or verdict == 'requeued' then redis.call('ZREM', key, job) end
               if counts[verdict] then counts[verdict] = counts[verdict] + 1 end
             end
-            return { began, counts.requeued, counts.missing, counts.doubled }
+            return { counts.requeued, counts.missing, counts.doubled }
             """)
 }

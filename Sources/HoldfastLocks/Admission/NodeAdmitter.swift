@@ -195,7 +195,8 @@ final class NodeAdmitter: Sendable {
         case nil where placed > 0: "it is blank: it may have forgotten leases and tokens"
         case nil: "it is blank: no lock cluster was initialised; 'holdfast cluster init' does it"
         case let own? where own.nodes == nodes.count && node.isAtItsPlace:
-            "only \(placed) of \(majority) nodes show a cluster's record: 'holdfast cluster doctor' says what to do"
+            "only \(placed) of the \(majority) needed nodes show a cluster's record: "
+                + "'holdfast cluster doctor' says what to do"
         case let other?:
             "it was initialised as node \(node.record.index ?? -1) of \(other.nodes), "
                 + "but is listed as node \(node.index) of \(nodes.count)"

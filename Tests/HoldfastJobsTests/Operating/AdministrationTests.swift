@@ -1,3 +1,5 @@
+import Foundation
+import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
 import Testing
@@ -190,12 +192,12 @@ import Testing
             #expect(try await queue.counts().failed == 0)
             try await runAll()
             #expect(try await queue.counts().failed == 1099)
-            // What has failed since the first batch is passed over, but not what Python says will fail in the future.
+            // What has failed since the beginning is passed over, but not what Python says will fail in the future.
             _ = try await redis.text("HSET", "rq:job:\(ids[1])", "ended_at", "2999-01-01T00:00:00.000000Z")
             let reply = try await redis.client.run(
                 JobScripts.requeueFailed, keys: [],
                 arguments: ["rq", "q", "2001-01-01T00:00:00.000000Z", "\(ids[0])", "\(ids[1])"])
-            #expect(reply.array?.dropFirst().map { $0.integer ?? -1 } == [1, 0, 0])
+            #expect(reply.array?.map { $0.integer ?? -1 } == [1, 0, 0])
             #expect(try await queue.waiting() == [ids[1]])
         }
     }
@@ -215,6 +217,22 @@ import Testing
             async let running: Void = worker.run()
             try #require(try await JobAdministration(redis.client).requeueFailed(queue.name).requeued == 1000)
             try await running
+        }
+    }
+
+    /// Another operator requeues the job while this one reads the list, and it fails again.
+    @Test func aJobThatFailsWhileTheListIsReadStaysFailed() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let id = try await queue.enqueue("f")
+            try await fail(id, redis, reason: "no")
+            let tally = try await JobAdministration(redis.client).requeueFailed(queue.name) { _ in
+                let now = RQTime.format(LiveRuntime().wallTime)
+                let command = ["redis-cli", "-u", redis.server.url, "HSET", "rq:job:\(id)", "ended_at", now]
+                try? Process.run(URL(filePath: "/usr/bin/env"), arguments: command).waitUntilExit()
+                return true
+            }
+            #expect(tally.requeued == 0)
         }
     }
 
