@@ -25,6 +25,12 @@ extension Parser {
             _ = try StoredCronEntry(name: "a", json: json, due: nil)
             return nil
         },
+        Parser("zone-file", bytes: [zoneFile]) { bytes in
+            guard let rules = ZoneRules(file: bytes) else { return nil }
+            let time: Int64 = 1_800_000_000
+            _ = rules.offset(at: time)
+            return rules.nextChange(after: time) ?? .max > time ? nil : "the next change is in the past"
+        },
         Parser("stack-trace", ["  | Traceback (most recent call last):\n  | A: b", "Error: a\n at b\n}\nNode.js v20"]) {
             _ = StackTrace(String(decoding: $0, as: UTF8.self)).reason
             return nil
@@ -37,6 +43,13 @@ extension Parser {
             return changes(command, RemoteCommand(command.encoded))
         },
     ]
+
+    /// Two parts with one offset each, and a yearly rule.
+    private static var zoneFile: [UInt8] {
+        var part = Array("TZif2".utf8) + [UInt8](repeating: 0, count: 31)
+        part += [0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 14, 16, 0, 0, 0]
+        return part + part + Array("\nCET-1CEST,M3.5.0,M10.5.0/3\n".utf8)
+    }
 
     private static let job: [[UInt8]] = [
         "status=finished", "origin=q", #"data=["f", null, [], {}]"#, "created_at=2026-01-01T00:00:00.000000Z",
