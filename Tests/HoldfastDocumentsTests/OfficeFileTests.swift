@@ -220,15 +220,17 @@ import Testing
             (
                 "word/styles.xml",
                 #"<s><w:style w:styleId="G"><w:rFonts w:ascii="Symbol"/></w:style>"#
-                    + #"<w:style w:styleId="U"><w:vertAlign w:val="superscript"/></w:style></s>"#
+                    + #"<w:style w:styleId="U"><w:vertAlign w:val="superscript"/></w:style>"#
+                    + #"<w:style w:styleId="Old"><w:strike/></w:style></s>"#
             ),
             (
                 "word/document.xml",
                 #"<w:document><w:p><w:r><w:t>10</w:t></w:r><w:r><w:rStyle w:val="U"/><w:t>6</w:t></w:r>"#
-                    + #"<w:r><w:rStyle w:val="G"/><w:t> m</w:t></w:r><w:r><w:t>g</w:t></w:r></w:p></w:document>"#
+                    + #"<w:r><w:rStyle w:val="G"/><w:t> m</w:t></w:r><w:r><w:t>g</w:t></w:r></w:p>"#
+                    + #"<w:p><w:pStyle w:val="Old"/><w:r><w:t>Void</w:t></w:r></w:p></w:document>"#
             ),
         ])
-        #expect(try await texts(word) == ["10^6 μg"])
+        #expect(try await texts(word) == ["10^6 μg", "~~Void~~"])
         let open = """
             <style:style style:name="G"><style:text-properties style:font-name="Symbol"/></style:style>
             <style:style style:name="P" style:parent-style-name="G"/><style:style style:name="Bold"></style:style>
@@ -257,10 +259,26 @@ import Testing
             """
         for file in [
             Array("<html><p><del>3</del><s>0</s><ins>14</ins> days<s></s></p></html>".utf8),
+            Array("<html><del><s>30</s></del>14 days</html>".utf8),
+            Array("<html><span style='text-decoration: line-through'><span>3</span>0</span>14 days</html>".utf8),
             Array(#"{\rtf1 {\strike 30}14 days\par}"#.utf8), openDocument(open),
             SampleFiles.archive([("word/document.xml", "<w:document>\(word)</w:document>")]),
         ] {
             #expect(try await texts(file) == ["~~30~~14 days"])
         }
+    }
+
+    @Test(arguments: [
+        ("<del><p>a</p><ul><li>b </ul></del><p>c", ["~~a~~", "- ~~b~~", "c"]),
+        ("10<span style='vertical-align: super'>6</span> 7", ["10^6 7"]),
+        ("Add <m:math><m:mn>1</m:mn><m:mn>2</m:mn></m:math> cup", ["Add", "cup"]),
+    ])
+    func pagesGetNoNumbersThatTheyDoNotShow(_ page: String, _ expected: [String]) async throws {
+        #expect(try await texts(Array("<html>\(page)</html>".utf8)) == expected)
+    }
+
+    @Test func aLongParagraphIsCutBetweenWords() async throws {
+        let parts = try await texts(Array("<html>\(String(repeating: "valves ", count: 12_000))</html>".utf8))
+        #expect(parts.count > 1 && Set(parts.flatMap { $0.split(separator: " ") }) == ["valves"])
     }
 }

@@ -42,6 +42,7 @@ struct HTMLReader: BlockReader {
     /// The hidden element that the reader is in, and how deep.
     private var hiddenBy: (name: String, depth: Int)?
     private var isCell = false
+    private var struck: StruckText = StruckText()
     /// The font of the text from a place on, if it has characters of its own. Mails from Outlook have such parts.
     private var symbols: (font: SymbolFont, start: Int)?
     /// The open tables, the innermost last.
@@ -116,6 +117,7 @@ struct HTMLReader: BlockReader {
         state = .text
         if hiddenBy != nil || isReading { return }
         let name = String(decoding: buffer, as: UTF8.self)
+        struck.mark(&text)
         if let text = HTMLEntity.text(name) {
             markExponent(before: text.utf8.first ?? 0)
             self.text += text.utf8
@@ -130,10 +132,13 @@ struct HTMLReader: BlockReader {
         let isSpace = byte == 0x20 || (0x09...0x0D).contains(byte)
         if isSpace, preformatted == 0 {
             if let last = text.last, last != 0x20, last != 0x0A { text.append(0x20) }
-            return
+        } else {
+            if !isSpace { struck.mark(&text) }
+            text.append(byte)
         }
-        text.append(byte)
-        if text.count > Self.longestParagraph, isSpace || byte < 0x80 { endBlock(into: &blocks, keepingLevel: true) }
+        if text.count > (isSpace ? 1 : 2) * Self.longestParagraph, byte < 0x80 {
+            endBlock(into: &blocks, keepingLevel: true)
+        }
     }
 
     /// 10⁶ is not 106, but 1ˢᵗ is 1st.
@@ -144,6 +149,7 @@ struct HTMLReader: BlockReader {
 
     private mutating func endBlock(into blocks: inout [Block], keepingLevel: Bool = false) {
         endSymbols()
+        struck.close(&self.text)
         let text = String(decoding: self.text, as: UTF8.self).trimmed
         self.text.removeAll(keepingCapacity: true)
         let isItem = isCell || text.hasPrefix("- ")
@@ -162,10 +168,11 @@ struct HTMLReader: BlockReader {
         let isEnd = buffer.first == UInt8(ascii: "/")
         let isWhole = !isEnd && buffer.last == UInt8(ascii: "/")
         // With hyphens: <style-guide> is no <style>.
-        let letters = buffer.dropFirst(isEnd ? 1 : 0).prefix { $0.isASCIIWord || $0 == UInt8(ascii: "-") }
-        let name = String(decoding: letters, as: UTF8.self).lowercased()
+        let letters = buffer.dropFirst(isEnd ? 1 : 0).prefix { $0.isASCIIWord || "-:".utf8.contains($0) }
+        let local: ArraySlice<UInt8> = letters.split(separator: UInt8(ascii: ":")).last ?? []
+        let name = String(decoding: local, as: UTF8.self).lowercased()
         // Word writes <o:p> into every paragraph and cell. Such elements of other languages mean nothing here.
-        if buffer.dropFirst(letters.count + (isEnd ? 1 : 0)).first == UInt8(ascii: ":") { return }
+        if local.count < letters.count, !Self.hidden.contains(name) { return }
         if let hidden = hiddenBy {
             if name == hidden.name {
                 let depth = hidden.depth + (isEnd ? -1 : isWhole ? 0 : 1)
@@ -174,23 +181,13 @@ struct HTMLReader: BlockReader {
             if !isEnd, !isWhole, Self.raw.contains(name) { (state, buffer) = (.raw(name), []) }
             return
         }
-        if isEnd || !Self.inline.contains(name) {
-            endSymbols()
-        } else if name == "span" || name == "font" {
-            beginFont()
-        }
+        if isEnd || !Self.inline.contains(name) { endSymbols() }
         if name == "rt" || name == "rp" {
             isReading = !isEnd && !isWhole
         } else if name == "ruby" || name == "rb" || !Self.inline.contains(name) {
             isReading = false
         }
-        if ["del", "s", "strike"].contains(name), !isWhole { markStruck() }
-        if name == "sup" { mayBeExponent = !isEnd && (0x30...0x39).contains(text.last ?? 0) }
-        // The mark of a footnote is no part of the word before it. A short word may be a unit, as in km².
-        if !isEnd, name == "a" && buffer.contains("noteref".utf8) || name == "sup" && !mayBeExponent && endsWithLongWord
-        {
-            add(0x20, into: &blocks)
-        }
+        if Self.inline.contains(name), !isWhole { readLook(name, isEnd: isEnd, into: &blocks) }
         if Self.inline.contains(name) || name.isEmpty { return }
         // Chapters of e-books are XML, where `<script src="…"/>` is a whole element without an end tag.
         if isWhole, Self.raw.contains(name) || Self.open.contains(name) { return }
@@ -206,14 +203,27 @@ struct HTMLReader: BlockReader {
         readElement(name, isEnd: isEnd, into: &blocks)
     }
 
-    /// As in Markdown. A price that is struck out must neither count nor join the one beside it.
-    private mutating func markStruck() {
-        endSymbols()
-        if text.suffix(2).elementsEqual("~~".utf8) { text.removeLast(2) } else { text += "~~".utf8 }
+    /// Follows what an element within a line says about its text. Editors write much of that as styles.
+    private mutating func readLook(_ name: String, isEnd: Bool, into blocks: inout [Block]) {
+        let strikes: Bool = ["del", "s", "strike"].contains(name)
+        if isEnd {
+            if strikes || name == "span" { struck.end() }
+            if name == "sup" || name == "span" { mayBeExponent = false }
+            return
+        }
+        let tag: [UInt8] = buffer.map { $0.isASCIILetter ? $0 | 0x20 : $0 }
+        let style: [UInt8] = name == "span" ? tag.filter { $0 != 0x20 } : []
+        if strikes || name == "span" { struck.begin(strikes: strikes || style.contains("line-through".utf8)) }
+        let isRaised: Bool = name == "sup" || style.contains("vertical-align:super".utf8)
+        if isRaised { mayBeExponent = (0x30...0x39).contains(text.last ?? 0) }
+        // The mark of a footnote is no part of the word before it. A short word may be a unit, as in km².
+        if name == "a" && tag.contains("noteref".utf8) || isRaised && !mayBeExponent && endsWithLongWord {
+            add(0x20, into: &blocks)
+        }
+        if name == "span" || name == "font" { beginFont(tag) }
     }
 
-    private mutating func beginFont() {
-        let tag: [UInt8] = buffer.map { $0.isASCIILetter ? $0 | 0x20 : $0 }
+    private mutating func beginFont(_ tag: [UInt8]) {
         guard symbols != nil || tag.contains("symbol".utf8) || tag.contains("wingdings".utf8),
             let name = String(decoding: tag, as: UTF8.self)
                 .firstMatch(of: /[^-](?:face|font-family)\s*[=:]\s*(?:["']|&quot;)?([\w ]+)/)?.1
@@ -238,7 +248,8 @@ struct HTMLReader: BlockReader {
             while text.last == 0x20 { text.removeLast() }
             text.append(0x0A)
         case "td", "th":
-            // The cells of a row stay together. A paragraph within a cell ends the row.
+            struck.close(&text)
+            // The cells of a row stay together.
             let skipped: Int = isEnd || tables.isEmpty ? 0 : tables[tables.count - 1].beginCell(buffer)
             for _ in 0..<skipped + (!isEnd && isCell ? 1 : 0) {
                 while text.last == 0x20 { text.removeLast() }

@@ -19,6 +19,8 @@ struct HTMLWriter {
     private var flows = [Flow()]
     /// How the next text looks, where that changes its meaning.
     var look: Look = Look()
+    /// What the style of the open paragraph says about that.
+    var paragraphLook: Look = Look()
 
     /// Everything that is written. Closes what is still open.
     var html: [UInt8] {

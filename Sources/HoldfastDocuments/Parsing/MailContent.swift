@@ -21,6 +21,8 @@ struct MailContent {
             // Beside new text, a short paragraph such as "2" may be new although its words are known.
             form.blocks.removeAll { block in
                 let words: [Substring] = Self.words(block)
+                // Plain text does not show what is struck out.
+                if block.text.contains("~~") { return false }
                 return isRepetition || words.count >= 8 && known.isSuperset(of: words)
             }
         }

@@ -7,7 +7,13 @@ struct WordText {
         var isContents = false
         var font: String?
         var isRaised: Bool?
+        var isStruck: Bool?
         var base: String?
+
+        func apply(to look: inout HTMLWriter.Look) {
+            if let font { look.font = SymbolFont(named: font) }
+            (look.isRaised, look.isStruck) = (isRaised ?? look.isRaised, isStruck ?? look.isStruck)
+        }
     }
 
     /// Old versions of the text, and what is there for programs that do not know a newer element.
@@ -74,6 +80,7 @@ struct WordText {
                 case "numPr": style.isItem = true
                 case "rFonts": style.font = tag["ascii"]
                 case "vertAlign": style.isRaised = value == "superscript"
+                case "strike", "dstrike": style.isStruck = style.isStruck == true || Self.isOn(tag)
                 case "basedOn": style.base = value
                 default: break
                 }
@@ -92,10 +99,13 @@ struct WordText {
             style.level = style.level ?? base.level
             style.isItem = style.isItem || base.isItem
             (style.font, style.isRaised) = (style.font ?? base.font, style.isRaised ?? base.isRaised)
+            style.isStruck = style.isStruck ?? base.isStruck
             style.base = base.base
         }
         return style
     }
+
+    private static func isOn(_ tag: XMLMarkup.Tag) -> Bool { !["0", "false", "off"].contains(tag["val"]) }
 
     /// Levels count from 0; 9 is body text.
     private static func level(_ value: String) -> Int? { Int(value).flatMap { $0 < 9 ? $0 + 1 : nil } }
@@ -124,21 +134,23 @@ struct WordText {
 
     private func begin(_ tag: XMLMarkup.Tag, _ writer: inout HTMLWriter) {
         switch tag.name {
-        case "p": writer.beginParagraph()
+        case "p":
+            writer.beginParagraph()
+            writer.paragraphLook = HTMLWriter.Look()
         case "pStyle":
             let style = style(tag["val"] ?? "")
+            style.apply(to: &writer.paragraphLook)
             writer.element = style.isContents ? nil : style.level.map(HTMLWriter.heading) ?? (style.isItem ? "li" : "p")
         case "outlineLvl":
             if let level = Self.level(tag["val"] ?? "") { writer.element = HTMLWriter.heading(level) }
         case "numId":
             // The number 0 takes a paragraph out of its list. Headings can be numbered too.
             if writer.element == "p" || writer.element == "li" { writer.element = tag["val"] == "0" ? "p" : "li" }
-        case "r": writer.look = HTMLWriter.Look()
-        case "rStyle":
-            let style: Style = style(tag["val"] ?? "")
-            (writer.look.isRaised, writer.look.font) = (style.isRaised == true, style.font.flatMap(SymbolFont.init))
+        case "r": writer.look = writer.paragraphLook
+        case "rStyle": style(tag["val"] ?? "").apply(to: &writer.look)
         case "rFonts": if let name = tag["ascii"] { writer.look.font = SymbolFont(named: name) }
-        case "strike", "dstrike": if !["0", "false", "off"].contains(tag["val"]) { writer.look.isStruck = true }
+        case "strike": writer.look.isStruck = Self.isOn(tag)
+        case "dstrike": if Self.isOn(tag) { writer.look.isStruck = true }
         case "sym":
             guard let number = UInt32(tag["char"] ?? "", radix: 16) else { break }
             writer.add(tag["font"].flatMap(SymbolFont.init)?.markup(number) ?? "&#\(number);")
