@@ -75,14 +75,14 @@ import Testing
 
     @Test func repeatedIndicesKeepTheOrder() async throws {
         try await LocalHTTPServer.run { _, responder in
-            let items = (0..<3).map { #"{"index": \#($0 % 2), "embedding": [\#($0)]}"# }
+            let items = (0..<3).map { #"{"index": \#($0 % 2), "embedding": [\#($0 + 1)]}"# }
             try await responder.answer(200, [], #"{"data": [\#(items.joined(separator: ","))]}"#)
         } _: { server in
             let client = HTTPClient()
             let vectors = try await OpenAIEmbeddings(name: "m", baseURL: server.url, client: client).vectors(for: [
                 "a", "b", "c",
             ])
-            #expect(vectors == [[0], [1], [2]])
+            #expect(vectors == [[1], [2], [3]])
             await client.close()
         }
     }
@@ -94,12 +94,14 @@ import Testing
                 defer { count += 1 }
                 return count
             }
-            try await responder.answer(200, [], #"{"data": [{"embedding": [0, \#(number)]}]}"#)
+            try await responder.answer(200, [], #"{"data": [{"embedding": [1, 0]}, {"embedding": [0, \#(number)]}]}"#)
         } _: { server in
             let client = HTTPClient()
-            let vectors = try await OpenAIEmbeddings(name: "m", baseURL: server.url, client: client).vectors(for: ["a"])
+            let vectors = try await OpenAIEmbeddings(name: "m", baseURL: server.url, client: client).vectors(for: [
+                "a", "b",
+            ])
             await client.close()
-            #expect(vectors == [[0, 1]])
+            #expect(vectors == [[1, 0], [0, 1]])
         }
     }
 }

@@ -73,8 +73,8 @@ public struct OpenAIEmbeddings: EmbeddingModel {
             if let answer, status == 200 {
                 let vectors: [[Float]] = try read(answer.body, count: texts.count)
                 // Ollama and llama.cpp answer so under load.
-                if vectors.joined().contains(where: { $0 != 0 }) { return vectors }
-                trouble = "its vectors are all zero"
+                if vectors.allSatisfy({ $0.contains { $0 != 0 } }) { return vectors }
+                trouble = "it sends vectors that are empty or all zero"
             } else if let answer {
                 trouble = "status \(status): \((key?.redacted(answer.text) ?? answer.text).prefix(300))"
                 if TokenLimit.isReached(trouble) { return nil }
@@ -84,6 +84,8 @@ public struct OpenAIEmbeddings: EmbeddingModel {
                 if !passes { throw DocumentError(.service, "the embedding model \(name) answered \(trouble)") }
             }
             if attempt == Self.attempts {
+                // LM Studio fails so with too many texts.
+                if texts.count > 1, status == 500 { return nil }
                 throw DocumentError(.service, "the embedding model \(name) gives no answer: \(trouble)")
             }
             let asked = answer.flatMap {
@@ -114,9 +116,10 @@ public struct OpenAIEmbeddings: EmbeddingModel {
         // LiteLLM keeps the order but repeats indices when a part of the answer comes from its cache.
         let isNumbered: Bool = Set(answer.data.map { $0.index ?? 0 }).count == answer.data.count
         let vectors = (isNumbered ? answer.data.sorted { $0.index ?? 0 < $1.index ?? 0 } : answer.data).map(\.embedding)
-        guard vectors.count == count, let length = vectors.first?.count, length > 0,
-            vectors.allSatisfy({ $0.count == length })
-        else {
+        guard Set(vectors.map(\.count)).count <= 1 else {
+            throw DocumentError(.service, "the embedding model \(name) answered vectors of different lengths")
+        }
+        guard vectors.count == count else {
             throw DocumentError(
                 .service, "the embedding model \(name) answered \(vectors.count) vectors for \(count) texts")
         }
