@@ -348,6 +348,18 @@ import Testing
             """
             "$HF" enqueue q f --id a; r zadd rq:failed:q 9999999999 a
             "$HF" job list --state failed; "$HF" failed list q
-            """, says: "no such jobs", "no failed jobs")
+            "$HF" enqueue q f --id real; r hset rq:job:real status failed; r zadd rq:failed:q 9999999998 real
+            echo one:; "$HF" failed list q --limit 1; "$HF" failed requeue q --all
+            echo "left: $(redis-cli -u "$url" zcard rq:failed:q)"
+            """, says: "no such jobs", "no failed jobs", "one:", "real", "1 requeued", "left: 0")
+    }
+
+    /// The end of its last run has overwritten the status.
+    @Test func aJobThatHasScheduledItselfAgainIsListed() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q f --id poll --at 2099-01-01T00:00Z >/dev/null; r hset rq:job:poll status finished
+            "$HF" job list --state scheduled; "$HF" job show poll
+            """, says: "poll", "2099", "2099")
     }
 }

@@ -59,7 +59,7 @@ struct FailedList: AsyncParsableCommand {
             )
         }
         try show(jobs, of: total)
-        if total - limit > offset {
+        if jobs.count == limit, total - limit > offset {
             try output.remarkOnRest("… of \(total) jobs; see --limit and --offset")
         }
     }

@@ -56,8 +56,7 @@ extension JobAdministration {
                     guard wanted.isEmpty || wanted.contains(job.queue) else { continue }
                     // Python enqueues an id again without removing it from the registries of ended jobs.
                     let state: JobStatus = job.status == .stopped ? .failed : job.status
-                    guard states.contains(state) || states.contains(job.status) || !Self.listedStates.contains(state)
-                    else { continue }
+                    guard !source.state.isFinal || state == source.state || job.status == source.state else { continue }
                     guard age == .zero || (job.since.map { $0.microseconds <= latest } ?? true) else { continue }
                     if listed.insert(job.id).inserted { jobs.append(job) }
                 }

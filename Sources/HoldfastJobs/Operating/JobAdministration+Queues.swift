@@ -85,20 +85,33 @@ extension JobAdministration {
     }
 
     /// The failed jobs of a queue, newest first: at most `limit` (up to 10000), after the first `offset`. Jobs whose
-    /// records have expired are left out. RQ's registry is ordered by expiry, so a job with a shorter `failure_ttl` is
+    /// records have expired do not count. RQ's registry is ordered by expiry, so a job with a shorter `failure_ttl` is
     /// on a later page.
     ///
     /// - Throws: ``JobsError`` with `redis`, or `unreadable` for a result that is not RQ's.
     public func failed(
         _ queue: QueueName, limit: Int = 100, offset: Int = 0
     ) async throws(JobsError) -> [FailedJob] {
-        let first = min(max(0, offset), Int.max - 10_000)
-        let last = first + min(max(1, limit), 10_000) - 1
-        let reply = try await send(
-            RedisCommand(
-                "ZREVRANGE", RedisArgument(keys.registry(.failed, of: queue)), RedisArgument(first),
-                RedisArgument(last)))
-        return try await failedJobs((reply.array ?? []).compactMap(\.text))
+        let (key, limit): (RedisArgument, Int) = (
+            RedisArgument(keys.registry(.failed, of: queue)), min(max(1, limit), 10_000)
+        )
+        var pages: OverlappingPages = OverlappingPages(step: 250)
+        var (skipped, ids): (Int, [String]) = (0, [])
+        while ids.count < limit, let range = pages.range {
+            let page: RedisReply = try await send(
+                RedisCommand("ZREVRANGE", key, RedisArgument(range.lowerBound), RedisArgument(range.upperBound)))
+            let new: [JobID] = pages.unseen(in: (page.array ?? []).map { $0.text ?? "" }, id: \.self)
+                .filter(JobID.mayExist).map { JobID(unchecked: $0) }
+            if new.isEmpty { continue }
+            let records = try await JobsError.wrapping { () async throws(RedisError) in
+                try await client.fields(["status"], of: new, keys)
+            }
+            // Python enqueues an id again without removing it from the registry.
+            for (id, fields) in zip(new, records) where ["failed", "stopped"].contains(fields?[0].text) {
+                if skipped < offset { skipped += 1 } else { ids.append(id.text) }
+            }
+        }
+        return try await failedJobs(Array(ids.prefix(limit)))
             .sorted { $0.endedAt?.microseconds ?? 0 > $1.endedAt?.microseconds ?? 0 }
     }
 
@@ -113,8 +126,6 @@ extension JobAdministration {
         var jobs: [FailedJob] = []
         for (id, (fields, results)) in zip(ids, records) {
             guard let fields, let status = fields[0].text.flatMap(JobStatus.init(rawValue:)) else { continue }
-            // Python enqueues an id again without removing it from the registry.
-            guard status == .failed || status == .stopped else { continue }
             let result = try Queue.newest(of: id, entries: results.array ?? [])
             jobs.append(
                 FailedJob(

@@ -43,7 +43,8 @@ extension JobAdministration {
             position = found.integer.map { Int($0) }
         }
         var due: WallTime?
-        if job.status == .scheduled {
+        // The end of a run overwrites the status of a job that has scheduled its own id again.
+        if [.scheduled, .finished, .failed].contains(job.status) {
             let scheduled = RedisArgument(keys.registry(.scheduled, of: job.queue))
             due = ScheduledJob.time(score: try await send(RedisCommand("ZSCORE", scheduled, RedisArgument(id.text))))
         }

@@ -40,7 +40,8 @@ extension JobScripts {
               local ended = field(hash, 'ended_at')
               local verdict = redis.call('HEXISTS', hash, 'data') == 0 and 'missing'
                 or (ended <= began or ended > ISO) and requeue(job, false)
-              if verdict == 'missing' or verdict == 'requeued' then redis.call('ZREM', key, job) end
+              -- Python enqueues an id again without removing it from the registry.
+              if verdict and verdict ~= 'doubled' then redis.call('ZREM', key, job) end
               if counts[verdict] then counts[verdict] = counts[verdict] + 1 end
             end
             return { counts.requeued, counts.missing, counts.doubled }
