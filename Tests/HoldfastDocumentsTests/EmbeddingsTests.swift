@@ -104,4 +104,18 @@ import Testing
             #expect(vectors == [[1, 0], [0, 1]])
         }
     }
+
+    @Test(arguments: [200, 500]) func aServerThatManagesOneTextGetsOneAtATime(_ status: Int) async throws {
+        try await LocalHTTPServer.run { request, responder in
+            let isMany = request.text.contains(#""e","a""#)
+            if isMany { return try await responder.answer(status, [], #"{"data": [{"embedding": [1, 1]}]}"#) }
+            try await answerEmbeddings(request, responder)
+        } _: { server in
+            let client = HTTPClient()
+            let model = OpenAIEmbeddings(name: "m", baseURL: server.url, client: client)
+            let vectors = try await model.vectors(for: ["e", "a"])
+            await client.close()
+            #expect(vectors == [[1, 1], [0, 1]])
+        }
+    }
 }

@@ -71,7 +71,13 @@ public struct OpenAIEmbeddings: EmbeddingModel {
             }
             let status: Int = answer.map(Self.status) ?? 0
             if let answer, status == 200 {
-                let vectors: [[Float]] = try read(answer.body, count: texts.count)
+                let vectors: [[Float]] = try read(answer.body)
+                if vectors.count != texts.count {
+                    // Some servers make one vector of all texts.
+                    if texts.count > 1 { return nil }
+                    throw DocumentError(
+                        .service, "the embedding model \(name) answered \(vectors.count) vectors for one text")
+                }
                 // Ollama and llama.cpp answer so under load.
                 if vectors.allSatisfy({ $0.contains { $0 != 0 } }) { return vectors }
                 trouble = "it sends vectors that are empty or all zero"
@@ -106,7 +112,7 @@ public struct OpenAIEmbeddings: EmbeddingModel {
         return ReportedError((try? JSONValue(bytes: answer.body))?["error"])?.status ?? 200
     }
 
-    private func read(_ body: [UInt8], count: Int) throws(DocumentError) -> [[Float]] {
+    private func read(_ body: [UInt8]) throws(DocumentError) -> [[Float]] {
         let answer: Answer
         do { answer = try JSONDecoder().decode(Answer.self, from: Data(body)) } catch {
             let text = String(decoding: body.prefix(300), as: UTF8.self)
@@ -118,10 +124,6 @@ public struct OpenAIEmbeddings: EmbeddingModel {
         let vectors = (isNumbered ? answer.data.sorted { $0.index ?? 0 < $1.index ?? 0 } : answer.data).map(\.embedding)
         guard Set(vectors.map(\.count)).count <= 1 else {
             throw DocumentError(.service, "the embedding model \(name) answered vectors of different lengths")
-        }
-        guard vectors.count == count else {
-            throw DocumentError(
-                .service, "the embedding model \(name) answered \(vectors.count) vectors for \(count) texts")
         }
         return vectors
     }

@@ -125,4 +125,22 @@ import Testing
             #expect(sent["seed"] == 1 && sent.object?.keys.contains("n") == false)
         }
     }
+
+    @Test func tokensCountWhereverTheyAreReported() throws {
+        let kimi: JSONValue = ["choices": [["finish_reason": "stop", "usage": ["prompt_tokens": 9]]]]
+        #expect(try assembled(OpenAIStreamAssembler(), [kimi]).usage.input == 9)
+        let events: [JSONValue] = [
+            ["type": "message_start", "message": ["usage": ["input_tokens": 9]]],
+            [
+                "type": "message_delta", "delta": ["stop_reason": "end_turn"],
+                "usage": ["input_tokens": 0, "output_tokens": 2],
+            ],
+        ]
+        #expect(try assembled(AnthropicAnswer(model: "m"), events).usage == TokenUsage(input: 9, output: 2))
+    }
+
+    @Test func aCutCountsWithoutItsStatus() throws {
+        let answer: JSONValue = ["output": [], "incomplete_details": ["reason": "max_output_tokens"]]
+        #expect(try ResponsesAnswer(model: "m").response(answer.bytes).finishReason == .length)
+    }
 }

@@ -89,9 +89,11 @@ struct AnthropicAnswer: AnswerAssembler {
         blocks[index] = block
     }
 
-    /// The counts of an event are totals.
+    /// The counts of an event are totals. Gateways repeat those of the input as zeros.
     private mutating func count(_ counts: JSONValue?) {
-        usage.merge((counts?.object ?? [:]).filter { $0.value != .null }) { _, new in new }
+        let given: [String: JSONValue] = (counts?.object ?? [:]).filter { $0.value != .null }
+        let hasInput: Bool = given.contains { $0.key.hasSuffix("input_tokens") && $0.value != 0 }
+        usage.merge(given.filter { hasInput || $0.value != 0 }) { _, new in new }
     }
 
     func response() throws(ModelError) -> ModelResponse {

@@ -30,7 +30,10 @@ struct OpenAIStreamAssembler: AnswerAssembler {
             try ReportedError.check(error)
         }
         if root["object"] == "error" { try ReportedError.check(root) }
-        if let counts = root["usage"], counts != .null { usage = OpenAIAnswer.usage(counts) }
+        // Kimi counts within the choice.
+        if let counts = [root["usage"], root["choices"]?[0]?["usage"]].first(where: { $0?.object != nil }) {
+            usage = OpenAIAnswer.usage(counts)
+        }
         // The last event before [DONE] has the token usage and no choice.
         for choice in root["choices"]?.array ?? [] { try add(choice) }
         return false

@@ -129,11 +129,11 @@ struct ResponsesAnswer: AnswerAssembler {
         _ root: JSONValue, hasCalls: Bool
     ) throws(ModelError) -> ModelResponse.FinishReason {
         let status = root["status"]?.string ?? "completed"
-        if status == "completed" { return hasCalls ? .toolCalls : .stop }
         let reason = root["incomplete_details"]?["reason"]?.string ?? status
         switch reason {
         case "max_output_tokens": return .length
         case "content_filter": return .contentFilter
+        case _ where status == "completed": return hasCalls ? .toolCalls : .stop
         default: throw .malformedAnswer("the model stopped before the end of its answer (\(reason))")
         }
     }
