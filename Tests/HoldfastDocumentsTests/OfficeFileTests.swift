@@ -270,6 +270,9 @@ import Testing
 
     @Test(arguments: [
         ("<del><p>a</p><ul><li>b </ul></del><p>c", ["~~a~~", "- ~~b~~", "c"]),
+        ("<table><tr><td><s>30<td>14</table><p><del><span>a</del> b", ["~~30~~ | 14", "~~a~~ b"]),
+        ("<span style='text-decoration:underline;text-line-through:none'>14</span>", ["14"]),
+        ("<s>a</s> <font face=Wingdings>&agrave;</font> b <s><font face=Wingdings>ü</font></s>", ["~~a~~ → b ~~✓~~"]),
         ("10<span style='vertical-align: super'>6</span> 7", ["10^6 7"]),
         ("Add <m:math><m:mn>1</m:mn><m:mn>2</m:mn></m:math> cup", ["Add", "cup"]),
     ])

@@ -72,4 +72,10 @@ import Testing
     @Test(arguments: ["-", "\u{AD}", "\u{2010}"]) func wordsThatALineEndDividesAreWholeToo(hyphen: String) {
         #expect(SearchText.indexed("Energie\(hyphen)\n  verbrauch").hasSuffix(" Energieverbrauch"))
     }
+
+    @Test func eachPartOfAStruckTextIsMarked() {
+        let parts = split([Block(text: "~~" + String(repeating: "void ", count: 40) + "void~~ valid")]).map(\.text)
+        #expect(parts.count > 2 && parts.dropLast().allSatisfy { $0.hasPrefix("~~void") && $0.hasSuffix("void~~") })
+        #expect(parts.last?.hasPrefix("~~") == true && parts.last?.hasSuffix("~~ valid") == true)
+    }
 }

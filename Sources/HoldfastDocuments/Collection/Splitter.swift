@@ -52,19 +52,28 @@ struct Splitter: Sendable {
         if let part = open, part.page != block.page || part.text.utf8.count + rest.utf8.count + 2 > size {
             close(into: &parts)
         }
+        // Each part of a text that is struck out needs its own marks.
+        let hasPairs: Bool = rest.utf8.count > size && Self.strikeMarks(in: rest).isMultiple(of: 2)
+        var opening: String = ""
         while rest.utf8.count > size {
             let end = Self.cut(rest, at: size)
-            open = part(rest[..<end], of: block)
+            let piece: String = opening + rest[..<end].trimmed
+            opening = hasPairs && !Self.strikeMarks(in: piece[...]).isMultiple(of: 2) ? "~~" : ""
+            open = part((piece + opening)[...], of: block)
             close(into: &parts)
             rest = rest[end...]
         }
         if rest.allSatisfy(\.isWhitespace) { return }
         if open == nil {
-            open = part(rest, of: block)
+            open = part((opening + rest.trimmed)[...], of: block)
         } else {
             open?.text += (endsWithItem && block.isItem ? "\n" : "\n\n") + rest.trimmed
         }
         endsWithItem = block.isItem
+    }
+
+    private static func strikeMarks(in text: Substring) -> Int {
+        text.utf8.split { $0 != UInt8(ascii: "~") }.count { $0.count == 2 }
     }
 
     private func part(_ text: Substring, of block: Block) -> Part {

@@ -117,7 +117,7 @@ struct HTMLReader: BlockReader {
         state = .text
         if hiddenBy != nil || isReading { return }
         let name = String(decoding: buffer, as: UTF8.self)
-        struck.mark(&text)
+        markStruck()
         if let text = HTMLEntity.text(name) {
             markExponent(before: text.utf8.first ?? 0)
             self.text += text.utf8
@@ -133,12 +133,19 @@ struct HTMLReader: BlockReader {
         if isSpace, preformatted == 0 {
             if let last = text.last, last != 0x20, last != 0x0A { text.append(0x20) }
         } else {
-            if !isSpace { struck.mark(&text) }
+            if !isSpace { markStruck() }
             text.append(byte)
         }
         if text.count > (isSpace ? 1 : 2) * Self.longestParagraph, byte < 0x80 {
             endBlock(into: &blocks, keepingLevel: true)
         }
+    }
+
+    /// A mark is no letter of a symbol font.
+    private mutating func markStruck() {
+        let before: Int = text.count
+        struck.mark(&text)
+        if symbols?.start == before { symbols?.start = text.count }
     }
 
     /// 10⁶ is not 106, but 1ˢᵗ is 1st.
@@ -189,6 +196,7 @@ struct HTMLReader: BlockReader {
         }
         if Self.inline.contains(name), !isWhole { readLook(name, isEnd: isEnd, into: &blocks) }
         if Self.inline.contains(name) || name.isEmpty { return }
+        struck.pass(name, isEnd: isEnd)
         // Chapters of e-books are XML, where `<script src="…"/>` is a whole element without an end tag.
         if isWhole, Self.raw.contains(name) || Self.open.contains(name) { return }
         if !isEnd, Self.raw.contains(name) {
@@ -207,13 +215,13 @@ struct HTMLReader: BlockReader {
     private mutating func readLook(_ name: String, isEnd: Bool, into blocks: inout [Block]) {
         let strikes: Bool = ["del", "s", "strike"].contains(name)
         if isEnd {
-            if strikes || name == "span" { struck.end() }
+            if strikes || name == "span" { struck.end(name) }
             if name == "sup" || name == "span" { mayBeExponent = false }
             return
         }
         let tag: [UInt8] = buffer.map { $0.isASCIILetter ? $0 | 0x20 : $0 }
         let style: [UInt8] = name == "span" ? tag.filter { $0 != 0x20 } : []
-        if strikes || name == "span" { struck.begin(strikes: strikes || style.contains("line-through".utf8)) }
+        if strikes || name == "span" { struck.begin(name, strikes: strikes || Self.strikes(style)) }
         let isRaised: Bool = name == "sup" || style.contains("vertical-align:super".utf8)
         if isRaised { mayBeExponent = (0x30...0x39).contains(text.last ?? 0) }
         // The mark of a footnote is no part of the word before it. A short word may be a unit, as in km².
@@ -221,6 +229,11 @@ struct HTMLReader: BlockReader {
             add(0x20, into: &blocks)
         }
         if name == "span" || name == "font" { beginFont(tag) }
+    }
+
+    private static func strikes(_ style: [UInt8]) -> Bool {
+        style.contains("line-through".utf8)
+            && String(decoding: style, as: UTF8.self).contains(/text-decoration(-line)?:[^;"']*line-through/)
     }
 
     private mutating func beginFont(_ tag: [UInt8]) {

@@ -3,20 +3,34 @@
 struct StruckText {
     private static let deepest: Int = 256
 
-    /// For each open element that can strike out, whether its text is struck.
-    private var open: [Bool] = []
+    /// What ends elements whose end tags are missing, from the outside in.
+    private static let containers: [String: Int] = ["td": 1, "th": 1, "tr": 1, "li": 2, "p": 3]
+
+    /// The open elements that can strike out: whether their text is struck, and the container that they began in.
+    private var open: [(name: String, isStruck: Bool, container: Int)] = []
+    private var containers: [Int] = []
     private var isMarked: Bool = false
 
-    mutating func begin(strikes: Bool) {
+    mutating func begin(_ name: String, strikes: Bool) {
         if open.count == Self.deepest { open.removeFirst() }
-        open.append(strikes || open.last == true)
+        open.append((name, strikes || open.last?.isStruck == true, containers.last ?? 0))
     }
 
-    mutating func end() { _ = open.popLast() }
+    mutating func end(_ name: String) {
+        if let place = open.lastIndex(where: { $0.name == name }) { open.removeSubrange(place...) }
+    }
+
+    /// Call this for the tags of all elements that are not inline.
+    mutating func pass(_ name: String, isEnd: Bool) {
+        guard let level = Self.containers[name] else { return }
+        open.removeAll { $0.container >= level }
+        containers.removeAll { $0 >= level }
+        if !isEnd { containers.append(level) }
+    }
 
     /// Call this before a visible character is added.
     mutating func mark(_ text: inout [UInt8]) {
-        if open.last != true {
+        if open.last?.isStruck != true {
             close(&text)
         } else if !isMarked {
             text += "~~".utf8

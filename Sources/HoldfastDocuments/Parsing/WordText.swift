@@ -78,7 +78,7 @@ struct WordText {
                     style.isContents = name.hasPrefix("toc ") && Int(name.dropFirst(4)) != nil
                 case "outlineLvl": style.level = Self.level(value)
                 case "numPr": style.isItem = true
-                case "rFonts": style.font = tag["ascii"]
+                case "rFonts": style.font = tag["asciiTheme"] ?? tag["ascii"]
                 case "vertAlign": style.isRaised = value == "superscript"
                 case "strike", "dstrike": style.isStruck = style.isStruck == true || Self.isOn(tag)
                 case "basedOn": style.base = value
@@ -148,9 +148,10 @@ struct WordText {
             if writer.element == "p" || writer.element == "li" { writer.element = tag["val"] == "0" ? "p" : "li" }
         case "r": writer.look = writer.paragraphLook
         case "rStyle": style(tag["val"] ?? "").apply(to: &writer.look)
-        case "rFonts": if let name = tag["ascii"] { writer.look.font = SymbolFont(named: name) }
+        case "rFonts": if let name = tag["asciiTheme"] ?? tag["ascii"] { writer.look.font = SymbolFont(named: name) }
         case "strike": writer.look.isStruck = Self.isOn(tag)
-        case "dstrike": if Self.isOn(tag) { writer.look.isStruck = true }
+        // It follows `strike`, and turns off only what a style has turned on.
+        case "dstrike": if Self.isOn(tag) || writer.paragraphLook.isStruck { writer.look.isStruck = Self.isOn(tag) }
         case "sym":
             guard let number = UInt32(tag["char"] ?? "", radix: 16) else { break }
             writer.add(tag["font"].flatMap(SymbolFont.init)?.markup(number) ?? "&#\(number);")
