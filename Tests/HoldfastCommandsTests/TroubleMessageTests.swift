@@ -349,7 +349,7 @@ import Testing
             "$HF" enqueue q f --id a; r zadd rq:failed:q 9999999999 a
             "$HF" job list --state failed; "$HF" failed list q
             "$HF" enqueue q f --id real; r hset rq:job:real status failed; r zadd rq:failed:q 9999999998 real
-            echo one:; "$HF" failed list q --limit 1; "$HF" failed requeue q --all
+            echo one:; "$HF" failed list q --limit 1; r hset rq:job:a status finished; "$HF" failed requeue q --all
             echo "left: $(redis-cli -u "$url" zcard rq:failed:q)"
             """, says: "no such jobs", "no failed jobs", "one:", "real", "1 requeued", "left: 0")
     }
@@ -361,5 +361,13 @@ import Testing
             "$HF" enqueue q f --id poll --at 2099-01-01T00:00Z >/dev/null; r hset rq:job:poll status finished
             "$HF" job list --state scheduled; "$HF" job show poll
             """, says: "poll", "2099", "2099")
+    }
+
+    @Test func aJobWithoutAnEndIsNotOld() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q f --id a; r del rq:queue:q; r hset rq:job:a status stopped; r zadd rq:failed:q 9999999999 a
+            "$HF" job list --older-than 7d
+            """, says: "no such jobs")
     }
 }

@@ -58,13 +58,13 @@ struct FailedList: AsyncParsableCommand {
                 try await Queue(name, client: client, keys: .configured()).counts().failed
             )
         }
-        try show(jobs, of: total)
+        try show(jobs)
         if jobs.count == limit, total - limit > offset {
             try output.remarkOnRest("… of \(total) jobs; see --limit and --offset")
         }
     }
 
-    private func show(_ jobs: [JobAdministration.FailedJob], of total: Int) throws {
+    private func show(_ jobs: [JobAdministration.FailedJob]) throws {
         if output.json {
             return try Output.standard.json(
                 jobs.map {
@@ -74,7 +74,7 @@ struct FailedList: AsyncParsableCommand {
                 })
         }
         guard !jobs.isEmpty else {
-            return try output.remark(offset > 0 ? "\(total) failed, none from --offset \(offset) on" : "no failed jobs")
+            return try output.remark(offset > 0 ? "no failed jobs from --offset \(offset) on" : "no failed jobs")
         }
         var table = Table(["JOB", "STATUS", "ENDED", "CALL", "REASON"])
         for job in jobs {

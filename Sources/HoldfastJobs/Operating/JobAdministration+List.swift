@@ -46,17 +46,20 @@ extension JobAdministration {
             var pages: OverlappingPages = OverlappingPages(step: 250)
             while jobs.count < limit, let range = pages.range {
                 let page: [(String, WallTime?)] = try await entries(source, in: range)
-                let entries: [(JobID, WallTime?)] = pages.unseen(in: page, id: \.0).compactMap { entry, due in
+                var entries: [(JobID, WallTime?)] = pages.unseen(in: page, id: \.0).compactMap { entry, due in
                     // Running jobs are listed as job:execution.
                     let end: String.Index? = source.state == .started ? entry.lastIndex(of: ":") : nil
                     return (try? JobID(existing: entry[..<(end ?? entry.endIndex)])).map { ($0, due) }
+                }
+                if source.state == .failed || source.state == .stopped {
+                    let failed: Set<String> = Set(try await stillFailed(entries.map(\.0.text)))
+                    entries.removeAll { !failed.contains($0.0.text) }
                 }
                 if entries.isEmpty { continue }
                 for job in try await read(entries, source) where jobs.count < limit {
                     guard wanted.isEmpty || wanted.contains(job.queue) else { continue }
                     // Python enqueues an id again without removing it from the registries of ended jobs.
-                    let state: JobStatus = job.status == .stopped ? .failed : job.status
-                    guard !source.state.isFinal || state == source.state || job.status == source.state else { continue }
+                    if [.finished, .canceled].contains(source.state), job.status != source.state { continue }
                     guard age == .zero || (job.since.map { $0.microseconds <= latest } ?? true) else { continue }
                     if listed.insert(job.id).inserted { jobs.append(job) }
                 }
@@ -117,12 +120,14 @@ extension JobAdministration {
             guard let fields, let queue = source.queue ?? fields[6].text.flatMap({ try? QueueName($0) }) else {
                 return nil
             }
-            let status = fields[0].text.flatMap(JobStatus.init(rawValue:)) ?? source.state
+            var status = fields[0].text.flatMap(JobStatus.init(rawValue:)) ?? source.state
+            if source.state == .failed, status != .stopped { status = .failed }
             let changed =
                 switch status {
                 case .queued: fields[3]
                 case .started: fields[4]
-                case .finished, .failed, .stopped: fields[5]
+                // RQ writes no end for a job that it stops or finds abandoned.
+                case .finished, .failed, .stopped: fields[2...5].last { $0.text?.isEmpty == false } ?? fields[5]
                 // A retry or a repetition waits since its last execution.
                 default: fields[5].text?.isEmpty == false ? fields[5] : fields[2]
                 }

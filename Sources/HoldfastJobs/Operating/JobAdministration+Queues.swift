@@ -100,19 +100,26 @@ extension JobAdministration {
         while ids.count < limit, let range = pages.range {
             let page: RedisReply = try await send(
                 RedisCommand("ZREVRANGE", key, RedisArgument(range.lowerBound), RedisArgument(range.upperBound)))
-            let new: [JobID] = pages.unseen(in: (page.array ?? []).map { $0.text ?? "" }, id: \.self)
-                .filter(JobID.mayExist).map { JobID(unchecked: $0) }
-            if new.isEmpty { continue }
-            let records = try await JobsError.wrapping { () async throws(RedisError) in
-                try await client.fields(["status"], of: new, keys)
-            }
-            // Python enqueues an id again without removing it from the registry.
-            for (id, fields) in zip(new, records) where ["failed", "stopped"].contains(fields?[0].text) {
-                if skipped < offset { skipped += 1 } else { ids.append(id.text) }
+            for id in try await stillFailed(pages.unseen(in: (page.array ?? []).map { $0.text ?? "" }, id: \.self)) {
+                if skipped < offset { skipped += 1 } else { ids.append(id) }
             }
         }
         return try await failedJobs(Array(ids.prefix(limit)))
             .sorted { $0.endedAt?.microseconds ?? 0 > $1.endedAt?.microseconds ?? 0 }
+    }
+
+    /// Those entries of a registry of failed jobs that still count.
+    func stillFailed(_ entries: [String]) async throws(JobsError) -> [String] {
+        var (rest, failed): (ArraySlice<String>, [String]) = (entries[...], [])
+        while !rest.isEmpty {
+            let call: [RedisArgument] = ([keys.prefix] + rest.prefix(Self.batch)).map { RedisArgument($0) }
+            let reply: RedisReply = try await JobsError.wrapping { () async throws(RedisError) in
+                try await client.run(JobScripts.stillFailed, keys: [], arguments: call, idempotent: true)
+            }
+            failed += (reply.array ?? []).compactMap(\.text)
+            rest = rest.dropFirst(Self.batch)
+        }
+        return failed
     }
 
     private func failedJobs(_ entries: [String]) async throws(JobsError) -> [FailedJob] {
@@ -129,8 +136,8 @@ extension JobAdministration {
             let result = try Queue.newest(of: id, entries: results.array ?? [])
             jobs.append(
                 FailedJob(
-                    id: id, status: status, description: fields[1].text ?? "",
-                    endedAt: fields[2].text.flatMap(RQTime.parse), reason: result?.reason ?? ""))
+                    id: id, status: status == .stopped ? .stopped : .failed, description: fields[1].text ?? "",
+                    endedAt: fields[2].text.flatMap(RQTime.parse) ?? result?.recordedAt, reason: result?.reason ?? ""))
         }
         return jobs
     }

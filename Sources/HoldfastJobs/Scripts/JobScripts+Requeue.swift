@@ -34,16 +34,35 @@ extension JobScripts {
         Lua.prelude + Lua.lenient + Lua.push + Lua.standing + Lua.requeue + """
             local key, began = P .. ':failed:' .. ARGV[2], ARGV[3]
             local counts = { requeued = 0, missing = 0, doubled = 0 }
+            local leaves = { requeued = true, missing = true, finished = true, canceled = true }
             for at = 4, #ARGV do
               local job = ARGV[at]
               local hash = P .. ':job:' .. job
               local ended = field(hash, 'ended_at')
               local verdict = redis.call('HEXISTS', hash, 'data') == 0 and 'missing'
                 or (ended <= began or ended > ISO) and requeue(job, false)
-              -- Python enqueues an id again without removing it from the registry.
-              if verdict and verdict ~= 'doubled' then redis.call('ZREM', key, job) end
+              -- Python enqueues an id again without removing it from the registry, so it may have ended otherwise.
+              if leaves[verdict] then redis.call('ZREM', key, job) end
               if counts[verdict] then counts[verdict] = counts[verdict] + 1 end
             end
             return { counts.requeued, counts.missing, counts.doubled }
+            """)
+
+    /// Tells which entries of a registry of failed jobs still count; see ``Lua/hasFailed``.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; the jobs.
+    /// - Returns: those that are failed or stopped.
+    ///
+    /// Atomic: it changes nothing.
+    static let stillFailed = RedisScript(
+        name: "stillFailed",
+        Lua.prelude + Lua.lenient + Lua.strayed + Lua.hasFailed + """
+            forgive()
+            local out = {}
+            for at = 2, #ARGV do
+              if hasFailed(ARGV[at]) then out[#out + 1] = ARGV[at] end
+            end
+            return out
             """)
 }

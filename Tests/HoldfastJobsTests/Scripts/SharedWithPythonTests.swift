@@ -39,6 +39,21 @@ import Testing
         }
     }
 
+    @Test(arguments: ["queued", "scheduled", "started"]) func anOldStatusHidesNoFailure(_ status: String) async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let id = try await queue.enqueue("f")
+            let taken = try await redis.take(from: "q", lease: .seconds(60))
+            _ = try await redis.complete([(taken[0], .failure(reason: "no", retry: .policy))])
+            try await save(id, status, redis)
+            let administration = JobAdministration(redis.client)
+            #expect(try await administration.failed(queue.name).map(\.status) == [.failed])
+            #expect(try await administration.jobs(in: queue.name, .failed).map(\.id) == [id])
+            #expect(try await administration.requeueFailed(queue.name).requeued == 1)
+            #expect(try await queue.waiting() == [id])
+        }
+    }
+
     @Test(arguments: waiting) func anOldStatusLosesNoQueuedJob(_ status: String) async throws {
         try await withRedis { redis in
             let id = try await redis.queue("q").enqueue("f")
