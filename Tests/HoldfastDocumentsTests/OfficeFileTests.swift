@@ -227,7 +227,8 @@ import Testing
                 "word/document.xml",
                 #"<w:document><w:p><w:r><w:t>10</w:t></w:r><w:r><w:rStyle w:val="U"/><w:t>6</w:t></w:r>"#
                     + #"<w:r><w:rStyle w:val="G"/><w:t> m</w:t></w:r><w:r><w:t>g</w:t></w:r></w:p>"#
-                    + #"<w:p><w:pStyle w:val="Old"/><w:r><w:t>Void</w:t></w:r></w:p></w:document>"#
+                    + #"<w:p><w:pStyle w:val="Old"/><w:r><w:dstrike w:val="0"/><w:t>Void</w:t></w:r></w:p>"#
+                    + "</w:document>"
             ),
         ])
         #expect(try await texts(word) == ["10^6 μg", "~~Void~~"])
@@ -264,7 +265,7 @@ import Testing
             Array(#"{\rtf1 {\strike 30}14 days\par}"#.utf8), openDocument(open),
             SampleFiles.archive([("word/document.xml", "<w:document>\(word)</w:document>")]),
         ] {
-            #expect(try await texts(file) == ["~~30~~14 days"])
+            #expect(try await parse(file).0 == [Block(text: "~~30~~14 days", hasStruckText: true)])
         }
     }
 
@@ -273,6 +274,8 @@ import Testing
         ("<table><tr><td><s>30<td>14</table><p><del><span>a</del> b", ["~~30~~ | 14", "~~a~~ b"]),
         ("<span style='text-decoration:underline;text-line-through:none'>14</span>", ["14"]),
         ("<s>a</s> <font face=Wingdings>&agrave;</font> b <s><font face=Wingdings>ü</font></s>", ["~~a~~ → b ~~✓~~"]),
+        ("<ul><li><del>a<ul><li>b<li>c</ul></del><li>d</ul>", ["- ~~a~~", "- ~~b~~", "- ~~c~~", "- d"]),
+        ("<p>a<h2>b</h2><del><p>c<table><tr><td>d<td>e</table></del>f", ["a", "b", "~~c~~", "~~d~~ | ~~e~~", "f"]),
         ("10<span style='vertical-align: super'>6</span> 7", ["10^6 7"]),
         ("Add <m:math><m:mn>1</m:mn><m:mn>2</m:mn></m:math> cup", ["Add", "cup"]),
     ])

@@ -74,7 +74,9 @@ import Testing
     }
 
     @Test func eachPartOfAStruckTextIsMarked() {
-        let parts = split([Block(text: "~~" + String(repeating: "void ", count: 40) + "void~~ valid")]).map(\.text)
+        let text = "~~" + String(repeating: "void ", count: 40) + "void~~ valid"
+        #expect(split([Block(text: text)]).map(\.text).joined(separator: " ") == text)
+        let parts = split([Block(text: text, hasStruckText: true)]).map(\.text)
         #expect(parts.count > 2 && parts.dropLast().allSatisfy { $0.hasPrefix("~~void") && $0.hasSuffix("void~~") })
         #expect(parts.last?.hasPrefix("~~") == true && parts.last?.hasSuffix("~~ valid") == true)
     }

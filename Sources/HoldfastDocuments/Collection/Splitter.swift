@@ -53,12 +53,11 @@ struct Splitter: Sendable {
             close(into: &parts)
         }
         // Each part of a text that is struck out needs its own marks.
-        let hasPairs: Bool = rest.utf8.count > size && Self.strikeMarks(in: rest).isMultiple(of: 2)
         var opening: String = ""
         while rest.utf8.count > size {
             let end = Self.cut(rest, at: size)
             let piece: String = opening + rest[..<end].trimmed
-            opening = hasPairs && !Self.strikeMarks(in: piece[...]).isMultiple(of: 2) ? "~~" : ""
+            opening = block.hasStruckText && !Self.strikeMarks(in: piece).isMultiple(of: 2) ? "~~" : ""
             open = part((piece + opening)[...], of: block)
             close(into: &parts)
             rest = rest[end...]
@@ -72,8 +71,8 @@ struct Splitter: Sendable {
         endsWithItem = block.isItem
     }
 
-    private static func strikeMarks(in text: Substring) -> Int {
-        text.utf8.split { $0 != UInt8(ascii: "~") }.count { $0.count == 2 }
+    private static func strikeMarks(in text: String) -> Int {
+        text.utf8.split { $0 != UInt8(ascii: "~") }.reduce(0) { $0 + $1.count / 2 }
     }
 
     private func part(_ text: Substring, of block: Block) -> Part {

@@ -9,6 +9,8 @@ struct Block: Sendable, Hashable {
     var line: Int?
     /// Whether it is an item of a list or a row of a table. These follow each other without a blank line.
     var isItem = false
+    /// Whether its reader has put `~~` around text that is struck out. In other text, tildes mean nothing.
+    var hasStruckText: Bool = false
 }
 
 /// Finds the blocks of a text that comes piece by piece.

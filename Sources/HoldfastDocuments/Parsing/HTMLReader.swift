@@ -161,13 +161,13 @@ struct HTMLReader: BlockReader {
         self.text.removeAll(keepingCapacity: true)
         let isItem = isCell || text.hasPrefix("- ")
         isCell = false
-        defer { if !keepingLevel { level = nil } }
+        defer { (level, struck.hasMarks) = (keepingLevel ? level : nil, false) }
         // Empty items, and rows of empty cells.
         if text.isEmpty || text == "-" || isItem && text.allSatisfy({ $0 == "|" || $0 == " " }) { return }
         if isTitle {
             title = title ?? text
         } else {
-            blocks.append(Block(level: level, text: text, isItem: isItem))
+            blocks.append(Block(level: level, text: text, isItem: isItem, hasStruckText: struck.hasMarks))
         }
     }
 

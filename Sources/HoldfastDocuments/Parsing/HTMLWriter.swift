@@ -3,6 +3,8 @@ struct HTMLWriter {
     struct Look {
         var isRaised: Bool = false
         var isStruck: Bool = false
+        /// Word turns the two kinds of lines on and off separately.
+        var isStruckTwice: Bool = false
         var font: SymbolFont?
     }
 
@@ -74,8 +76,9 @@ struct HTMLWriter {
         if element == nil { return }
         let last: Int = flows.count - 1
         if flows[last].isRaised != look.isRaised { flows[last].paragraph += (look.isRaised ? "<sup>" : "</sup>").utf8 }
-        if flows[last].isStruck != look.isStruck { flows[last].paragraph += (look.isStruck ? "<s>" : "</s>").utf8 }
-        (flows[last].isRaised, flows[last].isStruck) = (look.isRaised, look.isStruck)
+        let isStruck: Bool = look.isStruck || look.isStruckTwice
+        if flows[last].isStruck != isStruck { flows[last].paragraph += (isStruck ? "<s>" : "</s>").utf8 }
+        (flows[last].isRaised, flows[last].isStruck) = (look.isRaised, isStruck)
         flows[last].paragraph += markup
     }
 

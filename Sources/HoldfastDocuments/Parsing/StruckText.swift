@@ -3,17 +3,24 @@
 struct StruckText {
     private static let deepest: Int = 256
 
-    /// What ends elements whose end tags are missing, from the outside in.
-    private static let containers: [String: Int] = ["td": 1, "th": 1, "tr": 1, "li": 2, "p": 3]
+    private static let blocks: Set<String> = [
+        "p", "div", "blockquote", "pre", "section", "h1", "h2", "h3", "h4", "h5", "h6", "ul", "ol", "li", "table", "tr",
+        "td", "th",
+    ]
+    /// The elements whose end tags may be missing before this start tag.
+    private static let ended: [String: Set<String>] = [
+        "li": ["p", "li"], "td": ["p", "td", "th"], "th": ["p", "td", "th"], "tr": ["p", "td", "th", "tr"],
+    ]
 
-    /// The open elements that can strike out: whether their text is struck, and the container that they began in.
-    private var open: [(name: String, isStruck: Bool, container: Int)] = []
-    private var containers: [Int] = []
+    /// The open blocks and the open elements that can strike out, and whether their text is struck.
+    private var open: [(name: String, isStruck: Bool)] = []
     private var isMarked: Bool = false
+    /// Whether a mark has been written. The reader resets it for each block.
+    var hasMarks: Bool = false
 
     mutating func begin(_ name: String, strikes: Bool) {
         if open.count == Self.deepest { open.removeFirst() }
-        open.append((name, strikes || open.last?.isStruck == true, containers.last ?? 0))
+        open.append((name, strikes || open.last?.isStruck == true))
     }
 
     mutating func end(_ name: String) {
@@ -22,10 +29,13 @@ struct StruckText {
 
     /// Call this for the tags of all elements that are not inline.
     mutating func pass(_ name: String, isEnd: Bool) {
-        guard let level = Self.containers[name] else { return }
-        open.removeAll { $0.container >= level }
-        containers.removeAll { $0 >= level }
-        if !isEnd { containers.append(level) }
+        guard Self.blocks.contains(name) else { return }
+        if isEnd { return end(name) }
+        // The items of an inner list or table do not end those of the outer one.
+        let inner: Int = open.lastIndex { ["table", "ul", "ol"].contains($0.name) } ?? 0
+        let ended: Set<String> = Self.ended[name] ?? ["p"]
+        if let place = open[inner...].firstIndex(where: { ended.contains($0.name) }) { open.removeSubrange(place...) }
+        begin(name, strikes: false)
     }
 
     /// Call this before a visible character is added.
@@ -34,7 +44,7 @@ struct StruckText {
             close(&text)
         } else if !isMarked {
             text += "~~".utf8
-            isMarked = true
+            (isMarked, hasMarks) = (true, true)
         }
     }
 

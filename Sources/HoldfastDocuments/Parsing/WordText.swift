@@ -8,11 +8,13 @@ struct WordText {
         var font: String?
         var isRaised: Bool?
         var isStruck: Bool?
+        var isStruckTwice: Bool?
         var base: String?
 
         func apply(to look: inout HTMLWriter.Look) {
             if let font { look.font = SymbolFont(named: font) }
             (look.isRaised, look.isStruck) = (isRaised ?? look.isRaised, isStruck ?? look.isStruck)
+            look.isStruckTwice = isStruckTwice ?? look.isStruckTwice
         }
     }
 
@@ -80,7 +82,8 @@ struct WordText {
                 case "numPr": style.isItem = true
                 case "rFonts": style.font = tag["asciiTheme"] ?? tag["ascii"]
                 case "vertAlign": style.isRaised = value == "superscript"
-                case "strike", "dstrike": style.isStruck = style.isStruck == true || Self.isOn(tag)
+                case "strike": style.isStruck = Self.isOn(tag)
+                case "dstrike": style.isStruckTwice = Self.isOn(tag)
                 case "basedOn": style.base = value
                 default: break
                 }
@@ -100,6 +103,7 @@ struct WordText {
             style.isItem = style.isItem || base.isItem
             (style.font, style.isRaised) = (style.font ?? base.font, style.isRaised ?? base.isRaised)
             style.isStruck = style.isStruck ?? base.isStruck
+            style.isStruckTwice = style.isStruckTwice ?? base.isStruckTwice
             style.base = base.base
         }
         return style
@@ -150,8 +154,7 @@ struct WordText {
         case "rStyle": style(tag["val"] ?? "").apply(to: &writer.look)
         case "rFonts": if let name = tag["asciiTheme"] ?? tag["ascii"] { writer.look.font = SymbolFont(named: name) }
         case "strike": writer.look.isStruck = Self.isOn(tag)
-        // It follows `strike`, and turns off only what a style has turned on.
-        case "dstrike": if Self.isOn(tag) || writer.paragraphLook.isStruck { writer.look.isStruck = Self.isOn(tag) }
+        case "dstrike": writer.look.isStruckTwice = Self.isOn(tag)
         case "sym":
             guard let number = UInt32(tag["char"] ?? "", radix: 16) else { break }
             writer.add(tag["font"].flatMap(SymbolFont.init)?.markup(number) ?? "&#\(number);")
