@@ -370,4 +370,14 @@ import Testing
             "$HF" job list --older-than 7d
             """, says: "no such jobs")
     }
+
+    @Test func aFailedJobWithAnOldStatusIsListedWithoutWritesAndRequeued() async throws {
+        try await expect(
+            """
+            "$HF" enqueue q --id old -- false; "$HF" worker q --burst --allow-commands --quiet
+            r hset rq:job:old status queued; r config set min-replicas-to-write 1
+            echo lists:; "$HF" failed list q; "$HF" job list
+            r config set min-replicas-to-write 0; "$HF" failed requeue q old
+            """, says: "lists:", "old  failed", "old  q", "1 requeued")
+    }
 }

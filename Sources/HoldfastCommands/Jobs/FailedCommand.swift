@@ -125,9 +125,10 @@ struct FailedRequeue: AsyncParsableCommand {
             if all { return try await administration.requeueFailed(name) }
             var tally = JobAdministration.RequeueTally()
             // All are checked first, so that the corrected command can be repeated.
+            let failed: Set<String> = Set(try await administration.stillFailed(ids.map(\.text)))
             for id in ids {
                 let job = try await administration.details(of: id).job
-                guard job.status == .failed || job.status == .stopped else {
+                guard failed.contains(id.text) else {
                     throw CommandFailure("the job \(id) is \(job.status.rawValue): only failed jobs are requeued")
                 }
                 guard job.queue == name else {

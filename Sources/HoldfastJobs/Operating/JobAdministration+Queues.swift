@@ -109,7 +109,7 @@ extension JobAdministration {
     }
 
     /// Those entries of a registry of failed jobs that still count.
-    func stillFailed(_ entries: [String]) async throws(JobsError) -> [String] {
+    package func stillFailed(_ entries: [String]) async throws(JobsError) -> [String] {
         var (rest, failed): (ArraySlice<String>, [String]) = (entries[...], [])
         while !rest.isEmpty {
             let call: [RedisArgument] = ([keys.prefix] + rest.prefix(Self.batch)).map { RedisArgument($0) }

@@ -54,11 +54,11 @@ extension JobScripts {
     /// - ARGV: prefix; the jobs.
     /// - Returns: those that are failed or stopped.
     ///
-    /// Atomic: it changes nothing.
+    /// Atomic: it changes nothing, so it works while the store refuses writes.
     static let stillFailed = RedisScript(
         name: "stillFailed",
         Lua.prelude + Lua.lenient + Lua.strayed + Lua.hasFailed + """
-            forgive()
+            call = lenient
             local out = {}
             for at = 2, #ARGV do
               if hasFailed(ARGV[at]) then out[#out + 1] = ARGV[at] end

@@ -66,12 +66,12 @@ extension Lua {
               local status, queue = field(hash, 'status'), field(hash, 'origin')
               if status == 'failed' or status == 'stopped' then return true end
               if not lenient('ZSCORE', P .. ':failed:' .. queue, job) or runs(job, queue) then return false end
-              if status ~= 'started' and not strayed(job, queue, status) then return false end
               local newest = (lenient('XREVRANGE', P .. ':results:' .. job, '+', '-', 'COUNT', 1) or {})[1]
               if not newest or newest[2][1] ~= 'type' or newest[2][2] ~= '2' then return false end
               local since = field(hash, 'enqueued_at')
               if since == '' then since = field(hash, 'created_at') end
               return (string.match(newest[1], '^%d+') + 1) / 1000 >= tonumber(unix(since))
+                and (status == 'started' or strayed(job, queue, status))
             end
 
             """
