@@ -41,7 +41,9 @@ final class MetaWriter: Sendable {
                 if entries.isEmpty { break }
                 // If Redis fails, `save` marks them again.
                 for start in stride(from: 0, to: entries.count, by: Self.batch) {
-                    await save(Array(entries[start...].prefix(Self.batch)))
+                    let batch: [UnsavedMeta] = entries[start...].prefix(Self.batch).filter { $0.enterBatch() }
+                    await save(batch)
+                    for entry in batch { entry.leaveBatch() }
                 }
                 do { try await client.runtime.sleep(for: Self.interval) } catch { return }
             }
@@ -50,7 +52,8 @@ final class MetaWriter: Sendable {
 
     /// Saves the rest before the execution's outcome is recorded. If that fails, the outcome does not wait for it.
     func flush(_ entry: UnsavedMeta) async {
-        dirty.withLock { _ = $0.removeValue(forKey: ObjectIdentifier(entry)) }
+        // A batch under way could overwrite the last values with older ones, or arrive after the outcome.
+        await entry.close()
         if entry.isDirty { await save([entry]) }
         dirty.withLock { _ = $0.removeValue(forKey: ObjectIdentifier(entry)) }
     }

@@ -13,6 +13,9 @@ final class UnsavedMeta: Sendable {
         var isDirty = false
         /// The stored `meta`, after it was read once.
         var base: [UInt8]?
+        var isInBatch: Bool = false
+        var isClosed: Bool = false
+        var closing: CheckedContinuation<Void, Never>?
     }
 
     private let state = Mutex(State())
@@ -29,6 +32,36 @@ final class UnsavedMeta: Sendable {
         state.withLock {
             $0.values[name] = json
             $0.isDirty = true
+        }
+    }
+
+    /// - Returns: false if the execution has ended. Otherwise ``leaveBatch()`` must follow.
+    func enterBatch() -> Bool {
+        state.withLock {
+            $0.isInBatch = !$0.isClosed
+            return $0.isInBatch
+        }
+    }
+
+    func leaveBatch() {
+        let closing: CheckedContinuation<Void, Never>? = state.withLock {
+            $0.isInBatch = false
+            return $0.closing.take()
+        }
+        closing?.resume()
+    }
+
+    /// Keeps it out of later batches, and waits for the one that has it now.
+    func close() async {
+        let isInBatch: Bool = state.withLock {
+            $0.isClosed = true
+            return $0.isInBatch
+        }
+        guard isInBatch else { return }
+        await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+            state.withLock {
+                if $0.isInBatch { $0.closing = continuation } else { continuation.resume() }
+            }
         }
     }
 

@@ -129,4 +129,13 @@ import Testing
             #expect(try await redis.queue("q").result(of: id)?.failure?.contains("no lock nodes") == true)
         }
     }
+
+    @Test func noBatchFollowsTheLastSave() async throws {
+        let entry = UnsavedMeta(address: [])
+        #expect(entry.enterBatch())
+        let closed = Task { await entry.close() }
+        entry.leaveBatch()
+        await closed.value
+        #expect(!entry.enterBatch())
+    }
 }
