@@ -131,7 +131,7 @@ struct HTMLReader: BlockReader {
         if mayBeExponent { markExponent(before: byte) }
         let isSpace = byte == 0x20 || (0x09...0x0D).contains(byte)
         if isSpace, preformatted == 0 {
-            if let last = text.last, last != 0x20, last != 0x0A { text.append(0x20) }
+            addSpace()
         } else {
             if !isSpace { markStruck() }
             text.append(byte)
@@ -139,6 +139,10 @@ struct HTMLReader: BlockReader {
         if text.count > (isSpace ? 1 : 2) * Self.longestParagraph, byte < 0x80 {
             endBlock(into: &blocks, keepingLevel: true)
         }
+    }
+
+    private mutating func addSpace() {
+        if let last = text.last, last != 0x20, last != 0x0A { text.append(0x20) }
     }
 
     /// A mark is no letter of a symbol font.
@@ -286,7 +290,7 @@ struct HTMLReader: BlockReader {
             preformatted = max(0, preformatted + (isEnd ? -1 : 1))
         // Lists and quotations must not end the row of their cell.
         case _ where isCell:
-            if let last = text.last, last != 0x20, last != 0x0A { text.append(0x20) }
+            addSpace()
             if name == "li", !isEnd { text += "- ".utf8 }
         case "li":
             endBlock(into: &blocks)
@@ -294,7 +298,7 @@ struct HTMLReader: BlockReader {
         case "p", "div":
             // Editors wrap the text of list items and headings in paragraphs.
             if text == Array("- ".utf8) || level != nil {
-                if let last = text.last, last != 0x20, last != 0x0A { text.append(0x20) }
+                addSpace()
             } else {
                 endBlock(into: &blocks)
             }
