@@ -99,6 +99,7 @@ let package = Package(
 
         // Each module with what it may import; CONTRIBUTING.md says what it is for.
         module("HoldfastRuntime"),
+        module("HoldfastJSON", ["HoldfastRuntime"]),
         module("HoldfastDigest", ["COpenSSL"]),
         module("HoldfastYAML", [yams]),
         module("HoldfastProcess", ["CProcess", "HoldfastRuntime"]),
@@ -121,15 +122,16 @@ let package = Package(
         module(
             "HoldfastJobs",
             [
-                "CZlib", "HoldfastDigest", "HoldfastHTTP", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", deque,
+                "CZlib", "HoldfastDigest", "HoldfastHTTP", "HoldfastJSON", "HoldfastLocks", "HoldfastRedis",
+                "HoldfastRuntime", deque,
                 log, metrics, tracing,
             ]),
-        module("HoldfastPrograms", ["HoldfastJobs", "HoldfastProcess", "HoldfastRuntime"]),
+        module("HoldfastPrograms", ["HoldfastJSON", "HoldfastJobs", "HoldfastProcess", "HoldfastRuntime"]),
         module(
             "HoldfastAgents",
             [
-                "HoldfastDigest", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis", "HoldfastResources",
-                "HoldfastRuntime", log, tracing,
+                "HoldfastDigest", "HoldfastHTTP", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
+                "HoldfastResources", "HoldfastRuntime", log, metrics, tracing,
             ]),
         module("HoldfastWorkflows", ["HoldfastAgents", "HoldfastJobs", "HoldfastRuntime"]),
         module(
@@ -153,7 +155,7 @@ let package = Package(
             "HoldfastMCP",
             [
                 "HoldfastAgents", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime", deque,
+                "HoldfastResources", "HoldfastRuntime",
             ]),
         module(
             "Holdfast",
@@ -166,8 +168,9 @@ let package = Package(
         module(
             "HoldfastGateway",
             [
-                "HoldfastAgents", "HoldfastDigest", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime", httpTypes, hummingbird, hummingbirdCore, log, nioCore,
+                "HoldfastAgents", "HoldfastDigest", "HoldfastDocuments", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP",
+                "HoldfastRedis",
+                "HoldfastResources", "HoldfastRuntime", httpTypes, hummingbird, hummingbirdCore, log, metrics, nioCore,
                 nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1, nioWebSocket, serviceLifecycle,
             ],
             resources: [
@@ -181,7 +184,7 @@ let package = Package(
                 "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime",
                 "HoldfastWorkflows", histogram, log,
             ]),
-        module("HoldfastHistory", ["HoldfastRuntime"]),
+        module("HoldfastHistory", ["HoldfastJSON", "HoldfastRuntime"]),
         module("HoldfastCluster", ["HoldfastProcess", "HoldfastRedis", "HoldfastRuntime"]),
         module(
             "HoldfastChaos",
@@ -195,7 +198,8 @@ let package = Package(
             "HoldfastCommands",
             [
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastDocuments",
-                "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP",
+                "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastMCP",
                 "HoldfastMeasurement", "HoldfastMetrics", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
                 "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces", arguments, log, metrics,
                 tracing,
@@ -309,6 +313,7 @@ let package = Package(
 
         tests("TidyTests", []),
         tests("HoldfastRuntimeTests", ["HoldfastRuntime"]),
+        tests("HoldfastJSONTests", ["HoldfastJSON", "HoldfastRuntime"]),
         tests("HoldfastYAMLTests", ["HoldfastYAML"]),
         tests("HoldfastDigestTests", ["HoldfastDigest"]),
         tests("HoldfastProcessTests", ["HoldfastProcess", "HoldfastRuntime", "holdfast-fixture", "TestWorld"]),
@@ -359,9 +364,11 @@ let package = Package(
         tests(
             "HoldfastGatewayTests",
             [
-                "HoldfastAgents", "HoldfastCluster", "HoldfastConformance", "HoldfastGateway", "HoldfastHTTP",
+                "HoldfastAgents", "HoldfastCluster", "HoldfastConformance", "HoldfastDocuments", "HoldfastGateway",
+                "HoldfastHTTP",
                 "HoldfastHTTPResource", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastMain",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", httpTypes,
+                "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
+                httpTypes,
                 "LocalHTTPServer", "ServerFixture", log, nioCore, nioHTTP1, nioPosix, nioWebSocket, "TestWorld",
             ]),
         tests(
@@ -434,7 +441,9 @@ let package = Package(
         tests(
             "HoldfastTracesTests",
             ["HoldfastHTTP", "HoldfastRuntime", "HoldfastTraces", "LocalHTTPServer", tracing]),
-        tests("HoldfastHTTPTests", ["CCurl", "HoldfastHTTP", "LocalHTTPServer", "TestWorld", nioCore, nioPosix]),
+        tests(
+            "HoldfastHTTPTests",
+            ["CCurl", "HoldfastHTTP", "HoldfastRuntime", "LocalHTTPServer", "TestWorld", nioCore, nioPosix]),
         tests("InsuranceClaimTests", ["HoldfastProcess", "InsuranceClaim"]),
         tests(
             "HoldfastWorkflowsTests",
@@ -446,7 +455,8 @@ let package = Package(
             "HoldfastAgentsTests",
             [
                 "AgentFaults", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastMCP", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LocalHTTPServer", "LockFaults",
+                "HoldfastMCP", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastWorkflows",
+                "LocalHTTPServer", "LockFaults",
                 "RedisFixture", "ServerFixture", "TestWorld", "agent-worker",
             ]),
     ]

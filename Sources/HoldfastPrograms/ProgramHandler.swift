@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastJSON
 public import HoldfastJobs
 import HoldfastProcess
 import HoldfastRuntime

@@ -1,3 +1,5 @@
+import HoldfastRuntime
+
 /// A connection that is lent for blocking commands, one at a time.
 ///
 /// If a caller is cancelled while it blocks, this connection is closed, because the server keeps waiting on it. The

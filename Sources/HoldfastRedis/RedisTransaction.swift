@@ -1,3 +1,4 @@
+import HoldfastRuntime
 import Synchronization
 
 /// Commands that a server executes together (MULTI … EXEC). No other client's command runs between them, and readers

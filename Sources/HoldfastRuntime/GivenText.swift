@@ -8,7 +8,7 @@ package struct TextError: Error, Sendable, Hashable, CustomStringConvertible {
     package var description: String { "line \(line), column \(column): \(reason)" }
 
     /// - Parameter before: The text in front of the mistake.
-    init(after before: some StringProtocol, _ reason: String) {
+    package init(after before: some StringProtocol, _ reason: String) {
         // Swift sees CR LF as one character, which is a line end like LF or CR alone.
         let lines = before.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" || $0 == "\r" }
         line = lines.count

@@ -140,21 +140,6 @@ import Testing
         }
     }
 
-    @Test func aCancelledTaskLeavesTheLine() async throws {
-        let line = TaskLine()
-        #expect(await line.enter())
-        let (entered, gate) = AsyncStream<Void>.makeStream()
-        let waiter = Task {
-            gate.finish()
-            return await line.enter()
-        }
-        for await _ in entered {}
-        waiter.cancel()
-        #expect(await !waiter.value)
-        line.leave()
-        #expect(await line.enter())
-    }
-
     @Test func fileNamesAreDistinctAndHarmless() {
         #expect(FileResourceDirectory.fileName("report-1_a.txt") == "report-1_a.txt")
         #expect(FileResourceDirectory.fileName("../a b") == "%2E.%2Fa%20b")

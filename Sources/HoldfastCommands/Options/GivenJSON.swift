@@ -1,3 +1,4 @@
+import HoldfastJSON
 import HoldfastJobs
 import HoldfastRuntime
 

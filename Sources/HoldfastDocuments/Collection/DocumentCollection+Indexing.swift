@@ -99,7 +99,7 @@ extension DocumentCollection {
         var splitter = Splitter()
         var waiting: [Splitter.Part] = []
         let path = path(of: draft.upload)
-        let summary = try await reading.run {
+        let summary = try await reading.withPermit {
             try await DocumentParser(runtime: runtime).parse(path, name: draft.document) { blocks in
                 for block in blocks { splitter.add(block, into: &waiting) }
                 blocks.removeAll(keepingCapacity: true)
@@ -148,7 +148,8 @@ extension DocumentCollection {
     private func vectors(of parts: [Splitter.Part]) async throws(DocumentError) -> [[Float]] {
         guard let embeddings, !parts.isEmpty else { return [] }
         let texts = parts.map { "\($0.heading)\n\($0.text)" }
-        let vectors = try await asking.run { () throws(DocumentError) in try await embeddings.vectors(for: texts) }
+        let vectors = try await asking.withPermit { () throws(DocumentError) in try await embeddings.vectors(for: texts)
+        }
         guard vectors.count == parts.count else {
             throw DocumentError(
                 .service, "\(embeddings.name) answered \(vectors.count) vectors for \(parts.count) texts")

@@ -15,9 +15,9 @@ public final class DocumentCollection: Sendable {
     let vectors: (any VectorIndex)?
     let runtime: any Runtime
     /// Documents that are read at the same time: each may need a program and much memory.
-    let reading = Limiter(max(2, ProcessInfo.processInfo.activeProcessorCount))
+    let reading = AsyncSemaphore(permits: max(2, ProcessInfo.processInfo.activeProcessorCount))
     /// Requests to the embedding model at the same time.
-    let asking = Limiter(8)
+    let asking = AsyncSemaphore(permits: 8)
 
     init(
         _ name: String, file: IndexFile, uploads: String, embeddings: (any EmbeddingModel)?,

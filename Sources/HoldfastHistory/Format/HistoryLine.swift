@@ -1,4 +1,5 @@
 public import Foundation
+import HoldfastJSON
 import HoldfastRuntime
 
 /// Encodes and decodes events as lines of JSON.

@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastJSON
 import HoldfastRuntime
 
 extension JobPayload {

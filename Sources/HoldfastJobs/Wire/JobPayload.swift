@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastJSON
 import HoldfastRuntime
 
 /// The call of a job: RQ's field `data`, which is `[function, null, arguments, keywords]` in JSON.

@@ -62,7 +62,7 @@ extension Worker {
         let now = client.runtime.now
         let interrupted = state.withLock { $0.machine.interrupt(execution, reason, now) }
         guard let interrupted else { return false }
-        interrupted.runner?.interrupted.give(())
+        interrupted.runner?.interrupted.resolve(())
         if let event = interrupted.event { emit(event) }
         loopWakeUp.signal()
         timerWakeUp.signal()

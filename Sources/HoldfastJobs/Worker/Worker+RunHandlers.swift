@@ -13,7 +13,7 @@ extension Worker {
                     current = self.handlerReturned(execution, await self.callHandler(execution))
                 }
             }
-            group.addTask { _ = await runner.interrupted.value() }
+            group.addTask { await runner.interrupted.value { runner.interrupted.resolve(()) } }
             await group.next()
             group.cancelAll()
         }

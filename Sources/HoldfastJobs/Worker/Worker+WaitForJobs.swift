@@ -12,7 +12,7 @@ extension Worker {
         let isDraining = await withTaskGroup(of: Void.self) { group in
             for queue in watchedQueues { group.addTask { await self.waitForJobs(in: queue) } }
             defer { group.cancelAll() }
-            return await drainRequest.value() != nil
+            return await drainRequest.value { drainRequest.resolve(false) }
         }
         guard isDraining else { return }
         do { try await client.runtime.sleep(for: configuration.grace) } catch { return }

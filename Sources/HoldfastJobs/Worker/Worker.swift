@@ -24,7 +24,7 @@ public final class Worker: Sendable {
     let loopWakeUp = WakeUp()
     /// Signalled when something is due earlier than the timer knows.
     let timerWakeUp = WakeUp()
-    let drainRequest = OneShot<Void>()
+    let drainRequest = OneShot<Bool>()
     let watchedQueues: [WatchedQueue]
     private let metrics: WorkerMetrics
     let spans: WorkerSpans
@@ -99,7 +99,7 @@ public final class Worker: Sendable {
         let now = client.runtime.now
         let interrupted = state.withLock { $0.machine.requestShutdown(atOnce: atOnce, now) }
         for execution in interrupted { interrupt(execution, .stopping) }
-        drainRequest.give(())
+        drainRequest.resolve(true)
         loopWakeUp.signal()
     }
 

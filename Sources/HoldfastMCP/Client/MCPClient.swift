@@ -22,7 +22,7 @@ public final class MCPClient: Sendable {
     private let limits: MCPLimits
     private let runtime: any Runtime
     private let guardian = GroupGuard()
-    private let opening = Gate()
+    private let opening = AsyncSemaphore()
 
     private struct State {
         var session: ClientSession?
@@ -156,8 +156,8 @@ public final class MCPClient: Sendable {
 
     /// The present session, or a new one if there is none or if the server has ended or hangs.
     private func session() async throws(MCPError) -> ClientSession {
-        await opening.enter()
-        defer { opening.leave() }
+        await opening.wait()
+        defer { opening.signal() }
         let (current, isClosed) = state.withLock { ($0.session, $0.isClosed) }
         if isClosed { throw MCPError(.closed, "the MCP client is closed", mayHaveActed: false) }
         if let current {

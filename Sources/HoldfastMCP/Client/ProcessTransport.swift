@@ -7,7 +7,7 @@ import Synchronization
 final class ProcessTransport: Transport {
     private struct State {
         var table = CallTable()
-        var replies: [Int64: Reply<Result<JSONValue, MCPError>>] = [:]
+        var replies: [Int64: OneShot<Result<JSONValue, MCPError>>] = [:]
         /// Why no more requests are taken.
         var end: MCPError?
         var reading: OwnedTask?
@@ -18,7 +18,7 @@ final class ProcessTransport: Transport {
     private let guardian: GroupGuard
     private let limits: MCPLimits
     private let runtime: any Runtime
-    private let writing = Gate()
+    private let writing = AsyncSemaphore()
     private let complaint = Complaint()
     private let state = Mutex(State())
 
@@ -62,7 +62,7 @@ final class ProcessTransport: Transport {
     var toolChanges: Int { state.withLock { $0.table.toolChanges } }
 
     func send(_ request: OutgoingRequest) async throws(MCPError) -> JSONValue {
-        let reply = Reply<Result<JSONValue, MCPError>>()
+        let reply = OneShot<Result<JSONValue, MCPError>>()
         let begun = state.withLock { state -> Result<Int64, MCPError> in
             if let end = state.end { return .failure(MCPError(end.kind, end.message, mayHaveActed: false)) }
             let id = state.table.begin()
@@ -78,8 +78,8 @@ final class ProcessTransport: Transport {
                 throw error
             }
         }
-        let answer = await reply.take {
-            reply.give(.failure(MCPError(.cancelled, "the call was cancelled", mayHaveActed: true)))
+        let answer = await reply.value {
+            reply.resolve(.failure(MCPError(.cancelled, "the call was cancelled", mayHaveActed: true)))
         }
         if case .failure(let error) = answer, error.kind == .cancelled {
             forget(id)
@@ -131,8 +131,8 @@ final class ProcessTransport: Transport {
 
     /// Writes one line. If only a part of it was written, the server cannot be used any more.
     private func write(_ message: RPCMessage) async throws(MCPError) {
-        await writing.enter()
-        defer { writing.leave() }
+        await writing.wait()
+        defer { writing.signal() }
         if Task.isCancelled { throw MCPError(.cancelled, "the call was cancelled", mayHaveActed: false) }
         do { try await input.write(message.line) } catch {
             child.killGroup(.kill)
@@ -150,7 +150,7 @@ final class ProcessTransport: Transport {
             defer { state.replies = [:] }
             return state.replies.values
         }
-        for reply in replies { reply.give(.failure(error)) }
+        for reply in replies { reply.resolve(.failure(error)) }
     }
 }
 
@@ -181,7 +181,7 @@ extension ProcessTransport {
                     switch state.withLock({ $0.table.receive(line) }) {
                     case .answer(let id, let result):
                         let reply = state.withLock { $0.replies.removeValue(forKey: id) }
-                        reply?.give(result.mapError(MCPError.init))
+                        reply?.resolve(result.mapError(MCPError.init))
                     case .question(let id, let method): try await write(.answer(to: method, id: id))
                     case .flood: return "it wrote without end what nobody had asked for"
                     case .nothing: break

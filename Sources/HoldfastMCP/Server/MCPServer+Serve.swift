@@ -36,11 +36,11 @@ extension MCPServer {
 
 extension MCPServer {
     /// Answers a message, or cancels the call when the signal is given.
-    func answer(_ message: RPCMessage, until cancellation: Reply<Void>) async -> RPCMessage? {
+    func answer(_ message: RPCMessage, until cancellation: OneShot<Void>) async -> RPCMessage? {
         await withTaskGroup(of: RPCMessage?.self) { group in
             group.addTask { await self.answer(message) }
             group.addTask {
-                await cancellation.take { cancellation.give(()) }
+                await cancellation.value { cancellation.resolve(()) }
                 return nil
             }
             // The first to end is the call, or its cancellation. The call ends in any case.
@@ -58,10 +58,10 @@ extension MCPServer {
 private final class Host: Sendable {
     private let server: MCPServer
     private let write: @Sendable ([UInt8]) async throws -> Void
-    private let writing = Gate()
+    private let writing = AsyncSemaphore()
     private let tasks: OwnedTasks
     /// The open calls by their ids. A call ends early when its signal is given.
-    private let calls = Mutex<[JSONValue: Reply<Void>]>([:])
+    private let calls = Mutex<[JSONValue: OneShot<Void>]>([:])
 
     init(_ server: MCPServer, _ write: @escaping @Sendable ([UInt8]) async throws -> Void) {
         self.server = server
@@ -80,7 +80,7 @@ private final class Host: Sendable {
         switch message {
         case .request(let id, _, _): await begin(id, message)
         case .notification("notifications/cancelled", let parameters):
-            if let id = parameters["requestId"] { calls.withLock { $0.removeValue(forKey: id) }?.give(()) }
+            if let id = parameters["requestId"] { calls.withLock { $0.removeValue(forKey: id) }?.resolve(()) }
         case .notification, .response: break
         }
     }
@@ -88,7 +88,7 @@ private final class Host: Sendable {
     func end() async { await tasks.end() }
 
     private func begin(_ id: JSONValue, _ message: RPCMessage) async {
-        let cancellation = Reply<Void>()
+        let cancellation = OneShot<Void>()
         let isNew = calls.withLock { calls in
             if calls[id] != nil { return false }
             calls[id] = cancellation
@@ -111,8 +111,8 @@ private final class Host: Sendable {
     }
 
     private func send(_ message: RPCMessage) async {
-        await writing.enter()
-        defer { writing.leave() }
+        await writing.wait()
+        defer { writing.signal() }
         // A host that does not read any more ends its input too.
         try? await write(message.line)
     }

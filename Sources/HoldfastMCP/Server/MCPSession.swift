@@ -7,7 +7,7 @@ final class MCPSession: Sendable {
     private struct State {
         var used: Instant
         /// Each call ends early when its signal is given.
-        var calls: [JSONValue: Reply<Void>] = [:]
+        var calls: [JSONValue: OneShot<Void>] = [:]
         var open = 0
     }
 
@@ -32,14 +32,14 @@ final class MCPSession: Sendable {
         switch message {
         case .request(let id, _, _): return await call(id, message)
         case .notification("notifications/cancelled", let parameters):
-            if let id = parameters["requestId"] { state.withLock { $0.calls[id] }?.give(()) }
+            if let id = parameters["requestId"] { state.withLock { $0.calls[id] }?.resolve(()) }
             return nil
         case .notification, .response: return nil
         }
     }
 
     private func call(_ id: JSONValue, _ message: RPCMessage) async -> RPCMessage {
-        let cancellation = Reply<Void>()
+        let cancellation = OneShot<Void>()
         let isFree = state.withLock { state in
             guard state.open < MCPServer.openCalls else { return false }
             state.open += 1

@@ -15,7 +15,7 @@ final class HostLocks: Sendable {
         let key: String
         fileprivate let release: WakeUp
         /// Given when the lock is free; false if it was lost before.
-        fileprivate let ended: Reply<Bool>
+        fileprivate let ended: OneShot<Bool>
     }
 
     let cluster: LockCluster
@@ -31,7 +31,7 @@ final class HostLocks: Sendable {
     func acquire(
         _ name: LockName, wait: Duration, holdAtMost: Duration, key: String
     ) async throws -> Held? {
-        let acquired = Reply<Result<Held, any Error>>()
+        let acquired = OneShot<Result<Held, any Error>>()
         let giveUp = WakeUp()
         let isStarted = tasks.start { [self] in
             await withTaskGroup(of: Void.self) { group in
@@ -42,7 +42,7 @@ final class HostLocks: Sendable {
             }
         }
         guard isStarted else { return nil }
-        let held = try await acquired.take { giveUp.signal() }.get()
+        let held = try await acquired.value { giveUp.signal() }.get()
         if Task.isCancelled {
             // Nobody will learn of the token.
             await release(name, held.lease.token)
@@ -53,10 +53,10 @@ final class HostLocks: Sendable {
 
     private func hold(
         _ name: LockName, _ wait: Duration, _ holdAtMost: Duration, _ key: String,
-        _ acquired: Reply<Result<Held, any Error>>
+        _ acquired: OneShot<Result<Held, any Error>>
     ) async {
         let release = WakeUp()
-        let ended = Reply<Bool>()
+        let ended = OneShot<Bool>()
         do {
             try await cluster.withLock(
                 name, ttl: min(Self.ttl, cluster.descriptor?.maximumTTL ?? Self.ttl),
@@ -64,14 +64,14 @@ final class HostLocks: Sendable {
             ) { lease in
                 let held = Held(lease: lease, key: key, release: release, ended: ended)
                 self.held.withLock { $0[name] = held }
-                acquired.give(.success(held))
+                acquired.resolve(.success(held))
                 await release.wait()
                 self.forget(held)
             }
-            ended.give(true)
+            ended.resolve(true)
         } catch {
-            acquired.give(.failure(error))
-            ended.give(false)
+            acquired.resolve(.failure(error))
+            ended.resolve(false)
         }
     }
 
@@ -90,7 +90,7 @@ final class HostLocks: Sendable {
         guard let held = held.withLock({ $0[name] }), held.lease.token == token else { return false }
         forget(held)
         held.release.signal()
-        return await held.ended.take()
+        return await held.ended.value()
     }
 
     /// Releases everything.

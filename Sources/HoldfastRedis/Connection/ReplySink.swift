@@ -1,3 +1,5 @@
+import HoldfastRuntime
+
 /// Receives replies on the connection's strand, without an allocation or a thread hop per reply.
 ///
 /// One sink can serve a whole round over several servers: `tag` says which command a reply belongs to. Every submitted

@@ -18,7 +18,7 @@ public struct FileResource: FencedResource {
     public let path: String
     private let seat: FileSeat
     private let memory = MemoryBox()
-    private let line = TaskLine()
+    private let line = AsyncSemaphore()
     private let retention: Duration
     private let keyLimit: Int
     private let patience: Duration
@@ -126,8 +126,8 @@ public struct FileResource: FencedResource {
         _ body: @escaping @Sendable (inout FileSeat.Memory) throws(FileSeat.Failure) -> Value
     ) async throws(ResourceError) -> Value {
         let deadline = runtime.now.advanced(by: patience)
-        guard await line.enter() else { throw cancelled }
-        defer { line.leave() }
+        guard await line.waitUnlessCancelled() else { throw cancelled }
+        defer { line.signal() }
         while true {
             let outcome: Result<Value?, FileSeat.Failure>
             do {

@@ -1,8 +1,7 @@
-import HoldfastHTTP
 import HoldfastRuntime
 import Testing
 
-@testable import HoldfastAgents
+@testable import HoldfastHTTP
 
 @Suite struct RetryAfterTests {
     @Test func readsSecondsAndDates() {

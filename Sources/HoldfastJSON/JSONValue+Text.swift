@@ -1,5 +1,4 @@
 internal import FoundationEssentials
-internal import HoldfastJobs
 import HoldfastRuntime
 
 extension JSONValue {
@@ -19,20 +18,10 @@ extension JSONValue {
 
     package init(exactly bytes: [UInt8]) throws(NotJSON) { self = try Self.exact(Self.read(bytes)) }
 
-    /// The result of work that has succeeded, so an error would invite a model to repeat the work. Whole numbers beyond
-    /// `Int64` become strings. A result that is not JSON, like one with Python's `NaN`, becomes one string.
-    package init(result bytes: [UInt8]) {
-        self =
-            JSONReader.read(bytes, keepsDigits: true)?.value ?? (try? JSONValue(exactly: bytes))
-            ?? .string(Pickle.shown(bytes))
-    }
-
-    /// A stored value for a model, which may write it back: replacing bytes would damage it.
-    package init(storedText bytes: [UInt8]) throws(ToolError) {
-        guard let text = String(validating: bytes, as: UTF8.self) else {
-            throw .refused("the value is not text in UTF-8, so this tool cannot show it")
-        }
-        self = .string(text)
+    /// Parses JSON in which whole numbers beyond `Int64` become strings. Nil if it is not JSON in UTF-8.
+    package init?(keepingDigits bytes: [UInt8]) {
+        guard let reading = JSONReader.read(bytes, keepsDigits: true) else { return nil }
+        self = reading.value
     }
 
     private typealias Reading = (value: JSONValue, rounded: String?)

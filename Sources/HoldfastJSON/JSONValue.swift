@@ -28,7 +28,7 @@ extension JSONValue {
     public var object: [String: JSONValue]? { if case .object(let value) = self { value } else { nil } }
 
     /// The type of this value, in the words of JSON Schema.
-    var kind: String {
+    package var kind: String {
         switch self {
         case .null: "null"
         case .bool: "a boolean"

@@ -1,4 +1,3 @@
-package import HoldfastHTTP
 package import HoldfastRuntime
 
 extension HTTPHeaders {

@@ -104,11 +104,6 @@ extension JSONSchema {
         return .object(members)
     }
 
-    /// Asks a model in words for a last answer that fits.
-    var order: String {
-        "Your last answer must be JSON that fits this schema, and nothing else, not even Markdown: \(json.text)"
-    }
-
     private var shapeMembers: [String: JSONValue] {
         switch shape {
         case .object(let properties):

@@ -12,10 +12,19 @@ struct JSONReader {
     private var rounded: String?
 
     private let keepsDigits: Bool
+    /// Whether the reader follows the grammar alone: no comma behind the last element, but any escape of four digits.
+    private let isStrict: Bool
+    private var mistake: (place: Int, Mistake)?
 
-    private init(_ bytes: UnsafeBufferPointer<UInt8>, keepsDigits: Bool) {
+    enum Mistake {
+        case expected(String)
+        case other(String)
+    }
+
+    private init(_ bytes: UnsafeBufferPointer<UInt8>, keepsDigits: Bool = false, isStrict: Bool = false) {
         self.bytes = bytes
         self.keepsDigits = keepsDigits
+        self.isStrict = isStrict
     }
 
     /// - Parameters:
@@ -26,9 +35,29 @@ struct JSONReader {
     static func read(_ bytes: [UInt8], keepsDigits: Bool = false) -> (value: JSONValue, rounded: String?)? {
         bytes.withUnsafeBufferPointer { buffer in
             var reader = JSONReader(buffer, keepsDigits: keepsDigits)
-            guard let value = reader.value(level: 1), reader.next() == nil else { return nil }
-            return (value, reader.rounded)
+            return reader.document().map { ($0, reader.rounded) }
         }
+    }
+
+    /// The first mistake against the grammar, and its offset.
+    static func mistake(in bytes: [UInt8]) -> (place: Int, Mistake)? {
+        bytes.withUnsafeBufferPointer { buffer in
+            var reader: JSONReader = JSONReader(buffer, isStrict: true)
+            _ = reader.document()
+            return reader.mistake
+        }
+    }
+
+    private mutating func document() -> JSONValue? {
+        guard let value = value(level: 1) else { return nil }
+        return next() == nil ? .some(value) : fail(.expected("the end of the text"))
+    }
+
+    /// Notes the mistake, unless an earlier one has caused it.
+    /// - Returns: nil.
+    private mutating func fail<Value>(_ found: Mistake, at start: Int? = nil) -> Value? {
+        mistake = mistake ?? (start ?? place, found)
+        return nil
     }
 
     /// The next byte that is not white space.
@@ -48,24 +77,38 @@ struct JSONReader {
     }
 
     private mutating func value(level: Int) -> JSONValue? {
-        switch next() {
-        case UInt8(ascii: "{"): level > Self.deepest ? nil : object(level)
-        case UInt8(ascii: "["): level > Self.deepest ? nil : array(level)
-        case UInt8(ascii: "\""): string().map { .string($0) }
-        case UInt8(ascii: "t"): word("true", .bool(true))
-        case UInt8(ascii: "f"): word("false", .bool(false))
-        case UInt8(ascii: "n"): word("null", .null)
-        case nil: nil
-        default: number()
+        let first: UInt8? = next()
+        let start: Int = place
+        let literal: JSONValue?
+        switch first {
+        case UInt8(ascii: "{") where level > Self.deepest, UInt8(ascii: "[") where level > Self.deepest:
+            return fail(.other("more than \(Self.deepest) nested levels"))
+        case UInt8(ascii: "{"): return object(level)
+        case UInt8(ascii: "["): return array(level)
+        case UInt8(ascii: "\""): return string().map { .string($0) }
+        case UInt8(ascii: "t"): literal = word("true", .bool(true))
+        case UInt8(ascii: "f"): literal = word("false", .bool(false))
+        case UInt8(ascii: "n"): literal = word("null", .null)
+        case nil: literal = .none
+        default: literal = number()
         }
+        // The mistake in `0x1` is the whole word, and not a missing comma.
+        guard let literal, !isStrict || !isInWord else { return fail(.expected("a value"), at: start) }
+        return literal
+    }
+
+    private var isInWord: Bool {
+        guard place < bytes.count else { return false }
+        let next: Character = Character(Unicode.Scalar(bytes[place]))
+        return next.isASCII && (next.isLetter || next.isNumber || "+-._".contains(next))
     }
 
     private mutating func array(_ level: Int) -> JSONValue? {
         place += 1
         var elements: [JSONValue] = []
         while !take("]") {
-            guard elements.isEmpty || take(",") else { return nil }
-            if !elements.isEmpty, take("]") { break }
+            guard elements.isEmpty || take(",") else { return fail(.expected("',' or ']'")) }
+            if !elements.isEmpty, !isStrict, take("]") { break }
             guard let element = value(level: level + 1) else { return nil }
             elements.append(element)
         }
@@ -76,10 +119,12 @@ struct JSONReader {
         place += 1
         var members: [String: JSONValue] = [:]
         while !take("}") {
-            guard members.isEmpty || take(",") else { return nil }
-            if !members.isEmpty, take("}") { break }
-            guard next() == UInt8(ascii: "\""), let name = string(), take(":"), let value = value(level: level + 1)
-            else { return nil }
+            guard members.isEmpty || take(",") else { return fail(.expected("',' or '}'")) }
+            if !members.isEmpty, !isStrict, take("}") { break }
+            guard next() == UInt8(ascii: "\""), let name = string() else {
+                return fail(.expected("a name in double quotes"))
+            }
+            guard take(":"), let value = value(level: level + 1) else { return fail(.expected("':'")) }
             if members[name] == nil { members[name] = value }
         }
         return .object(members)
@@ -95,6 +140,7 @@ struct JSONReader {
     // MARK: - Strings
 
     private mutating func string() -> String? {
+        let quote: Int = place
         place += 1
         var start = place
         var text: [UInt8] = []
@@ -107,13 +153,17 @@ struct JSONReader {
                 return String(validating: text, as: UTF8.self)
             case UInt8(ascii: "\\"):
                 text += bytes[start..<place]
-                guard let scalar = escape() else { return nil }
+                let backslash: Int = place
+                guard let scalar = escape() else {
+                    return fail(.other("a backslash that begins no escape; write \\\\ for a backslash"), at: backslash)
+                }
                 text += Character(scalar).utf8
                 start = place
             default: place += 1
             }
         }
-        return nil
+        if place == bytes.count { return fail(.other("a string without an end"), at: quote) }
+        return fail(.other("a line end or a tab in a string; write \\n or \\t"))
     }
 
     private mutating func escape() -> Unicode.Scalar? {
@@ -130,6 +180,7 @@ struct JSONReader {
         case UInt8(ascii: "t"): return "\t"
         case UInt8(ascii: "u"):
             guard let unit = unit() else { return nil }
+            if isStrict { return Unicode.Scalar(unit) ?? "\u{FFFD}" }
             guard UTF16.isLeadSurrogate(unit) else { return Unicode.Scalar(unit) }
             guard place + 1 < bytes.count, bytes[place] == UInt8(ascii: "\\"), bytes[place + 1] == UInt8(ascii: "u")
             else { return nil }
@@ -172,7 +223,9 @@ struct JSONReader {
         let text = String(decoding: bytes[start..<place], as: UTF8.self)
         if isWhole, let number = Int64(text) { return .integer(number) }
         if isWhole, keepsDigits { return .string(text) }
-        guard let number = Double(text), number.isFinite else { return nil }
+        guard let number = Double(text), number.isFinite else {
+            return fail(.other("a number beyond 1.8e308"), at: start)
+        }
         if isWhole, Int128(exactly: number) != Int128(text) ?? .min { rounded = text }
         if number == number.rounded(), let whole = Self.whole(text) ?? Int64(exactly: number) { return .integer(whole) }
         return .number(number)

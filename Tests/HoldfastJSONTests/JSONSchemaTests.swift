@@ -1,4 +1,4 @@
-import HoldfastAgents
+import HoldfastJSON
 import Testing
 
 @Suite struct JSONSchemaTests {

@@ -10,7 +10,7 @@ extension JSONSchema {
     }
 
     /// The mistakes in the schema itself: two properties with one name, a default that the schema refuses, no choices.
-    var mistakes: [String] { mistakes(path: "parameters") }
+    package var mistakes: [String] { mistakes(path: "parameters") }
 
     private func mistakes(path: String) -> [String] {
         var found: [String] = []
