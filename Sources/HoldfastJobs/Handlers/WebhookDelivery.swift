@@ -82,17 +82,17 @@ public struct WebhookDelivery: Sendable {
         // The status decides, however long the body is. Reading a short one keeps the connection for the next delivery.
         let rest = response.body.makeAsyncIterator()
         while (try? await rest.next()) != nil {}
-        return try judge(response.head, of: hook)
+        return try judge(response.head, of: hook, now: context.runtime.wallTime)
     }
 
-    private func judge(_ response: HTTPHead, of hook: Webhook) throws -> Int {
+    private func judge(_ response: HTTPHead, of hook: Webhook, now: WallTime) throws -> Int {
         switch response.status {
         case 200..<300: return response.status
         case 410: throw PermanentFailure("\(hook.url) answered 410: it does not accept webhooks any more")
         case 429, 503:
             // The pause that the receiver asks for takes precedence over the retry policy.
-            if let seconds = response.headers["Retry-After"].flatMap({ Int64($0) }), (1...86_400).contains(seconds) {
-                throw RetryLater(after: .seconds(seconds), "\(hook.url) answered \(response.status)")
+            if let pause = response.headers.retryPause(now: now), pause <= .seconds(86_400) {
+                throw RetryLater(after: pause, "\(hook.url) answered \(response.status)")
             }
         default: break
         }
