@@ -161,7 +161,7 @@ static int await_confirmation(hf_amqp *visit) {
         if (frame.frame_type != AMQP_FRAME_METHOD) continue;
         switch (frame.payload.method.id) {
             case AMQP_BASIC_ACK_METHOD: return HF_AMQP_OK;
-            case AMQP_BASIC_NACK_METHOD: return fail(visit, HF_AMQP_LOST, "the broker could not keep the message", 500);
+            case AMQP_BASIC_NACK_METHOD: return HF_AMQP_NACKED;
             case AMQP_CHANNEL_CLOSE_METHOD:
             case AMQP_CONNECTION_CLOSE_METHOD: {
                 amqp_rpc_reply_t reply = {

@@ -2,6 +2,8 @@
 public struct HTTPHead: Sendable, Hashable {
     public var status: Int
     public var headers: HTTPHeaders
+    /// Whether libcurl sent the request again by itself. The server may have processed the first copy.
+    package var isAfterResend: Bool = false
 
     public init(status: Int, headers: HTTPHeaders = [:]) {
         self.status = status

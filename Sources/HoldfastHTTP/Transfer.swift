@@ -11,6 +11,8 @@ final class Transfer {
     private let reason: UnsafeMutablePointer<CChar>
     /// 1 when an internal address was not connected to.
     private let refusedAddress: UnsafeMutablePointer<CInt>
+    /// How often libcurl has begun to send a request.
+    private let sends: UnsafeMutablePointer<CInt>
 
     private var parser: HeadParser
     private let bodyLimit: Int
@@ -34,6 +36,8 @@ final class Transfer {
         reason.initialize(repeating: 0, count: Int(CURL_ERROR_SIZE))
         refusedAddress = .allocate(capacity: 1)
         refusedAddress.initialize(to: 0)
+        sends = .allocate(capacity: 1)
+        sends.initialize(to: 0)
         parser = HeadParser(limit: configuration.headerLimit)
         bodyLimit = ticket.request.bodyLimit ?? configuration.bodyLimit
         let follows = ticket.request.method == .get || ticket.request.method == .head
@@ -54,6 +58,7 @@ final class Transfer {
         curl_slist_free_all(headerList)
         reason.deallocate()
         refusedAddress.deallocate()
+        sends.deallocate()
         statistics.change {
             $0.openHandles -= 1
             $0.connectionsOpened += opened
@@ -80,6 +85,7 @@ final class Transfer {
             holdfast_curl_set_total_timeout(easy, now.duration(to: ticket.deadline).curlMilliseconds),
             holdfast_curl_set_verify_tls(easy, configuration.verifiesTLS ? 1 : 0),
             holdfast_curl_set_hide_proxy_headers(easy),
+            holdfast_curl_set_send_counter(easy, sends),
             holdfast_curl_set_write(easy, onBody, context),
             holdfast_curl_set_header(easy, onHeader, context),
         ]
@@ -154,7 +160,9 @@ extension Transfer {
 
     private func begin() {
         hasBegun = true
-        ticket.exchange.begin(HTTPHead(status: Int(holdfast_curl_response_code(easy)), headers: parser.headers))
+        var head: HTTPHead = HTTPHead(status: Int(holdfast_curl_response_code(easy)), headers: parser.headers)
+        head.isAfterResend = redirectLimit == 0 && sends.pointee > 1
+        ticket.exchange.begin(head)
     }
 
     fileprivate func receivedBody(_ bytes: UnsafeRawBufferPointer) -> Int {
@@ -188,7 +196,9 @@ extension Transfer {
         return .failure(ticket.error(refusal ?? kind(of: code), outcome: outcome))
     }
 
-    var outcome: HTTPError.Outcome { holdfast_curl_request_size(easy) == 0 ? .notSent : .outcomeUnknown }
+    var outcome: HTTPError.Outcome {
+        holdfast_curl_request_size(easy) == 0 && sends.pointee < 2 ? .notSent : .outcomeUnknown
+    }
 
     private func kind(of code: CURLcode) -> HTTPError.Kind {
         let detail = reason.pointee == 0 ? String(cString: curl_easy_strerror(code)) : String(cString: reason)

@@ -98,6 +98,16 @@ static inline CURLcode holdfast_curl_set_header(CURL *easy, holdfast_curl_data_c
     CURLcode code = curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, callback);
     return code != CURLE_OK ? code : curl_easy_setopt(easy, CURLOPT_HEADERDATA, context);
 }
+static inline int holdfast_curl_count_send(void *count, char *address, char *own_address, int port, int own_port) {
+    (void)address, (void)own_address, (void)port, (void)own_port;
+    *(int *)count += 1;
+    return CURL_PREREQFUNC_OK;
+}
+// Counts the requests of a transfer. libcurl sends one again by itself if a reused connection breaks without a reply.
+static inline CURLcode holdfast_curl_set_send_counter(CURL *easy, int *count) {
+    CURLcode code = curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, holdfast_curl_count_send);
+    return code != CURLE_OK ? code : curl_easy_setopt(easy, CURLOPT_PREREQDATA, count);
+}
 static inline CURLcode holdfast_curl_set_private(CURL *easy, void *context) {
     return curl_easy_setopt(easy, CURLOPT_PRIVATE, context);
 }

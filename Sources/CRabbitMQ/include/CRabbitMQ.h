@@ -13,6 +13,7 @@
 enum {
     HF_AMQP_OK = 0,
     HF_AMQP_EMPTY = 1,    ///< hf_amqp_get: there is no message left
+    HF_AMQP_NACKED = 2,   ///< hf_amqp_send: one of the queues did not take the message
     HF_AMQP_LOST = -1,    ///< no connection, or no answer in time
     HF_AMQP_REFUSED = -2, ///< the broker refused the login, the queue or the message
     HF_AMQP_MISSING = -3, ///< there is no such queue

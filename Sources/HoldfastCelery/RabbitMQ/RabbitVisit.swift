@@ -96,6 +96,10 @@ final class RabbitVisit: @unchecked Sendable {
             }
         }
         try check(result)
+        guard result == HF_AMQP_NACKED else { return }
+        // A full queue rejects the task, but its own queue keeps the copy, which would pass for proof of its sending.
+        try deleteQueue(of: task.id)
+        throw .unavailable("\(server): the broker could not keep the message")
     }
 
     /// - Parameter dropping: Removes states that others have followed. The message itself must stay until it is noted.

@@ -23,6 +23,10 @@ public struct JobOptions: Sendable {
     public var unique: UniqueKey?
     /// Whether a job that has ended keeps its id too; see ``Queue/enqueueOnce(_:)``.
     var isOnce: Bool = false
+    /// With ``Queue/enqueueOnce(_:)``, the job replaces one of a lower generation that has ended without success.
+    package var generation: Int = 0
+    /// Whether the job fails if an execution is lost or cut off. Otherwise it returns to its queue.
+    package var isAtMostOnce: Bool = false
     /// The jobs that must have finished before this one starts, at most ``NewJob/maximumDependencies``. A job that does
     /// not exist (any more) counts as finished, as in RQ. If one of them fails, this job waits until that one is run
     /// again and finishes.

@@ -8,6 +8,7 @@ extension NewJob {
         var placement = Placement()
         if options.atFront { placement.front = true }
         if options.isOnce { placement.once = true }
+        if options.generation > 0 { placement.generation = options.generation }
         placement.ttl = options.queueTTL?.secondsRoundedUp
         switch options.start {
         case .at(let time): placement.at = Double(time.microseconds) / 1e6
@@ -32,6 +33,7 @@ extension NewJob {
     private struct Placement: Encodable, Equatable {
         var front: Bool?
         var once: Bool?
+        var generation: Int?
         var ttl: Int64?
         var at: Double?
         var delay: Double?

@@ -23,6 +23,11 @@ package struct UnsuitedWorker: Error, CustomStringConvertible {
     package init(_ reason: String) { description = reason }
 }
 
+/// Returns the job to the front of its queue, because its worker stops. This counts neither as a retry nor as a crash.
+package struct HandBack: Error {
+    package init() {}
+}
+
 /// Runs the job again after a pause, without using up a retry of its policy.
 ///
 /// This is RQ's `return Retry(max=…, interval=…)`. The field `number_of_retries` counts it, and the result has the kind

@@ -12,6 +12,8 @@ public struct HandlerRegistry: Sendable {
     private var bodies: [String: Body] = [:]
     /// Whether workers with these handlers serve the queue of webhooks.
     var deliversWebhooks = false
+    /// Queues of callbacks at which workers wait for jobs. They look at the others once a second.
+    package var urgent: Set<QueueName> = []
     /// The lock nodes for ``JobContext/withLock(_:ttl:wait:_:)``. The worker does not close the cluster.
     public var locks: LockCluster?
 

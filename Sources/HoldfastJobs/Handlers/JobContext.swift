@@ -34,6 +34,11 @@ public struct JobContext: Sendable {
     let locks: LockCluster?
     let unsavedMeta: UnsavedMeta
     let metaWriter: MetaWriter
+    var shutdown: ShutdownFlag
+
+    /// Whether the worker has been asked to stop. The handler then has ``WorkerConfiguration/grace`` at most, so it
+    /// should begin nothing that must not be cut off.
+    public var isWorkerStopping: Bool { shutdown.isSet }
 
     /// A logger with the job and the execution as metadata. Each access creates a new one, because few handlers log.
     /// Keep it in a variable if you log much.

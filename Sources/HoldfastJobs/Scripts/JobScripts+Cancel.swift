@@ -12,26 +12,7 @@ extension JobScripts {
     /// Atomic, so no worker can take the job between the test and its removal from the queue.
     static let cancel = RedisScript(
         name: "cancel",
-        Lua.prelude + Lua.lenient + Lua.push + Lua.wake + Lua.leave + Lua.settle + """
-            local job, free = ARGV[2], ARGV[3] == '1'
-            local hash = P .. ':job:' .. job
-            if redis.call('HEXISTS', hash, 'data') == 0 then return { 'missing' } end
-            local status, queue = actual(job), field(hash, 'origin')
-            -- Python may have scheduled an ended job again.
-            local ended = (status == 'finished' or status == 'failed')
-              and not lenient('ZSCORE', P .. ':scheduled:' .. queue, job)
-            if ended or status == 'stopped' or status == 'canceled' then
-              return { status }
-            end
-            if #running(job) > 0 then return { 'started' } end
-            leave(queue, job)
-            forsake(job)
-            redis.call('HSET', hash, 'status', 'canceled')
-            redis.call('PERSIST', hash)
-            redis.call('ZADD', P .. ':canceled:' .. queue, SEC, job)
-            local enqueued, waiting, entries = settle(job, free)
-            return { 'canceled', enqueued, waiting, entries }
-            """)
+        Lua.prelude + Lua.cancel + "return cancelJob(ARGV[2], ARGV[3] == '1')")
 
     /// Ends the running executions of a job. As in RQ, the job gets the status `stopped`, an entry among the failed
     /// jobs and a failed result. It is not retried, and its dependents still wait.

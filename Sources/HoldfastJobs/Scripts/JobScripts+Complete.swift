@@ -121,7 +121,7 @@ extension JobScripts {
                   end
                   for index = #held, 1, -1 do
                     local one = outcomes[held[index]]
-                    verdicts[held[index]] = verdicts[held[index]] or back(one[1], one[2], one[7])
+                    verdicts[held[index]] = verdicts[held[index]] or back(one[1], one[2], one[3], one[7])
                   end
                   for queue, entries in pairs(finished) do
                     call('ZADD', P .. ':finished:' .. queue, unpack(entries))

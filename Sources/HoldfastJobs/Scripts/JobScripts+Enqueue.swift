@@ -70,7 +70,9 @@ extension JobScripts {
             local job = ARGV[at]
             \(uniqueGuard)
             local state = standing(job)
-            if state == 'live' or (extras.once and state == 'over') then live[#live + 1] = job end
+            local isKept = extras.once and state == 'over' and (not extras.generation or actual(job) == 'finished'
+              or (tonumber(field(P .. ':job:' .. job, 'hf_generation')) or 0) >= extras.generation)
+            if state == 'live' or isKept then live[#live + 1] = job end
             if holder and holder ~= job then
               if extras.adopt then renamed[job] = holder else live[#live + 1] = holder end
             end

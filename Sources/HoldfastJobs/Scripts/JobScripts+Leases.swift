@@ -72,8 +72,8 @@ extension JobScripts {
     /// most), and a few workers with expired records from RQ's lists.
     static let repair = RedisScript(
         name: "repair",
-        Lua.prelude + Lua.lenient + Lua.attempt + Lua.release + Lua.push + Lua.retain + Lua.span
-            + Lua.record + Lua.wake + Lua.follow + Lua.prune + Lua.fail + """
+        Lua.prelude + Lua.lenient + Lua.attempt + Lua.release + Lua.push
+            + Lua.failing + """
                 forgive()
                 local left, tolerance, reason, out = tonumber(ARGV[2]), tonumber(ARGV[3]), ARGV[4], { '', 0 }
                 local old = \(maximumExpired)
@@ -102,6 +102,8 @@ extension JobScripts {
                       -- The lost execution did not record this. If its worker comes back, its outcome must be refused,
                       -- not recognised.
                       call('HDEL', hash, 'hf_crashes', 'hf_completed_by')
+                      what = 'failed'
+                    elseif abandon(queue, job, worker, execution) then
                       what = 'failed'
                     else
                       push(queue, job, true)

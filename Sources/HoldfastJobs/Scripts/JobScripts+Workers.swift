@@ -87,7 +87,7 @@ extension JobScripts {
     /// This counts neither as a retry nor as a crash.
     static let forget = RedisScript(
         name: "forget",
-        Lua.prelude + Lua.lenient + Lua.release + Lua.push + Lua.leave + """
+        Lua.prelude + Lua.lenient + Lua.release + Lua.push + Lua.leave + Lua.failing + """
             local worker, force = ARGV[2], ARGV[3] == '1'
             local key = P .. ':worker:' .. worker
             local left = 0
@@ -116,7 +116,7 @@ extension JobScripts {
               for _, one in ipairs(job and running(job) or {}) do
                 if one.id == execution then
                   release(one.queue, job, execution, worker)
-                  if unfinished(job, one.queue) then
+                  if unfinished(job, one.queue) and not abandon(one.queue, job, worker, execution) then
                     push(one.queue, job, true)
                     returned = returned + 1
                   end

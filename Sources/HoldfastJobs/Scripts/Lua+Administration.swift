@@ -42,6 +42,31 @@ extension Lua {
 
         """
 
+    /// `cancelJob(job, free)` does what ``JobScripts/cancel`` says. The pieces that it needs are inside it, so their
+    /// names do not collide with those of a script, and they cost nothing unless it is called.
+    package static let cancel: String =
+        "local function cancelJob(job, free)\n" + lenient + push + wake + leave + settle + """
+            local hash = P .. ':job:' .. job
+            if redis.call('HEXISTS', hash, 'data') == 0 then return { 'missing' } end
+            local status, queue = actual(job), field(hash, 'origin')
+            -- Python may have scheduled an ended job again.
+            local ended = (status == 'finished' or status == 'failed')
+              and not lenient('ZSCORE', P .. ':scheduled:' .. queue, job)
+            if ended or status == 'stopped' or status == 'canceled' then
+              return { status }
+            end
+            if #running(job) > 0 then return { 'started' } end
+            leave(queue, job)
+            forsake(job)
+            redis.call('HSET', hash, 'status', 'canceled')
+            redis.call('PERSIST', hash)
+            redis.call('ZADD', P .. ':canceled:' .. queue, SEC, job)
+            local enqueued, waiting, entries = settle(job, free)
+            return { 'canceled', enqueued, waiting, entries }
+            end
+
+            """
+
     /// `disown(job)` removes a deleted job from its group, and frees its unique key.
     static let disown = """
         local function disown(job)

@@ -2,7 +2,7 @@ extension Lua {
     /// What ``JobScripts/complete`` does with the outcome of any execution.
     /// - `past(job, execution)`: the verdict on an execution that is no longer registered.
     /// - `mark(job, execution)`: remembers an execution whose record is deleted, so that a repeat is recognised.
-    /// - `back(queue, job, begun)`: returns an unfinished job to its queue.
+    /// - `back(queue, job, execution, begun)`: returns an unfinished job to its queue.
     /// - `settle[kind](…)`: records an outcome; ``retry`` and ``success`` define the kinds.
     static let outcome = """
         local alone, finished, dropped, marks, failures = false, {}, {}, {}, 0
@@ -19,9 +19,11 @@ extension Lua {
           local found = redis.pcall('LPOS', marked, member)
           return type(found) == 'number' and 'repeated' or 'stale'
         end
-        local function back(queue, job, begun)
+        local function back(queue, job, execution, begun)
           local hash = P .. ':job:' .. job
-          if unfinished(job, queue) then push(queue, job, true) end
+          if unfinished(job, queue) and not (begun == '1' and abandon(queue, job, worker, execution)) then
+            push(queue, job, true)
+          end
           if begun == '0' then call('HINCRBY', hash, 'hf_executions', -1) end
           return 'returned'
         end

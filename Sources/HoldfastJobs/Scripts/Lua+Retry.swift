@@ -59,6 +59,9 @@ extension Lua {
 
     /// `fail(queue, job, worker, execution, started, failure)` records the final failure of a job. `failure` is base64
     /// of zlib. Needs span, record, retain, wake, push, follow and prune.
+    ///
+    /// `abandon(queue, job, worker, execution)` fails a job that must not run twice, after an execution of it has ended
+    /// without an outcome. It returns false for other jobs.
     static let fail = """
         local function fail(queue, job, worker, execution, started, failure)
           local hash = P .. ':job:' .. job
@@ -73,6 +76,19 @@ extension Lua {
           retain(job, keep, false)
           prune(queue, 'failed', job)
         end
+        local function abandon(queue, job, worker, execution)
+          local hash = P .. ':job:' .. job
+          if field(hash, 'hf_at_most_once') == '' then return false end
+          fail(queue, job, worker, execution, STAMP, '\(JobResult.encode(failure: abandoned))')
+          -- If the worker comes back, its outcome must be refused, and not recognised as a repeat.
+          call('HDEL', hash, 'hf_completed_by')
+          return true
+        end
 
         """
+
+    /// ``fail`` with all that it needs but push.
+    static let failing: String = retain + span + record + wake + follow + prune + fail
+
+    private static let abandoned: String = "its worker ended or lost it while it ran, and it must not run twice"
 }

@@ -72,6 +72,8 @@ extension JobRecord {
         /// The execution that recorded the last outcome. A repeat of that outcome is recognised by it.
         static let completedBy = "hf_completed_by"
         static let uniqueKey = "hf_unique"
+        static let generation: String = "hf_generation"
+        static let atMostOnce: String = "hf_at_most_once"
         /// The rate of a limit: seconds from one job to the next, and how many may start at once.
         static let rateInterval = "hf_rate_interval"
         static let rateBurst = "hf_rate_burst"

@@ -40,7 +40,8 @@ extension Worker {
                 workerName: name, attempt: execution.attempt, token: execution.token, crashes: execution.crashes,
                 runtime: client.runtime, deadline: execution.timeout.map { client.runtime.now.advanced(by: $0) },
                 repetition: execution.repetition, workersLogger: logger, lease: execution.lease,
-                client: client, keys: keys, locks: handlers.locks, unsavedMeta: meta, metaWriter: metaWriter)
+                client: client, keys: keys, locks: handlers.locks, unsavedMeta: meta, metaWriter: metaWriter,
+                shutdown: shutdownFlag)
             let result: Result<[UInt8]?, any Error>
             do {
                 result = .success(try await traced(execution, function) { try await body(payload, context) })
@@ -51,6 +52,8 @@ extension Worker {
             return .success(try result.get())
         } catch let error as RetryLater {
             return .later(reason: error.description, pause: error.pause, maximum: error.maximum)
+        } catch is HandBack {
+            return .unfinished(begun: true)
         } catch let error as PermanentFailure {
             return .failure(reason: error.description, retry: .never)
         } catch let error as UnsuitedWorker {

@@ -25,6 +25,7 @@ public final class Worker: Sendable {
     /// Signalled when something is due earlier than the timer knows.
     let timerWakeUp = WakeUp()
     let drainRequest = OneShot<Bool>()
+    let shutdownFlag: ShutdownFlag = ShutdownFlag()
     let watchedQueues: [WatchedQueue]
     private let metrics: WorkerMetrics
     let spans: WorkerSpans
@@ -78,7 +79,7 @@ public final class Worker: Sendable {
                 machine: WorkerStateMachine(configuration.limits, now: client.runtime.now),
                 rotation: QueueRotation(queues, configuration.order)))
         // A burst worker must not use blocking takes: its last job could arrive after it saw empty queues.
-        let watched = configuration.burst ? [] : queues + deliveries
+        let watched = configuration.burst ? [] : queues + deliveries + followUpQueues.filter(handlers.urgent.contains)
         watchedQueues = watched.prefix(WorkerConfiguration.maximumWatchedQueues).map { WatchedQueue($0, keys) }
     }
 
@@ -98,6 +99,7 @@ public final class Worker: Sendable {
     func shutdown(atOnce: Bool) {
         let now = client.runtime.now
         let interrupted = state.withLock { $0.machine.requestShutdown(atOnce: atOnce, now) }
+        shutdownFlag.set()
         for execution in interrupted { interrupt(execution, .stopping) }
         drainRequest.resolve(true)
         loopWakeUp.signal()
