@@ -69,16 +69,17 @@ test-servers: setup ## the tests of all that uses Redis, on other versions of Re
 	$(SWIFT) build --build-tests
 	@scripts/other-servers.sh all
 
-check-released: setup ## fail on a break of what the last release promised (a part of `make test`)
+check-released: setup ## fail on a break of what a release has promised (a part of `make test`)
 	@scripts/test.sh --filter '^ReleasedTests\.'
 
 fuzz: SECONDS_EACH = 60
 fuzz: setup ## look for inputs that break a parser: TARGET=agent-file, or all; SECONDS_EACH=60
 	@TARGET="$(TARGET)" INPUT="$(INPUT)" SECONDS_EACH="$(SECONDS_EACH)" scripts/fuzz.sh
 
-record-release: setup ## record what this release promises, for check-released
-	@HOLDFAST_RECORD_RELEASE=1 scripts/test.sh --filter '^ReleasedTests\.'
-	@sed -i '/^#/!d' Tests/Released/corrected.txt
+record-release: RELEASE = $(shell git rev-parse --short HEAD)
+record-release: setup ## record what this commit promises in Tests/Released, beside older releases; RELEASE=name
+	@HOLDFAST_RECORD_RELEASE="$(or $(RELEASE),$(error name the release: RELEASE=…))" \
+		scripts/test.sh --filter '^ReleasedTests\.'
 
 compare-rq: setup ## the same kills and freezes to workers of Python's rq and to ours, in one table
 	@scripts/rq-venv.sh

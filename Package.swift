@@ -423,13 +423,14 @@ let package = Package(
                 "RedisFixture", serviceLifecycle,
             ]),
         tests("ParserTests", ["HoldfastProcess", "HoldfastRuntime", "Parsers"]),
-        // What the last release promised, beside what is built now.
+        // What the releases promised, beside what is built now.
         tests(
             "ReleasedTests",
             [
-                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastHummingbird",
-                "HoldfastJobs", "HoldfastLocks", "HoldfastMain", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime", "HoldfastSQLite", "RedisFixture", "TestWorld",
+                "HoldfastAgentFiles", "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastDocuments",
+                "HoldfastHTTP", "HoldfastHistory", "HoldfastHummingbird", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastMain", "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime",
+                "HoldfastSQLite", "HoldfastWorkflows", "RedisFixture", "TestWorld",
             ]),
         tests(
             "HoldfastMCPTests",

@@ -1,9 +1,9 @@
 import Foundation
-import HoldfastProcess
+import HoldfastAgentFiles
 import TestWorld
 import Testing
 
-/// The present build beside the last release's promises in `Tests/Released`.
+/// The present build beside the promises of all releases in `Tests/Released`.
 @Suite("What is released stays usable") struct ReleasedInterfaceTests {
     @Test func publicDeclarations() async throws {
         let package = try Package()
@@ -12,27 +12,31 @@ import Testing
             var graphs: [String: [SymbolGraph]] = [:]
             for module in package.modules { graphs[module] = try await modules.graphs(of: module, in: directory) }
             let aliases = Array(graphs.values.joined()).aliases
-            for area in try package.modules.union(Baseline.areas(in: "API")).sorted() {
-                let graphs = graphs[area] ?? []
-                var present = Interface(graphs)
+            for area in package.modules.union(Baseline.areas(in: "API")).sorted() {
+                let own = graphs[area] ?? []
+                let exported = package.exported[area] ?? []
+                var present = Interface(own)
+                var reachable = Interface(own, exporting: exported.flatMap { graphs[$0] ?? [] })
                 if package.libraries.contains(area) {
-                    present.add(package.exported[area] ?? [], at: "import \(area)")
+                    present.add(exported, at: "import \(area)")
+                    reachable.add(exported, at: "import \(area)")
                 }
                 try Baseline.check(
-                    present, of: area, in: "API", speller: graphs.first?.metadata.compiler ?? "nobody",
-                    aliases: aliases, serves: Declaration.serves)
+                    present, reachable: reachable, of: area, in: "API",
+                    speller: own.first?.metadata.compiler ?? "nobody", aliases: aliases, serves: Declaration.serves)
             }
         }
     }
 
     @Test func commandLine() async throws {
-        var command = Command(BuiltModules.holdfast, ["--experimental-dump-help"])
-        command.output = .pipe
-        let child = try await ChildProcess.start(command)
-        let text = try await child.output?.readAll(limit: 16 << 20) ?? []
-        #expect(await child.wait().isSuccess)
-        var present = Interface(try JSONDecoder().decode(HelpDump.self, from: Data(text)))
-        try present.addSurroundings(of: Baseline.root, help: String(decoding: text, as: UTF8.self))
+        let text = try await BuiltModules.output(of: ["--experimental-dump-help"])
+        var present = Interface(try JSONDecoder().decode(HelpDump.self, from: Data(text.utf8)))
+        try present.addSurroundings(of: Baseline.root, help: text)
         try Baseline.check(present, of: "command-line", speller: "holdfast")
+    }
+
+    @Test func agentFiles() throws {
+        try Baseline.check(
+            Interface(agentFiles: AgentFile.schema), of: "agent-files", speller: "holdfast", serves: Bound.serves)
     }
 }

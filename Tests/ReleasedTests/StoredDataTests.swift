@@ -1,19 +1,9 @@
-import Foundation
-import HoldfastProcess
 import TestWorld
 import Testing
 
-@Suite("What the last release stored can be used", .timeLimit(.minutes(2))) struct StoredDataTests {
-    private func tar(_ arguments: String...) async throws {
-        let child = try await ChildProcess.start(Command("tar", arguments))
-        try #require(await child.wait().isSuccess)
-    }
-
-    @Test func releasedDataIsUsable() async throws {
-        try await withTemporaryDirectory { directory in
-            try await tar("-xzf", Baseline.storedData.path, "-C", directory)
-            try await check(directory)
-        }
+@Suite("Locks, jobs and values of a release can be used", .timeLimit(.minutes(2))) struct StoredDataTests {
+    @Test(arguments: Archive.stored.releases) func releasedDataIsUsable(_ release: String) async throws {
+        try await Archive.stored.unpack(of: release, check)
     }
 
     private func check(_ directory: String) async throws {
@@ -30,19 +20,18 @@ import Testing
         }
     }
 
-    /// During an upgrade, processes of the last release read what those of today write. Scripts read our reports.
+    /// During an upgrade, processes of a release read what those of today write. Scripts read our reports.
     @Test func releasedReadersFindWhatTheyKnow() async throws {
         try await withTemporaryDirectory { directory in
             try await Sample.make(in: directory) { sample in
+                try await sample.storeValues()
+                try await sample.storeRun()
+                try await sample.storeJobs()
+                try await sample.storeLocks()
                 try await Baseline.check(Interface(keysOf: sample), of: "stored", speller: "Redis")
                 try await Baseline.check(Interface(reportsOn: sample), of: "reports", speller: "holdfast")
             }
-            guard Baseline.isRecording else { return }
-            try await tar(
-                "-czf", Baseline.storedData.path, "-C", directory, "--sort=name", "--owner=0", "--group=0",
-                "--mtime=2026-01-01",
-                "--exclude=redis.*", "--exclude=lock", ".")
-            try await check(directory)
+            try await Archive.stored.record(directory, check: check)
         }
     }
 }

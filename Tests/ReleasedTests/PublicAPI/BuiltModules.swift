@@ -9,6 +9,21 @@ struct BuiltModules: Sendable {
     /// The built program.
     static let holdfast = directory.appending(path: "holdfast").path
 
+    /// Runs the built program, and returns what it prints.
+    /// - Parameter status: The exit status that it must have. Nil accepts any.
+    @discardableResult
+    static func output(of arguments: [String], status: Int32? = 0) async throws -> String {
+        var command = Command(holdfast, arguments)
+        command.output = .pipe
+        let child = try await ChildProcess.start(command)
+        let text = String(decoding: try await child.output?.readAll(limit: 16 << 20) ?? [], as: UTF8.self)
+        let end = await child.wait()
+        if let status, end != .exited(status) {
+            throw BuiltModulesError(description: "holdfast \(arguments.joined(separator: " ")): \(end)\n\(text)")
+        }
+        return text
+    }
+
     private let tool: String
     private let moduleMaps: [String]
 

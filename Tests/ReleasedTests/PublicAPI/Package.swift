@@ -3,7 +3,7 @@ import Foundation
 /// The libraries of this package.
 struct Package: Sendable {
     let libraries: Set<String>
-    /// The modules that come with a library's import.
+    /// The modules that come with a library's import, also by way of other modules.
     let exported: [String: Set<String>]
 
     /// All modules whose declarations users get with an import.
@@ -12,16 +12,25 @@ struct Package: Sendable {
     init() throws {
         let manifest = try String(contentsOf: Baseline.root.appending(path: "Package.swift"), encoding: .utf8)
         libraries = Set(manifest.matches(of: /\.library\(name: "(\w+)"/).map { String($0.output.1) })
-        var exported: [String: Set<String>] = [:]
-        for library in libraries {
-            let sources = Baseline.root.appending(path: "Sources/\(library)")
-            for name in try FileManager.default.subpathsOfDirectory(atPath: sources.path) where name.hasSuffix(".swift")
-            {
-                let source = try String(contentsOf: sources.appending(path: name), encoding: .utf8)
-                let modules = source.matches(of: /@_exported public import (\w+)/).map { String($0.output.1) }
-                if !modules.isEmpty { exported[library, default: []].formUnion(modules) }
-            }
+        var known: [String: Set<String>] = [:]
+        func exports(of module: String) throws -> Set<String> {
+            if let modules = known[module] { return modules }
+            let direct = try Self.directExports(of: module)
+            let modules = try direct.union(direct.flatMap(exports))
+            known[module] = modules
+            return modules
         }
-        self.exported = exported
+        for library in libraries { _ = try exports(of: library) }
+        exported = known
+    }
+
+    private static func directExports(of module: String) throws -> Set<String> {
+        let sources = Baseline.root.appending(path: "Sources/\(module)")
+        let names = try FileManager.default.subpathsOfDirectory(atPath: sources.path).filter { $0.hasSuffix(".swift") }
+        return try Set(
+            names.flatMap { name in
+                try String(contentsOf: sources.appending(path: name), encoding: .utf8)
+                    .matches(of: /@_exported public import (\w+)/).map { String($0.output.1) }
+            })
     }
 }

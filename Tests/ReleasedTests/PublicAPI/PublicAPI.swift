@@ -21,6 +21,17 @@ extension Interface {
         for graph in graphs { add(graph) }
     }
 
+    /// All that an import gives: the declarations of the module, and of those that it re-exports. A declaration may
+    /// move between them.
+    init(_ graphs: [SymbolGraph], exporting others: [SymbolGraph]) {
+        self.init(graphs + others)
+        guard var whole = others.first else { return }
+        // A member that stays behind as an extension still belongs to the type that has moved.
+        whole.symbols = (graphs + others).flatMap(\.symbols)
+        whole.relationships = (graphs + others).flatMap(\.relationships)
+        add(whole)
+    }
+
     private mutating func add(_ graph: SymbolGraph) {
         let symbols = graph.symbols.filter {
             $0.availability?.contains { $0.isUnconditionallyUnavailable == true } != true

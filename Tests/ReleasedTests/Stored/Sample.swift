@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastAgents
 import HoldfastCluster
 import HoldfastJobs
 import HoldfastLocks
@@ -7,11 +8,11 @@ import RedisFixture
 
 /// A directory with something of everything that Holdfast stores: a cluster's servers, and files beside them.
 ///
-/// `Tests/Released/stored.tar.gz` is the last release's. It is opened as if no time had passed since it was made.
+/// A release has two: `stored.tar.gz` with locks, jobs and values, and `agents.tar.gz` with runs, documents and tokens.
+/// A sample is opened as if no time had passed since it was made.
 /// Leases that clients of that release hold are still valid, as during an upgrade of one process after the other.
 ///
-/// An addition to the makers is not in that file before the next release is recorded: until then its check has to pass
-/// without it.
+/// An addition to the makers is not in the files of earlier releases, so its check has to pass without it.
 struct Sample: Sendable {
     /// Notes for the checks.
     struct Memo: Codable, Sendable {
@@ -19,36 +20,44 @@ struct Sample: Sendable {
         var seconds: Int64 = 0
         /// The tokens that were issued last, by the names of their locks.
         var tokens: [String: Int64] = [:]
+        /// The ids of the runs.
+        var runs: [String]?
+        /// The secrets of the gateway's tokens, by their names.
+        var secrets: [String: String]?
     }
 
     let directory: String
     let locks: LockCluster
     let store: RedisClient
     var memo: Memo
+    /// Has the same time of day as the servers.
+    let clock: ShiftedRuntime
+
+    var storeOption: [String] { ["--store", "redis://\(store.server)"] }
+
+    var nodesOption: [String] {
+        ["--nodes", locks.configuration.nodes.map { "redis://\($0.address)" }.joined(separator: ",")]
+    }
 
     /// Makes one with the present code. Its servers are stopped afterwards.
-    /// - Parameter body: Called while they still run.
-    static func make<Value>(in directory: String, _ body: (Sample) async throws -> Value) async throws -> Value {
+    /// - Parameter fill: Stores the data, while the servers run.
+    static func make(in directory: String, _ fill: (inout Sample) async throws -> Void) async throws {
         // As `holdfast cluster up` does it.
         let configuration = cluster(in: directory)
         let cluster = try await LocalCluster.start(configuration, lifetime: .detached)
-        return try await with(
-            cluster, Memo(), in: directory,
+        try await with(
+            cluster, Memo(), ShiftedRuntime(), in: directory,
             finally: { _ = try await LocalCluster.stop(configuration.directory) }
         ) { sample in
             var sample = sample
-            try await sample.storeValues()
-            try await sample.storeRun()
-            try await sample.storeJobs()
-            try await sample.storeLocks()
+            try await fill(&sample)
             sample.memo.seconds = Int64(Date().timeIntervalSince1970)
             try JSONEncoder().encode(sample.memo).write(to: memo(in: directory))
-            return try await body(sample)
         }
     }
 
     /// Starts the servers of one again.
-    /// - Parameter body: Can let so many seconds pass on the servers' clocks.
+    /// - Parameter body: Can let so many seconds pass on the clocks of the servers and of the sample.
     static func open<Value>(
         in directory: String, _ body: (Sample, _ pass: (Int64) throws -> Void) async throws -> Value
     ) async throws -> Value {
@@ -62,8 +71,14 @@ struct Sample: Sendable {
             configuration.environment[name] = clock.environment
         }
         let cluster = try await LocalCluster.start(configuration)
-        return try await with(cluster, memo, in: directory, finally: { await cluster.stop(grace: .seconds(2)) }) {
-            try await body($0) { seconds in try clock.set(ahead: seconds - age) }
+        let runtime = ShiftedRuntime(ahead: -age)
+        return try await with(
+            cluster, memo, runtime, in: directory, finally: { await cluster.stop(grace: .seconds(2)) }
+        ) {
+            try await body($0) { seconds in
+                try clock.set(ahead: seconds - age)
+                runtime.set(ahead: seconds - age)
+            }
         }
     }
 
@@ -78,8 +93,8 @@ struct Sample: Sendable {
     private static func memo(in directory: String) -> URL { URL(filePath: "\(directory)/memo.json") }
 
     private static func with<Value>(
-        _ cluster: LocalCluster, _ memo: Memo, in directory: String, finally stop: () async throws -> Void,
-        _ body: (Sample) async throws -> Value
+        _ cluster: LocalCluster, _ memo: Memo, _ clock: ShiftedRuntime, in directory: String,
+        finally stop: () async throws -> Void, _ body: (Sample) async throws -> Value
     ) async throws -> Value {
         let result: Result<Value, any Error>
         do {
@@ -89,9 +104,11 @@ struct Sample: Sendable {
             configuration.nodeTimeout = .seconds(1)
             _ = try await LockCluster.initialize(configuration, maximumTTL: .seconds(86_400))
             let locks = try await LockCluster.connect(configuration)
-            let store = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all)
+            let store = RedisClient(
+                try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all + AgentRuns.scripts,
+                runtime: clock)
             do {
-                let sample = Sample(directory: directory, locks: locks, store: store, memo: memo)
+                let sample = Sample(directory: directory, locks: locks, store: store, memo: memo, clock: clock)
                 result = .success(try await body(sample))
             } catch {
                 result = .failure(error)

@@ -1,0 +1,41 @@
+import TestWorld
+import Testing
+
+@Suite("Runs, documents and tokens of a release can be used", .timeLimit(.minutes(3))) struct StoredAgentsTests {
+    @Test(arguments: Archive.agents.releases) func releasedRunsReachTheirEnds(_ release: String) async throws {
+        try await Archive.agents.unpack(of: release, check)
+    }
+
+    private func check(_ directory: String) async throws {
+        try await Sample.open(in: directory) { sample, pass in
+            try await sample.checkTokenFile()
+            try await sample.checkDocuments()
+            try await sample.checkFacts()
+            try await sample.checkAgentFiles()
+            try await sample.checkRuns(pass)
+            try await sample.checkLateFacts()
+        }
+    }
+
+    /// During an upgrade, workers of a release continue the runs of today's. Scripts and clients read our answers.
+    @Test func releasedReadersFindWhatTheyKnow() async throws {
+        try await withTemporaryDirectory { directory in
+            try await Sample.make(in: directory) { sample in
+                try await sample.storeTokenFile()
+                try await sample.storeDocuments()
+                try await sample.storeFacts()
+                try await sample.storeAgentFiles()
+                try await sample.storeRuns { sample in
+                    try await Baseline.check(Interface(runsOf: sample), of: "runs", speller: "Redis")
+                    try await Baseline.check(
+                        Interface(reportsOnAgents: sample), of: "agent-reports", speller: "holdfast")
+                }
+                try await Baseline.check(
+                    Interface(openAPI: sample.openAPIDocument()), of: "gateway", speller: "holdfast",
+                    serves: Bound.serves)
+            }
+            try Sample.returnToCrash(in: directory)
+            try await Archive.agents.record(directory, check: check)
+        }
+    }
+}
