@@ -463,6 +463,13 @@ let package = Package(
     ]
 )
 
+// scripts/build.sh turns the index off, but on Linux SwiftPM links no tests without an index of their own targets.
+if let store = Context.environment["HOLDFAST_TEST_INDEX"] {
+    for target in package.targets where target.isTest {
+        target.swiftSettings?.append(.unsafeFlags(["-index-store-path", store, "-index-ignore-system-modules"]))
+    }
+}
+
 // This program needs libFuzzer, so it is a target only for `make fuzz`.
 if Context.environment["HOLDFAST_FUZZ"] != nil {
     package.targets.append(

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Tests everything that talks to Redis with servers of other versions than the installed one.
 #
-#   scripts/other-servers.sh                     a short battery, a part of `make test`
+#   scripts/other-servers.sh                     a short battery, a part of `make test-slow`
 #   scripts/other-servers.sh all                 every test of the modules that use Redis (`make test-servers`)
 #   scripts/other-servers.sh short|all PROGRAM…  the same with these server programs
 #
 # The servers come from conda-forge, by micromamba, and stay in .build/servers. Without micromamba there are none, and
-# this is said. `swift build --build-tests` must have run before.
+# this is said. `scripts/build.sh --build-tests` must have run before.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 battery="${1:-short}"

@@ -1,9 +1,20 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that Holdfast is built, tested, checked and packaged with. Instant when none is missing.
+#
+#   scripts/setup.sh program   what builds the program and runs the demonstration
+#   scripts/setup.sh tools     also what reads documents, injects faults, checks scripts and the model, makes packages
+#   scripts/setup.sh           also what only tests need: a browser, and the servers of other projects
 set -euo pipefail
 
 say() { echo "setup: $*" >&2; }
 has() { command -v "$1" >/dev/null 2>&1; }
+has_daemon() { has "$1" || [[ -x "/usr/sbin/$1" ]]; } # only root has that directory in PATH
+
+level="${1:-tests}"
+if [[ ! "$level" =~ ^(program|tools|tests)$ ]]; then
+    say "program, tools or nothing, not $level"
+    exit 2
+fi
 
 if ! has swift; then
     say "Swift is not installed. Holdfast needs Swift 6.2 or later: https://www.swift.org/install/"
@@ -41,25 +52,35 @@ include sqlite3.h || missing+=(libsqlite3-dev)
 include openssl/evp.h || missing+=(libssl-dev)
 include amqp.h || missing+=(librabbitmq-dev)
 has redis-server || has valkey-server || [[ -n "${HOLDFAST_REDIS_SERVER:-}" ]] || missing+=(redis-server)
-has rabbitmq-server || [[ -x /usr/sbin/rabbitmq-server ]] || missing+=(rabbitmq-server) # for tests with Celery
-# The tests run Python's rq beside ours, see scripts/rq-venv.sh.
-if ! python3 -c 'import ensurepip, venv' 2>/dev/null; then missing+=(python3 python3-venv python3-pip); fi
-# They read documents, see docs/documents.md.
-has pdftotext || missing+=(poppler-utils)
-has uchardet || missing+=(uchardet)
-has pandoc || missing+=(pandoc) # writes office files for the tests
-has openssl || missing+=(openssl) # makes the certificates of the TLS tests
-# Chaos runs cut the network with them where they may.
-has nft || [[ -x /usr/sbin/nft ]] || missing+=(nftables)
-has ip || missing+=(iproute2)
-has shellcheck || missing+=(shellcheck)
-# For make install and make package.
-has objcopy || missing+=(binutils)
-has dpkg-shlibdeps || missing+=(dpkg-dev)
 
-# Both check the model of the lock protocol, see docs/model.
-has spin || missing+=(spin)
-has gcc || missing+=(gcc)
+if [[ "$level" != program ]]; then
+    # Other projects' programs run in environments of their own, see scripts/python-packages.sh.
+    if ! python3 -c 'import ensurepip, venv' 2>/dev/null; then missing+=(python3 python3-venv python3-pip); fi
+    # They read documents, see docs/documents.md.
+    has pdftotext || missing+=(poppler-utils)
+    has uchardet || missing+=(uchardet)
+    # Chaos runs cut the network with them where they may.
+    has_daemon nft || missing+=(nftables)
+    has ip || missing+=(iproute2)
+    has shellcheck || missing+=(shellcheck)
+    # For make install and make package.
+    has objcopy || missing+=(binutils)
+    has dpkg-shlibdeps || missing+=(dpkg-dev)
+    # Both check the model of the lock protocol, see docs/model.
+    has spin || missing+=(spin)
+    has gcc || missing+=(gcc)
+fi
+
+if [[ "$level" == tests ]]; then
+    has_daemon rabbitmq-server || missing+=(rabbitmq-server) # for tests with Celery
+    has pandoc || missing+=(pandoc) # writes office files
+    has openssl || missing+=(openssl) # makes the certificates of the TLS tests
+    # The gateway is tested in a browser and behind a proxy, and its metrics with Prometheus' checker.
+    has chromium || missing+=(chromium)
+    has chromedriver || missing+=(chromium-driver)
+    has_daemon nginx || missing+=(nginx-light)
+    has promtool || missing+=(prometheus)
+fi
 
 if ((${#missing[@]} == 0)); then
     exit 0
@@ -80,14 +101,18 @@ if ((EUID != 0)) && { ! has sudo || ! sudo -n true 2>/dev/null; }; then
     exit 1
 fi
 
-# Debian starts a service as soon as redis-server or rabbitmq-server is installed. Holdfast starts its own servers and
-# must leave none behind, so services are told not to start while we install; a service that was there stays.
+# Debian starts a service as soon as its server is installed. Holdfast starts its own servers and must leave none
+# behind, so services are told not to start while we install; a service that was there stays.
 services=()
 for package in "${missing[@]}"; do
-    [[ "$package" == redis-server ]] && services+=(redis-server)
-    [[ "$package" == rabbitmq-server ]] && services+=(rabbitmq-server)
-    # Erlang's own, which is installed with it.
-    [[ "$package" == rabbitmq-server ]] && ! has epmd && services+=(epmd.service epmd.socket)
+    case "$package" in
+        redis-server | prometheus) has "$package" || services+=("$package") ;;
+        nginx-light) services+=(nginx) ;;
+        rabbitmq-server)
+            services+=(rabbitmq-server)
+            has epmd || services+=(epmd.service epmd.socket) # Erlang's own, which is installed with it
+            ;;
+    esac
 done
 policy=/usr/sbin/policy-rc.d
 wrote_policy=no
@@ -105,13 +130,17 @@ fi
 
 say "installing ${missing[*]}"
 apt() { "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 apt-get -qq -o Dpkg::Use-Pty=0 "$@" >&2; }
-if ! { apt install --yes --no-install-recommends "${missing[@]}" ||
-    { apt update && apt install --yes --no-install-recommends "${missing[@]}"; }; }; then
+# A new machine has no lists of packages. If a source does not answer, the other lists may still do.
+apt update || true
+if ! apt install --yes --no-install-recommends "${missing[@]}"; then
     say "apt could not install them. Try by hand:"
     echo "    $by_hand" >&2
     exit 1
 fi
-if [[ "$wrote_policy" == yes ]] && has systemctl; then
-    # Not started now; not at the next boot either.
-    "${as_root[@]}" systemctl disable --quiet "${services[@]}" >/dev/null 2>&1 || true
+if has systemctl; then
+    # Not started now; not at the next boot either. A machine's own policy may have let them start.
+    for service in "${services[@]}"; do
+        "${as_root[@]}" systemctl disable --quiet "$service" >/dev/null 2>&1 || true
+        "${as_root[@]}" systemctl stop --quiet "$service" >/dev/null 2>&1 || true
+    done
 fi

@@ -1,23 +1,34 @@
 #!/usr/bin/env bash
 # Builds and runs the tests. The last line says how many ran; the exit status is that of the tests.
-# Arguments choose among the tests as those of `swift test` do, for example: scripts/test.sh --filter TidyTests
+#
+#   scripts/test.sh                      the model and all tests but the slow ones (`make test`)
+#   scripts/test.sh --slow               the chaos battery, the slow tests, and other servers (`make test-slow`)
+#   scripts/test.sh --filter TidyTests   the tests that these arguments choose, as for `swift test`
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
 # Tests start Python hundreds of times. It compiles each module once, and keeps the result out of the sources.
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=
 
-# The model and the chaos battery run before the tests, unless a part of the tests is asked for.
-if (($# == 0)); then
-    make --no-print-directory --jobs=2 test-programs test-packages
-    docs/model/run.sh --short
-    scripts/chaos.sh smoke --quiet
-else
-    "$swift" build --build-tests
-fi
+case "${1:-}" in
+    "")
+        battery=usual
+        make --no-print-directory --jobs=3 test-programs test-packages test-model
+        ;;
+    --slow)
+        battery=slow
+        make --no-print-directory --jobs=2 test-programs test-packages
+        scripts/chaos.sh smoke --quiet
+        ;;
+    *)
+        battery=chosen
+        scripts/build.sh --build-tests
+        ;;
+esac
 
 output="$(mktemp -d)"
-trap 'rm -rf "$output"' EXIT
+jobs=()
+trap 'for job in "${jobs[@]}"; do kill -- "-$job" 2>/dev/null || true; done; rm -rf "$output"' EXIT
 
 # Runs tests one after the other: they start servers and workers by the dozen, and starving each other is not what they
 # test. The program is called by itself, as `swift test` would, of which only one at a time may use a build directory.
@@ -29,33 +40,46 @@ lane() {
     return "$status"
 }
 
-# Most tests wait for servers, leases and timers, so three at a time need little longer than one. The last lane runs
-# what no other lane takes, so that no test is forgotten. The lanes are about equally long.
-lanes=('HoldfastCommandsTests|HoldfastChaosTests|HoldfastDocumentsTests'
-    'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|HoldfastAgentFilesTests|ReleasedTests')
-status=0
-if (($# == 0)); then
-    jobs=() taken=
-    trap 'for job in "${jobs[@]}"; do kill -- "-$job" 2>/dev/null || true; done; rm -rf "$output"' EXIT
-    for modules in "${lanes[@]}"; do
-        # As a job of its own: what a shell without job control sends to the background ignores interrupts for ever, and
-        # so would the programs that tests interrupt.
-        set -m
-        lane "${#jobs[@]}" --filter "^($modules)\." &
-        set +m
-        jobs+=($!)
-        taken+="$modules|"
-    done
+# Starts a command as a job of its own: what a shell without job control sends to the background ignores interrupts for
+# ever, and so would the programs that tests interrupt.
+start() {
     set -m
-    scripts/other-servers.sh short >"$output/servers" 2>&1 &
+    "$@" &
     set +m
     jobs+=($!)
-    lane "${#jobs[@]}" --skip "^(${taken%|})\." || status=$?
-    for job in "${jobs[@]}"; do wait "$job" || status=$?; done
-    cat "$output/servers"
-else
-    lane 0 "$@" || status=$?
-fi
+}
+
+# Most tests wait for servers, leases and timers, so three lanes at a time need little longer than one. The last lane
+# runs what no other lane takes, so that no test is forgotten.
+lanes=('HoldfastCommandsTests|HoldfastChaosTests|HoldfastDocumentsTests'
+    'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|HoldfastAgentFilesTests|ReleasedTests')
+# The two lanes of slow suites: those that run loads under faults, and those that run other projects' programs.
+loads='HoldfastCommandsTests\.Verify[A-Za-z]*Tests|HoldfastChaosTests\.(ChaosCommand|Demo)Tests'
+loads+='|HoldfastLocksTests\.SoakTests'
+peers='HoldfastJobsTests\.(Dashboard|Interop|Producer|RQToday)Tests|HoldfastMCPTests\.PythonPeerTests'
+peers+='|HoldfastAgentFilesTests\.CeleryThrough[A-Za-z]*Tests'
+peers+='|HoldfastGatewayTests\.OpenAPITests/theGatewayDoesWhatTheDocumentSays'
+slow="^($loads|$peers)"
+
+status=0
+case "$battery" in
+    usual)
+        skipped="$slow"
+        for modules in "${lanes[@]}"; do
+            start lane "${#jobs[@]}" --filter "^($modules)\." --skip "$slow"
+            skipped+="|^($modules)\."
+        done
+        start lane "${#jobs[@]}" --skip "$skipped"
+        ;;
+    slow)
+        start lane 0 --filter "^($loads)"
+        start lane 1 --filter "^($peers)"
+        start scripts/other-servers.sh short >"$output/servers" 2>&1
+        ;;
+    chosen) lane 0 "$@" || status=$? ;;
+esac
+for job in "${jobs[@]}"; do wait "$job" || status=$?; done
+[[ "$battery" != slow ]] || cat "$output/servers"
 
 # What failed, once more: where it happened is thousands of lines above.
 awk '

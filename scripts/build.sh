@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# Builds without optimisation, for the demonstration and for tests. Arguments are those of `swift build`.
+#
+# SwiftPM compiles everything again when a flag changes, so every make target and script builds through this one. It
+# leaves out the index for editors and the information for debuggers, and links with lld where there is one.
+# HOLDFAST_BUILD_FLAGS replaces these flags: set it to nothing for a debugger, or to share a build with `swift build`.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+swift="${SWIFT:-swift}"
+
+if [[ -n "${HOLDFAST_BUILD_FLAGS+set}" ]]; then
+    read -ra flags <<<"$HOLDFAST_BUILD_FLAGS"
+    exec "$swift" build "${flags[@]}" "$@"
+fi
+
+flags=(--disable-index-store -debug-info-format none)
+# Test targets keep their index; Package.swift says why.
+HOLDFAST_TEST_INDEX="$("$swift" build --show-bin-path)/index/store"
+export HOLDFAST_TEST_INDEX
+if command -v ld.lld >/dev/null || [[ -x "$(dirname "$(realpath "$(command -v "$swift")")")/ld.lld" ]]; then
+    flags+=(-Xswiftc -use-ld=lld)
+fi
+exec "$swift" build "${flags[@]}" "$@"
