@@ -376,8 +376,8 @@ let package = Package(
             [
                 "CRabbitMQ", "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastCluster",
                 "HoldfastDocuments", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess",
-                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "LocalHTTPServer", "RedisFixture",
-                "ServerFixture", "TestWorld", "agent-file-worker",
+                "HoldfastPrograms", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "LocalHTTPServer",
+                "RedisFixture", "ServerFixture", "TestWorld", "agent-file-worker",
             ]),
         tests(
             "HoldfastDocumentsTests",

@@ -56,7 +56,7 @@ public struct Agent: Sendable {
         let opening = (instructions.map { [Message.system($0)] } ?? []) + history + [.user(prompt)]
         var loop = AgentLoop(runID: runID, messages: opening, tools: tools, limits: limits, output: output)
         let deadline = runtime.now.advanced(by: limits.time)
-        let runner = ToolRunner(runtime: runtime, limits: limits, deadline: deadline, observe: observe)
+        let runner = ToolRunner(runtime: runtime, timeLimit: limits.time, deadline: deadline, observe: observe)
         var action = loop.start()
         while true {
             switch action {
@@ -71,7 +71,7 @@ public struct Agent: Sendable {
                     observe(.toolFailed(refusal.call, refusal.context, message: refusal.message))
                 }
             case .call(let batches):
-                action = loop.called(await runner.run(batches))
+                action = loop.called(await runner.run(batches, limits))
                 if Task.isCancelled { throw AgentError(kind: .cancelled, steps: loop.steps) }
                 if case .ask = action, runtime.now >= deadline { action = .stop(.timeLimit(limits.time)) }
             case .stop(let reason): return finish(loop, reason, observe)

@@ -5,9 +5,9 @@ struct CeleryState: Sendable, Hashable {
     /// How the task ended.
     enum End: Sendable, Hashable {
         case succeeded(JSONValue)
-        /// The task raised this exception, or was never begun.
+        /// The task says that it did nothing, or was never begun.
         case failed(String)
-        /// The task was ended from outside, perhaps in the middle of its work.
+        /// The task has ended, perhaps in the middle of its work, or may still be running.
         case interrupted(String)
     }
 
@@ -32,26 +32,25 @@ struct CeleryState: Sendable, Hashable {
         case "SUCCESS": end = .succeeded(json["result"] ?? .null)
         case "FAILURE": end = Self.failure(json["result"] ?? .null)
         case "REVOKED":
-            let reason = Self.message(json["result"] ?? .null)
-            end =
-                reason == "terminated"
-                ? .interrupted("the task was terminated while it ran")
-                : .failed(reason == "expired" ? "the task expired before a worker took it" : "the task was revoked")
+            // Celery 5.6 records a revocation at once, also for a task that is running and goes on to its end.
+            switch Self.message(json["result"] ?? .null) {
+            case "expired": end = .failed("the task expired before a worker took it")
+            case "terminated": end = .interrupted("the task was terminated while it ran")
+            default: end = .interrupted("the task was revoked, perhaps while it ran")
+            }
         // PENDING, RECEIVED, STARTED, RETRY, and the states that tasks invent.
         default: end = nil
         }
     }
-
-    /// Exceptions of the worker, not of the task: it was in the middle of something.
-    private static let interruptions = ["WorkerLostError", "TimeLimitExceeded", "Terminated"]
 
     private static func failure(_ result: JSONValue) -> End {
         let kind = result["exc_type"]?.string ?? "an exception"
         let message = message(result)
         if kind == "NotRegistered" { return .failed("no task of this name is registered with the worker: \(message)") }
         let text = message.isEmpty ? kind : "\(kind): \(message)"
-        return interruptions.contains(kind)
-            ? .interrupted("the task was interrupted: \(text)") : .failed("the task failed: \(text)")
+        // Any other exception may have come after the effect: a time limit, a lost worker, or a mistake in the code.
+        return kind == ToolError.refusalName
+            ? .failed("the task refused: \(message)") : .interrupted("the task ended with \(text)")
     }
 
     /// The arguments of a Python exception.

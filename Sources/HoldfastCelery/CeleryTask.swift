@@ -11,6 +11,8 @@ struct CeleryTask: Sendable {
     var queue: String
     var keywords: JSONValue
     var options: CeleryOptions
+    /// The id of the first task of the same call. Nil if this is the first.
+    var root: String?
 
     /// The positional arguments, the keyword arguments, and what follows the task. Equal calls have equal bodies.
     var body: [UInt8] {
@@ -27,7 +29,7 @@ struct CeleryTask: Sendable {
     func headers(now: WallTime) -> [String: JSONValue] {
         let limit = options.timeLimit.map { JSONValue.integer(Int64($0.seconds.rounded(.up))) } ?? .null
         return [
-            "lang": "py", "task": .string(name), "id": .string(id), "root_id": .string(id), "parent_id": nil,
+            "lang": "py", "task": .string(name), "id": .string(id), "root_id": .string(root ?? id), "parent_id": nil,
             "group": nil, "group_index": nil, "shadow": nil, "eta": nil, "retries": 0,
             "expires": .string(Self.text(now.advanced(by: options.expires))),
             "timelimit": [limit, nil],

@@ -126,9 +126,8 @@ extension CallOutcome {
     func result(of step: String) -> Result<JSONValue, StepFailure> {
         switch self {
         case .succeeded(let value): .success(value)
-        case .failed(let message):
-            .failure(StepFailure(step: step, message: message, mayHaveTakenEffect: false))
-        case .unknown(let message): .failure(StepFailure(step: step, message: message, mayHaveTakenEffect: true))
+        case .failed(let message), .unknown(let message):
+            .failure(StepFailure(step: step, message: message, mayHaveTakenEffect: mayHaveTakenEffect))
         }
     }
 }

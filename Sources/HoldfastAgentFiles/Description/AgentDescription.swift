@@ -100,9 +100,13 @@ struct LimitsDescription: Codable, Sendable, Hashable {
     var time: Span?
     var tokens: Int?
     var cost: Double?
+    var totalToolCalls: Int?
+    var children: Int?
+    var depth: Int?
 
     enum CodingKeys: String, CodingKey {
-        case turns, time, tokens, cost
+        case turns, time, tokens, cost, children, depth
+        case totalToolCalls = "total_tool_calls"
         case toolCalls = "tool_calls"
         case parallelCalls = "parallel_calls"
     }
@@ -115,6 +119,9 @@ struct LimitsDescription: Codable, Sendable, Hashable {
         limits.time = time?.duration ?? limits.time
         limits.tokens = tokens
         limits.cost = cost
+        limits.totalToolCalls = totalToolCalls ?? limits.totalToolCalls
+        limits.children = children ?? limits.children
+        limits.depth = depth ?? limits.depth
         return limits
     }
 }

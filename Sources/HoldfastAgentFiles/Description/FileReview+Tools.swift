@@ -36,9 +36,15 @@ extension FileReview {
         for name in asked where !known.contains(name) {
             note(node, place, ["approve"], "there is no operation '\(name)'; \(Spelling.advice(for: name, in: known))")
         }
+        let set: ToolDescription =
+            (try? JSONValue.object((json.object ?? [:]).filter { ToolFormat.ruleNames.contains($0.key) }).decoded())
+            ?? ToolDescription()
         return operations.map { operation in
             var tool = operation.tool
-            tool.effect = (effects[operation.id] ?? effects[operation.method])?.string
+            tool.effect = (effects[operation.id] ?? effects[operation.method])?.string ?? set.effect
+            (tool.onUnknown, tool.timeLimit, tool.keyLifetime) = (set.onUnknown, set.timeLimit, set.keyLifetime)
+            if tool.effect != "pure" { (tool.lock, tool.onRepeat) = (set.lock, set.onRepeat) }
+            for name in tool.lock ?? [] { checkLock(name, tool, node, place) }
             tool.headers = headers.isEmpty ? nil : headers
             tool.approve = asked.contains(operation.id) ? "always" : nil
             checkArguments(tool.arguments ?? [:], node, place, "openapi")
@@ -173,6 +179,11 @@ extension FileReview {
         if tool.effect == "fenced", tool.lock?.isEmpty != false {
             note(node, place, ["effect"], "a fenced tool needs the token of a lock; add 'lock'")
         }
+        // A set has tools with several effects.
+        guard tool.mcp == nil else { return }
+        if tool.keyLifetime != nil, !["idempotent", "fenced"].contains(tool.effect) {
+            note(node, place, ["key_lifetime"], "only the effects 'idempotent' and 'fenced' rely on a key")
+        }
         if tool.onUnknown != nil, let effect = tool.effect, effect != "unprotected" {
             note(node, place, ["on_unknown"], "a call with the effect '\(effect)' is repeated; leave this field out")
         }
@@ -181,7 +192,8 @@ extension FileReview {
     private mutating func checkLock(_ name: String, _ tool: ToolDescription, _ node: FileNode, _ place: String) {
         do {
             let template = try Template(name)
-            checkArguments(of: template, tool, node, place, "lock")
+            // The arguments of an MCP server's tools are known when it runs.
+            if tool.mcp == nil { checkArguments(of: template, tool, node, place, "lock") }
             if !template.variables.isEmpty {
                 note(
                     node, place, ["lock"],

@@ -47,6 +47,8 @@ struct ToolDescription: Codable, Sendable, Hashable {
     var arguments: [String: JSONValue]?
     var effect: String?
     var onUnknown: String?
+    var onRepeat: String?
+    var keyLifetime: Span?
     var lock: [String]?
     /// A word, the arguments that need permission, or the names of a set's tools.
     var approve: JSONValue?
@@ -63,6 +65,8 @@ struct ToolDescription: Codable, Sendable, Hashable {
         case takesOver = "takes_over"
         case trustsAnnotations = "trust_annotations"
         case onUnknown = "on_unknown"
+        case onRepeat = "on_repeat"
+        case keyLifetime = "key_lifetime"
         case approveWithin = "approve_within"
         case timeLimit = "time_limit"
     }
@@ -83,13 +87,29 @@ struct ToolDescription: Codable, Sendable, Hashable {
         case "pure": return .pure
         case "idempotent": return .idempotent
         case "fenced": return .fenced(resources: lock ?? [])
-        default: break
+        default: return .unprotected(onUnknown: unknownPolicy)
         }
+    }
+
+    var unknownPolicy: ToolEffect.UnknownPolicy {
         switch onUnknown {
-        case "fail": return .unprotected(onUnknown: .fail)
-        case "repeat": return .unprotected(onUnknown: .repeat)
-        default: return .unprotected(onUnknown: .askHuman)
+        case "fail": .fail
+        case "repeat": .repeat
+        default: .askHuman
         }
+    }
+
+    var repeatPolicy: RepeatPolicy {
+        switch onRepeat {
+        case "ask": .askHuman
+        case "first_result": .firstResult
+        default: .allow
+        }
+    }
+
+    /// The effect of a tool of this set: `on_unknown` holds for the unprotected ones.
+    func applyingPolicy(to effect: ToolEffect) -> ToolEffect {
+        if case .unprotected = effect { .unprotected(onUnknown: unknownPolicy) } else { effect }
     }
 
     /// - Throws: `ArgumentSchema.Mistake`

@@ -36,7 +36,12 @@ enum AgentFormat {
             Form.Field("parallel_calls", .integer(1...1000), "Tool calls at the same time; 8 if not given."),
             Form.Field("time", .span, "The whole run, not counting the time that it waits; 10m if not given."),
             Form.Field("tokens", .integer(1...Int64(1 << 53)), "Tokens of the run and of the runs that it starts."),
-            Form.Field("cost", .number(0...1e12), "What the run may cost, by 'price'."),
+            Form.Field("cost", .number(0...1e12), "What the run and the runs that it starts may cost, by 'price'."),
+            Form.Field(
+                "total_tool_calls", .integer(1...1 << 40),
+                "Tool calls of the run and of all runs below it; 100,000 if not given."),
+            Form.Field("children", .integer(0...1 << 40), "Runs below it in all; 1000 if not given."),
+            Form.Field("depth", .integer(0...1000), "Levels of runs below it; 16 if not given."),
         ]))
 
     private static let price = Form.record(

@@ -12,10 +12,13 @@ enum ToolFormat {
             called + effected + [headers]),
         kind(
             "job", .text, "A function of the workers of a queue, in any language.",
-            called + [.required("queue", .text, "The queue where the function's workers listen.")]),
+            called + unfenced + [
+                .required("queue", .text, "The queue where the function's workers listen."),
+                Form.Field("time_limit", .span, "When the worker ends the job; 3m if not given."),
+            ]),
         kind(
             "celery", .text, "A task of Celery workers, such as billing.send_invoice.",
-            called + [
+            called + unfenced + [
                 Form.Field("queue", .text, "The queue where the workers listen; celery if not given."),
                 .required("broker", .text, "The workers' broker_url, such as ${CELERY_BROKER_URL}."),
                 .required("results", .text, "The workers' result_backend, such as ${CELERY_RESULT_BACKEND} or rpc://."),
@@ -24,7 +27,10 @@ enum ToolFormat {
             ]),
         kind(
             "agent", .text, "Another agent: its file, or the name under which workers know it.",
-            named + [Form.Field("takes_over", .boolean, "Whether its answer is that of the whole run.")]),
+            named + [
+                Form.Field("takes_over", .boolean, "Whether its answer is that of the whole run."), onUnknown, onRepeat,
+                Form.Field("time_limit", .span, "How long its run may be executed; its own limit if not given."),
+            ]),
         kind(
             "openapi", .text, "The operations of this OpenAPI document, each a tool.",
             [
@@ -34,7 +40,7 @@ enum ToolFormat {
                     "effects", .map(.choice(["pure", "idempotent", "unprotected"])),
                     "What a second call does, by operation or by method, such as {GET: pure}."),
                 headers, asked,
-            ]),
+            ] + ofSet),
         kind(
             "mcp", .either(.text, or: .list(.text)), "The tools of an MCP server: its command line, or its URL.",
             [
@@ -46,7 +52,7 @@ enum ToolFormat {
                     "trust_annotations", .boolean, "Whether the effects that the server itself declares count."),
                 Form.Field("variables", .list(.text), "Variables of the worker that the program gets, by name."),
                 headers, asked,
-            ]),
+            ] + ofSet),
         kind("ledger", .text, "The tools accounts, balance and transfer of this ledger.", [asked]),
         kind("values", .text, "The tools read_value and write_value for fenced values whose names begin so.", [asked]),
         kind("locks", .text, "The tool lock_holder, for locks whose names begin so.", [asked]),
@@ -84,17 +90,43 @@ enum ToolFormat {
 
     private static let called = named + [Form.Field("arguments", arguments, "What the model must say, by name.")]
 
-    private static let effected = [
+    private static let effected: [Form.Field] = [
         Form.Field(
             "effect", .choice(effects),
             "What a second call does. pure: there is no effect; idempotent: the other side recognises the key; fenced: "
                 + "it also checks the lock's token; unprotected, if not given: the effect happens again."),
-        Form.Field(
-            "on_unknown", .choice(["ask", "fail", "repeat"]),
-            "If nobody knows whether an unprotected call had its effect: ask a person, fail the run, or call again."),
-        Form.Field("lock", .list(.text), "Locks that are held during the call, such as order/{order}."),
-        Form.Field("time_limit", .span, "The longest time for a call; 60s if not given."),
+        onUnknown, keyLifetime, onRepeat, lock, timeLimit,
     ]
+
+    /// For tools that get no token of a lock.
+    private static let unfenced: [Form.Field] = [
+        Form.Field(
+            "effect", .choice(["pure", "idempotent", "unprotected"]),
+            "What a second call does. pure: there is no effect; idempotent: the other side recognises the key; "
+                + "unprotected, if not given: the effect happens again."),
+        onUnknown, keyLifetime, onRepeat,
+    ]
+
+    /// They hold for all tools of a set.
+    private static let ofSet: [Form.Field] = unfenced + [lock, timeLimit]
+    static let ruleNames: Set<String> = Set(ofSet.map(\.name))
+
+    private static let onUnknown: Form.Field = Form.Field(
+        "on_unknown", .choice(["ask", "fail", "repeat"]),
+        "If nobody knows whether an unprotected call had its effect: ask a person, fail the run, or call again.")
+
+    private static let keyLifetime: Form.Field = Form.Field(
+        "key_lifetime", .span, "How long the other side remembers an idempotency key; 23h if not given.")
+
+    private static let onRepeat: Form.Field = Form.Field(
+        "on_repeat", .choice(["allow", "ask", "first_result"]),
+        "If the run has made an equal call: make this one too, ask a person, or return the first result.")
+
+    private static let lock: Form.Field = Form.Field(
+        "lock", .list(.text), "Locks that are held during the call, such as order/{order}.")
+
+    private static let timeLimit: Form.Field = Form.Field(
+        "time_limit", .span, "The longest time for a call; 60s if not given.")
 
     private static let library = Form.Field(
         "library", .text, "The directory of the library; that of the worker if not given.")

@@ -63,7 +63,9 @@ public struct AgentWorkshop: Sendable {
     }
 
     private func tools(_ tool: ToolDescription, in directory: String) async throws -> [any Tool] {
-        if tool.mcp != nil { return try await servers.tools(tool, in: directory, runtime, variable) }
+        if tool.mcp != nil {
+            return try await servers.tools(tool, in: directory, runtime, variable).map { try locked($0, tool) }
+        }
         if let ledger = tool.ledger {
             return permitted(LedgerTools(Ledger(ledger, on: store), locks: locks, who: who).all, tool)
         }
@@ -74,7 +76,7 @@ public struct AgentWorkshop: Sendable {
         if let queues = tool.jobs { return permitted(try JobTools(queues, store: store, keys: keys).all, tool) }
         let library = LibraryTools(http: http, runtime: runtime, variable: variable)
         if let tools = try await library.tools(tool, in: directory) { return permitted(tools, tool) }
-        var made = try single(tool, in: directory)
+        var made = try single(tool, in: directory).following(tool)
         made.approval = try tool.approval()
         return [made]
     }
@@ -88,20 +90,23 @@ public struct AgentWorkshop: Sendable {
         let (name, summary) = (tool.name ?? "", tool.description ?? "")
         let runs = AgentRuns(store, keys: keys)
         if let function = tool.job {
+            var options: JobOptions = JobOptions()
+            options.timeout = tool.timeLimit?.duration ?? options.timeout
             return .job(
                 name: name, description: summary, parameters: try tool.parameters(), function: function,
-                queue: try Queue(tool.queue ?? "", client: store, keys: keys))
+                queue: try Queue(tool.queue ?? "", client: store, keys: keys), effect: tool.toolEffect,
+                options: options)
         }
         if tool.celery != nil { return try celery.tool(tool, store: store, runtime, variable) }
         if let agent = tool.agent {
             let described = tool.described?.first
             return .agent(
-                name: name, description: summary, agent: described?.name ?? agent,
-                settings: try described?.settings() ?? .null, runs: runs, takesOver: tool.takesOver ?? false)
+                name: name, description: summary, agent: described?.name ?? agent, runs: runs,
+                takesOver: tool.takesOver ?? false, onUnknown: tool.unknownPolicy, timeLimit: tool.timeLimit?.duration,
+                settings: try described?.settings() ?? .null)
         }
         let timeLimit = tool.timeLimit?.duration ?? .seconds(60)
-        let scope = LockScope(
-            locks: locks, names: try (tool.lock ?? []).map { try Template($0) }, timeLimit: timeLimit, runtime: runtime)
+        let scope: LockScope = try scope(of: tool, timeLimit: timeLimit)
         let body: @Sendable (JSONValue, ToolContext, Lease?) async throws -> JSONValue
         if var command = tool.command, let program = command.first {
             command[0] = FileReview.resolve(program: program, in: directory)
@@ -123,14 +128,40 @@ public struct AgentWorkshop: Sendable {
             name: name, description: summary, parameters: try tool.parameters(), effect: tool.toolEffect,
             timeLimit: timeLimit
         ) { arguments, context in
-            try await context.doubtingRefusals {
-                try await scope.run(arguments, context) { lease in try await body(arguments, context, lease) }
-            }
+            try await scope.run(arguments, context) { lease in try await body(arguments, context, lease) }
         }
+    }
+
+    /// A tool of an MCP server with the rules of its set. Pure tools need no locks.
+    /// - Throws: `ToolSet.Mistake` if the name of a lock has an argument that the tool lacks.
+    private func locked(_ tool: AnyTool, _ set: ToolDescription) throws -> AnyTool {
+        guard tool.effect != .pure else { return tool }
+        let scope: LockScope = try scope(of: set, timeLimit: tool.timeLimit)
+        for name in scope.names.flatMap(\.arguments) where tool.parameters.json["properties"]?[name] == nil {
+            throw ToolSet.Mistake.badParameters(
+                tool: tool.name,
+                "its lock needs the argument '\(name)'; list the server again with 'only' for each lock")
+        }
+        return tool.following(set).with(effect: set.applyingPolicy(to: tool.effect)) { arguments, context in
+            try await scope.run(arguments, context) { _ in try await tool.call(arguments, context: context) }
+        }
+    }
+
+    private func scope(of tool: ToolDescription, timeLimit: Duration) throws -> LockScope {
+        LockScope(
+            locks: locks, names: try (tool.lock ?? []).map { try Template($0) }, timeLimit: timeLimit, runtime: runtime)
     }
 }
 
 extension AnyTool {
+    /// The tool with the rules that every kind of tool can have.
+    fileprivate func following(_ description: ToolDescription) -> AnyTool {
+        var tool: AnyTool = self
+        tool.keyLifetime = description.keyLifetime?.duration ?? keyLifetime
+        tool.onRepeat = description.repeatPolicy
+        return tool
+    }
+
     func needingApproval(ifIn names: [String]) -> AnyTool {
         var tool = self
         if names.contains(name) { tool.approval = .always }

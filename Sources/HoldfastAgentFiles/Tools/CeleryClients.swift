@@ -27,7 +27,7 @@ final class CeleryClients: Sendable {
         }
         return .celery(
             name: tool.name ?? "", description: tool.description ?? "", parameters: try tool.parameters(),
-            task: tool.celery ?? "", queue: tool.queue ?? "celery", client: client,
+            task: tool.celery ?? "", queue: tool.queue ?? "celery", effect: tool.toolEffect, client: client,
             options: CeleryOptions(
                 expires: tool.expires?.duration ?? .seconds(86_400), timeLimit: tool.timeLimit?.duration))
     }

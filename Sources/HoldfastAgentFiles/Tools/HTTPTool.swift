@@ -28,9 +28,7 @@ struct HTTPTool: Sendable {
         do {
             response = try await client.send(request)
         } catch {
-            // An earlier attempt may have arrived.
-            let hadNoEffect = error.outcome == .notSent && (context.attempt == 1 || !isRepeatable)
-            throw hadNoEffect ? ToolError.refused(error.description) : .outcomeUnknown(error.description)
+            throw error.outcome == .notSent ? ToolError.refused(error.description) : .outcomeUnknown(error.description)
         }
         let text = response.decodedText
         let said = text.isEmpty ? nil : String(text.prefix(4000))

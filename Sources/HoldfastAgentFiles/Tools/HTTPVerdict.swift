@@ -18,6 +18,8 @@ enum HTTPVerdict: Sendable, Equatable {
         let pause = head.headers.retryPause(now: now)
         switch head.status {
         case 200...299: self = .succeeded
+        // The answer says nothing about the first copy of the request.
+        case _ where head.isAfterResend: self = .unknown
         case 429: self = .later(pause)
         // The server did not wait for the whole request, or works on it still.
         case 408, 425: self = isRepeatable ? .later(pause) : .unknown

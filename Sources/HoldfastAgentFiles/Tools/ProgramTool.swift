@@ -28,7 +28,7 @@ struct ProgramTool: Sendable {
     ) async throws -> ProgramCall.Ending {
         do {
             return try await program.run(keywords: arguments.text, variables: variables(context, lease))
-        } catch let error as ProcessError where error.isBeforeStart && context.attempt == 1 {
+        } catch let error as ProcessError where error.isBeforeStart {
             throw ToolError.refused(error.description)
         }
     }

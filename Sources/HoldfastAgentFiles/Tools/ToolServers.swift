@@ -13,6 +13,7 @@ final class ToolServers: Sendable {
         var variables: [String: String]
         var headers: [String: String]
         var directory: String
+        var timeLimit: Duration?
     }
 
     /// The tools of the server that a file names, with permission where the file wants it.
@@ -33,13 +34,17 @@ final class ToolServers: Sendable {
         }
         let address = Address(
             words: words, variables: Dictionary(variables) { first, _ in first }, headers: headers,
-            directory: directory)
+            directory: directory, timeLimit: tool.timeLimit?.duration)
         let tools = try await client(address, runtime).namedTools(
             effects: (tool.effects ?? [:]).mapValues { ToolDescription(effect: $0).toolEffect },
             trustsAnnotations: tool.trustsAnnotations ?? false)
         let asked = try Self.find(tool.askedNames, among: tools, field: "approve")
         let only = try tool.only.map { try Self.find($0, among: tools, field: "only") }
-        return tools.map(\.tool).filter { only?.contains($0.name) ?? true }.map { $0.needingApproval(ifIn: asked) }
+        return tools.filter { only?.contains($0.tool.name) ?? true }.map { name, found in
+            // The effect of the set is for the tools about which nothing else is known.
+            let isKnown: Bool = tool.effects?[name] != nil || found.effect != .unprotected(onUnknown: .askHuman)
+            return found.with(effect: isKnown ? nil : tool.toolEffect).needingApproval(ifIn: asked)
+        }
     }
 
     /// The names that the model sees. A file may use them or the server's: `files_delete` or `files.delete`.
@@ -60,12 +65,14 @@ final class ToolServers: Sendable {
         clients.withLock { clients in
             if let client = clients[address] { return client }
             let client: MCPClient
+            var limits: MCPLimits = MCPLimits()
+            limits.call = address.timeLimit ?? limits.call
             if let url = address.words.first, address.words.count == 1, url.contains("://") {
-                client = MCPClient(url: url, headers: address.headers, runtime: runtime)
+                client = MCPClient(url: url, headers: address.headers, limits: limits, runtime: runtime)
             } else {
                 client = MCPClient(
                     command: address.words, environment: address.variables, directory: address.directory,
-                    runtime: runtime)
+                    limits: limits, runtime: runtime)
             }
             clients[address] = client
             return client

@@ -16,8 +16,15 @@ public struct AgentLimits: Sendable, Hashable {
     public var time: Duration = .seconds(600)
     /// How many tokens a durable run and the runs that it starts may use in all, input and output. Nil sets no limit.
     public var tokens: Int?
-    /// How much a durable run may cost, in the currency of ``Agent/price``. Nil sets no limit.
+    /// How much a durable run and the runs that it starts may cost, in the currency of ``Agent/price``. Nil sets no
+    /// limit.
     public var cost: Double?
+    /// How many tool calls a durable run and all runs below it may ask for together.
+    public var totalToolCalls: Int = 100_000
+    /// How many runs a durable run and all runs below it may start together.
+    public var children: Int = 1000
+    /// How many levels of runs may stand below a durable run.
+    public var depth: Int = 16
 
     public init() {}
 }

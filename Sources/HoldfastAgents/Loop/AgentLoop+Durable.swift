@@ -15,31 +15,21 @@ extension AgentLoop {
     /// Continues after an answer that had ended the loop.
     mutating func resume() { phase = .asking }
 
-    /// Continues an ended run, for this many more turns.
-    mutating func reopen(turns: Int) -> Action {
+    /// Allows an ended run this many more turns.
+    mutating func extend(turns: Int) {
         limits.turns = steps.count + max(1, turns)
         limits.toolCalls = max(limits.toolCalls, callCount + AgentLimits().toolCalls)
         failedTurns = 0
-        return nextTurn()
     }
 
-    /// Replaces the arguments of a call of the last answer.
-    mutating func edit(_ index: Int, _ arguments: JSONValue) {
-        guard let last = messages.lastIndex(where: \.isAssistant),
-            case .assistant(let text, var calls) = messages[last],
-            calls.indices.contains(index)
-        else { return }
-        calls[index].arguments = arguments.text
-        messages[last] = .assistant(text: text, calls: calls)
-    }
-
-    /// Gives every call without a result this one: models refuse a conversation in which a result is missing.
-    mutating func close(_ reason: String) {
+    /// Gives every call a result that has none: models refuse a conversation in which one is missing.
+    /// - Parameter reason: Makes it from the index of the call.
+    mutating func close(_ reason: (Int) -> String) {
         // Not all servers give the calls of different answers different ids.
         let results = messages[(messages.lastIndex(where: \.isAssistant) ?? 0)...]
         let answered = Set(results.compactMap { if case .tool(let id, _) = $0 { id } else { nil } })
-        for call in steps.last?.response.calls ?? [] where !answered.contains(call.id) {
-            messages.append(.tool(callID: call.id, content: reason))
+        for (index, call) in (steps.last?.response.calls ?? []).enumerated() where !answered.contains(call.id) {
+            messages.append(.tool(callID: call.id, content: reason(index)))
         }
     }
 }

@@ -14,7 +14,7 @@ struct AgentLoop: Sendable {
         let call: ToolCall
         let tool: AnyTool
         let arguments: JSONValue
-        let context: ToolContext
+        var context: ToolContext
     }
 
     /// A call that was refused before it began.
@@ -107,20 +107,24 @@ struct AgentLoop: Sendable {
         }
     }
 
-    /// - Parameter outcomes: The outcomes of the calls that were made, by their index.
-    mutating func called(_ outcomes: [Int: ToolOutcome]) -> Action {
+    /// - Parameters:
+    ///   - outcomes: The outcomes of the calls that were made, by their index.
+    ///   - remarks: What the model reads before a result.
+    mutating func called(_ outcomes: [Int: AgentStep.Outcome], remarks: [Int: String] = [:]) -> Action {
         precondition(phase == .calling, "the loop did not ask for calls")
         var end: StopReason?
         var succeeded = false
         for (index, call) in steps[steps.count - 1].calls.enumerated() {
-            if let outcome = outcomes[index] { steps[steps.count - 1].calls[index].outcome = outcome.recorded }
+            if let outcome = outcomes[index] { steps[steps.count - 1].calls[index].outcome = outcome }
+            let remark: String = remarks[index].map { $0 + "\n" } ?? ""
             switch steps[steps.count - 1].calls[index].outcome {
             case .succeeded(let value):
                 succeeded = true
-                messages.append(.tool(callID: call.call.id, content: cut(value.string ?? value.text)))
-            case .failed(let message): messages.append(.tool(callID: call.call.id, content: cut("Error: " + message)))
+                messages.append(.tool(callID: call.call.id, content: cut(remark + (value.string ?? value.text))))
+            case .failed(let message):
+                messages.append(.tool(callID: call.call.id, content: cut(remark + "Error: " + message)))
             case .unknown(let message):
-                let needsHuman = outcomes[index]?.needsHuman ?? false
+                let needsHuman = tools[call.call.tool]?.effect == .unprotected(onUnknown: .askHuman)
                 end = end ?? (needsHuman ? .needsHuman(call.call, message) : .outcomeUnknown(call.call, message))
             case .notCalled: break
             }
@@ -153,6 +157,12 @@ struct AgentLoop: Sendable {
             let context = ToolContext(runID: runID, step: step, index: index)
             do throws(ToolError) {
                 let (tool, arguments) = try tools.resolve(call)
+                let first: AgentStep.Outcome? = firstCall(of: tool, with: arguments, planned)
+                if case .succeeded? = first, let first, tool.onRepeat == .firstResult {
+                    steps[steps.count - 1].calls[index].outcome = first
+                    continue
+                }
+                if first != nil { throw .refused("this run has already made an equal call") }
                 if tool.approval.isNeeded(for: arguments) {
                     throw .refused("the call needs a person's permission, which only a durable run can ask for")
                 }
@@ -165,12 +175,24 @@ struct AgentLoop: Sendable {
         return planned
     }
 
+    /// The outcome of an earlier equal call, if the tool guards against those.
+    /// - Parameter planned: The calls of the same answer that come before.
+    private func firstCall(of tool: AnyTool, with arguments: JSONValue, _ planned: [PlannedCall]) -> AgentStep.Outcome?
+    {
+        guard tool.onRepeat != .allow else { return nil }
+        if planned.contains(where: { $0.tool.name == tool.name && $0.arguments == arguments }) { return .notCalled }
+        return steps.lazy.flatMap(\.calls).first { earlier in
+            guard earlier.call.tool == tool.name, case .succeeded = earlier.outcome else { return false }
+            return (try? tools.resolve(earlier.call).1) == arguments
+        }?.outcome
+    }
+
     /// Puts neighbouring calls that may run at the same time into one batch, and every other call into a batch of its
     /// own. The batches keep the order of the model.
     private func batches(_ planned: [PlannedCall]) -> [[PlannedCall]] {
         var batches: [[PlannedCall]] = []
         for call in planned {
-            if call.tool.effect.isConcurrent, let last = batches.last?.last, last.tool.effect.isConcurrent {
+            if call.tool.isConcurrent, let last = batches.last?.last, last.tool.isConcurrent {
                 batches[batches.count - 1].append(call)
             } else {
                 batches.append([call])

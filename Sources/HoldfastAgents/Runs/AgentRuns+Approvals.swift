@@ -5,10 +5,12 @@ public import HoldfastRuntime
 extension AgentRuns {
     /// The open questions, which wait for a person. The oldest come first.
     ///
-    /// - Parameter run: Limits the list to the questions of this run.
+    /// - Parameter run: Limits the list to the questions of this run and of the runs below it.
     /// - Throws: ``RunError``
     public func approvals(of run: String? = nil, limit: Int = 100) async throws(RunError) -> [RunApproval] {
         var approvals: [RunApproval] = []
+        var tree: Set<String>?
+        if let run { tree = try await store.tree(of: run) }
         var pages: OverlappingPages = OverlappingPages()
         while let range = pages.range {
             let reply = try await store.send(
@@ -17,7 +19,7 @@ extension AgentRuns {
                     RedisArgument(range.upperBound)))
             for id in pages.unseen(in: (reply.array ?? []).compactMap(\.text), id: \.self) {
                 guard approvals.count < limit else { return approvals }
-                guard let (owner, place) = Self.parts(id), run == nil || run == owner else { continue }
+                guard let (owner, place) = Self.parts(id), tree?.contains(owner) != false else { continue }
                 if let approval = try await approval(id, owner, place) { approvals.append(approval) }
             }
         }

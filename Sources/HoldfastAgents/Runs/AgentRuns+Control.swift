@@ -17,8 +17,8 @@ extension AgentRuns {
         if reply.text == "over" { throw .wrongState("the run \(run) is over: start another one in its thread") }
     }
 
-    /// Asks a run to end. Its worker lets the calls that have begun finish and records their outcomes; then the run is
-    /// over.
+    /// Asks a run and all runs below it to end, and cancels their jobs that have not begun. Its worker lets the calls
+    /// that have begun finish and records their outcomes; then the run is over.
     ///
     /// - Returns: false when the run had already ended.
     /// - Throws: ``RunError``
@@ -28,7 +28,7 @@ extension AgentRuns {
         return !status.isOver
     }
 
-    /// Continues a run that failed, was cancelled, or reached a limit.
+    /// Continues a run that failed, was cancelled, or reached a limit, and the runs that it was waiting for.
     ///
     /// - Parameter turns: How many more answers the model may give.
     /// - Throws: ``RunError``: `notFound`, `wrongState`, `threadBusy`, `store`.

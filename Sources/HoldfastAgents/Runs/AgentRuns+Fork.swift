@@ -19,7 +19,7 @@ extension AgentRuns {
         guard case .created(var request)? = entries.first?.event else {
             throw .damaged("the journal does not begin with a request")
         }
-        if request.steps != nil || entries.contains(where: \.event.isPlan) {
+        if entries.areOfWorkflow {
             guard text == nil else { throw .invalid("the run \(run) is a workflow, which reads no messages") }
             return try await fork(run, at: step, adding: [])
         }
@@ -29,13 +29,13 @@ extension AgentRuns {
         copying: for entry in entries {
             switch entry.event {
             case .answered where state.step == step, .finished where state.step == step: break copying
-            default: state.apply(entry.event)
+            default: state.apply(entry.event, at: entry.at)
             }
         }
         guard (0...state.step).contains(step) else {
             throw .invalid("the run \(run) has \(state.step) turns: it cannot be forked after turn \(step)")
         }
-        (request.thread, request.parent, request.tokens) = (nil, nil, nil)
+        request.detach()
         // Nobody has begun the run, so it has no messages yet. The copy begins as the run would.
         if state.loop.messages.isEmpty {
             request.input = [request.input, text ?? ""].filter { !$0.isEmpty }.joined(separator: "\n\n")
@@ -46,8 +46,4 @@ extension AgentRuns {
         request.input = text ?? ""
         return Fork(request: request, calls: state.loop.steps.flatMap(\.response.calls))
     }
-}
-
-extension RunEvent {
-    fileprivate var isPlan: Bool { if case .planned = self { true } else { false } }
 }

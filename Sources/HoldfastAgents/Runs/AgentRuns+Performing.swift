@@ -67,6 +67,8 @@ extension AgentRuns {
         let (run, own) = (begun.id, begun.queue)
         var leaseLeft: Duration?
         var isOwn = begun.isNew
+        var service = Service(runs: self, directory: performer, observe: { _, event in observe(event) })
+        (service.outage, service.isAttached) = (.zero, true)
         while true {
             let info = try await standing(run)
             if info.status.isOver { return info }
@@ -74,10 +76,11 @@ extension AgentRuns {
             isOwn = false
             switch attachment {
             case .attached:
-                try await work(on: own, observe, performer)
+                try await work(on: own, service)
                 guard try await standing(run).status == .waiting else { continue }
                 if try await waitsForPerson(run) { return try await standing(run) }
                 try await serveAlarms(until: run)
+                if try await waitsForPerson(run) { return try await standing(run) }
             case .over: return try await standing(run)
             case .none: throw Self.notFound(run)
             case .pending: try await client.runtime.sleep(for: .milliseconds(500))
@@ -105,32 +108,34 @@ extension AgentRuns {
         return info
     }
 
+    /// Whether the run waits, and it or a run below it needs a person.
     private func waitsForPerson(_ run: String) async throws(RunError) -> Bool {
-        let last = try await store.entries(of: run).last { if case .waiting = $0.event { true } else { false } }
-        guard case .waiting(RunDriver.pauseReason, _)? = last?.event else {
-            return try await !approvals(of: run, limit: 1).isEmpty
-        }
-        return true
+        guard let record = try await store.record(of: run), record.status == .waiting else { return false }
+        // Whatever else is written wakes the run, so the entry that lets it wait is the last one.
+        let last: RunEntry? = try await store.entries(of: run, after: record.entries - 1, limit: 1).first
+        if case .waiting(RunEvent.pauseReason, _)? = last?.event { return true }
+        return try await !approvals(of: run, limit: 1).isEmpty
     }
 
     /// Serves the private queue of a run until the run is over or waits.
-    private func work(
-        on own: QueueName, _ observe: @escaping @Sendable (AgentEvent) -> Void, _ performer: @escaping Performers
-    ) async throws {
-        var service = Service(runs: self, directory: performer, observe: { _, event in observe(event) })
-        service.outage = .zero
-        service.isAttached = true
+    private func work(on own: QueueName, _ service: Service) async throws {
         try await serve(own, service) { _ in }
         _ = try await store.send(
             RedisCommand("SREM", RedisArgument(store.keys.queues), RedisArgument(store.keys.queue(own))))
     }
 
-    /// Serves the jobs that wake runs, until this run no longer waits. Perhaps there is no other worker for them.
+    /// Serves the jobs that wake runs, until this run no longer waits or needs a person. Perhaps there is no other
+    /// worker for them.
     private func serveAlarms(until run: String) async throws {
         let service = Service(runs: self, directory: { _ in nil }, observe: { _, _ in })
-        try await serve(queue.callbacks, service) { [store, client] stop in
+        try await serve(queue.callbacks, service) { [self] stop in
+            var polls: Int = 0
             while let record = try? await store.record(of: run), record.status == .waiting {
-                do { try await client.runtime.sleep(for: .milliseconds(200)) } catch { return }
+                // Most jobs are short, so the first polls are close together.
+                polls += 1
+                let pause: Duration = .milliseconds(min(2 + polls / 4, 200))
+                if polls % 10 == 0, (try? await waitsForPerson(run)) == true { break }
+                do { try await client.runtime.sleep(for: pause) } catch { return }
             }
             stop()
         }

@@ -1,10 +1,10 @@
 /// The recorded steps of workflows.
 extension AgentRuns {
-    package func steps(of run: String) async throws(RunError) -> (request: RunRequest, steps: [[StepState.Call]]) {
+    package func steps(of run: String) async throws(RunError) -> (request: RunRequest, steps: [[CallTable.Call]]) {
         var state = StepState()
-        for entry in try await entries(of: run) { state.apply(entry.event) }
+        for entry in try await entries(of: run) { state.apply(entry.event, at: entry.at) }
         guard let request = state.request else { throw .damaged("the journal does not begin with a request") }
-        return (request, state.steps)
+        return (request, state.calls.steps)
     }
 
     /// Creates a request from the first steps of a workflow's run.
@@ -15,7 +15,7 @@ extension AgentRuns {
         guard (0...ended.count).contains(step) else {
             throw .invalid("the run \(run) has \(ended.count) ended steps: it cannot be forked after step \(step)")
         }
-        var copied = Array(ended.prefix(step))
+        var copied = ended.prefix(step).map { $0.map { CallTable.Call(wanted: $0.wanted, stage: $0.stage) } }
         if !changes.isEmpty {
             guard let last = copied.last?.last, case .succeeded(.array(let own))? = last.outcome else {
                 throw .invalid("there is no state after step \(step) of the run \(run) that could be changed")
@@ -24,7 +24,7 @@ extension AgentRuns {
         }
         var request = original
         request.steps = copied
-        (request.thread, request.parent, request.tokens) = (nil, nil, nil)
+        request.detach()
         return Fork(request: request, calls: copied.flatMap { $0.map(\.wanted) })
     }
 }

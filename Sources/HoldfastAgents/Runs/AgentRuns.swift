@@ -39,9 +39,9 @@ public struct AgentRuns: Sendable {
         case reject
         /// The new run begins after the active run and those that already wait.
         case queue
-        /// The active run is cancelled, and the new run continues its conversation.
+        /// The active run and those that wait are cancelled, and the new run continues their conversation.
         case interrupt
-        /// The active run is cancelled, and the thread does not remember it.
+        /// The active run and those that wait are cancelled, and the thread does not remember them.
         case replace
     }
 
@@ -96,6 +96,8 @@ public struct AgentRuns: Sendable {
         where !(1...Agent.longestRunID).contains(text.utf8.count) {
             throw .invalid("the \(name) must have 1 to \(Agent.longestRunID) bytes, not \(text.utf8.count)")
         }
+        var request: RunRequest = request
+        if request.startedBy == nil, !by.isEmpty { request.startedBy = by }
         let cancellation = RunEvent.cancelled(reason: "the run \(id) replaces it", by: by)
         let reply = try await store.call(
             RunScripts.create,
@@ -106,11 +108,14 @@ public struct AgentRuns: Sendable {
                 RedisArgument(policy.rawValue), RedisArgument(request.parent ?? ""), RedisArgument(request.agent),
                 RedisArgument(RunEvent.created(request).json.text), RedisArgument(cancellation.json.text),
                 RedisArgument(AgentSpans.system.start(id, agent: request.agent)), RedisArgument(webhook ?? ""),
+                request.inherited == nil ? 0 : 1,
             ])
         switch (reply.array?.first?.text, reply.array?.last?.text) {
         case ("created", _): return Started(id: id, isNew: true)
         case ("exists", _): return Started(id: id, isNew: false)
         case ("busy", let active?): throw .threadBusy(thread: request.thread ?? "", run: active)
+        case ("orphan", _): throw .wrongState("the run \(request.parent ?? "") is ending, and starts no other run")
+        case ("limit", _): throw .wrongState("the limit of runs that this task may start is reached")
         case ("other", _): throw .otherRequest(run: id)
         default: throw .damaged("the store gave an unknown reply")
         }

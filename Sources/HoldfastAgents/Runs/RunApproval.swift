@@ -24,6 +24,15 @@ public struct RunQuestion: Sendable, Hashable {
     public var arguments: JSONValue
     /// After this time an unanswered question counts as denied. Nil sets no limit.
     public var expires: WallTime?
+    /// Why the call needs permission, if its tool alone does not say so: it repeats an earlier call.
+    public var note: String?
+    /// What the tool does, and the JSON Schema of its arguments. Nil for a question of a workflow.
+    public var description: String?
+    public var parameters: JSONValue?
+    /// See ``ToolApproval/approvers``.
+    public var approvers: Int = 1
+    /// See ``ToolApproval/excludesStarter``.
+    public var excludesStarter: Bool = false
 }
 
 /// A person's answer to a question.

@@ -30,6 +30,8 @@ public enum RunEvent: Sendable, Hashable {
     case called(CallPlace, attempt: Int)
     /// The result of a call comes later. The run can wait for it without a worker.
     case deferred(CallPlace, ToolWait, attempt: Int)
+    /// An attempt had an unknown outcome. The call's effect allows another one, which begins at this time.
+    case retrying(CallPlace, at: WallTime, because: String, attempt: Int)
     /// A call has ended. If the call started another run, `spent` is the tokens of that run.
     case ended(CallPlace, CallOutcome, spent: TokenUsage)
     /// A person must decide before the run continues.

@@ -48,6 +48,11 @@ public struct RunEnd: Sendable, Hashable {
     public var reason: String
     /// The model's last text.
     public var text: String?
+    /// What the run had accepted and did not use, in words: messages that no model has read, and approvals whose calls
+    /// were not made. Resuming the run uses them, and the next run of its thread reads the messages.
+    public var unused: [String] = []
+    /// Set for a run with a parent that has not completed.
+    var effects: RunEffects?
 
     public init(_ status: RunStatus, reason: String, text: String? = nil) {
         self.status = status

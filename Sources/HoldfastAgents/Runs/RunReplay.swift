@@ -50,6 +50,8 @@ package struct RunReplay: Sendable {
                 unsettled.insert(place)
                 return [.toolOutcomeUnknown(call, context(place), message: message)]
             }
+        case .retrying(let place, _, let message, _):
+            return call(place).map { [.toolOutcomeUnknown($0, context(place), message: message)] } ?? []
         case .asked(let place, let question):
             guard case .unknownOutcome(let message) = question.reason, let call = call(place) else { return [] }
             unsettled.insert(place)

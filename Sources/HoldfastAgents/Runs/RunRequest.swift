@@ -9,12 +9,18 @@ public struct RunRequest: Sendable, Hashable {
     public var thread: String?
     /// The run that started this run.
     public var parent: String?
+    /// Names and values by which people find the run, such as `order` and `4711`. Its children have them too.
+    public var labels: [String: String] = [:]
+    /// The person who started the run, or the run above it.
+    public var startedBy: String?
     /// The messages before the input. Nil for those that the thread remembers.
     var opening: [Message]?
     /// The first steps of a workflow that begins as a copy of another run.
-    var steps: [[StepState.Call]]?
-    /// How many tokens the parent run has left for this run.
+    var steps: [[CallTable.Call]]?
+    /// How many tokens the parent run had left for this run. Only runs of earlier releases have this.
     var tokens: Int?
+    /// Set if a call of the parent has started the run.
+    var inherited: RunInheritance?
 
     public init(
         agent: String, input: String, settings: JSONValue = .null, thread: String? = nil, parent: String? = nil
@@ -25,4 +31,7 @@ public struct RunRequest: Sendable, Hashable {
         self.thread = thread
         self.parent = parent
     }
+
+    /// Makes the request independent of the thread, the parent and the person of its run, for a copy.
+    mutating func detach() { (thread, parent, tokens, inherited, startedBy) = (nil, nil, nil, nil, nil) }
 }

@@ -2,31 +2,44 @@ public import HoldfastJobs
 import HoldfastRedis
 
 /// Tools that start a job or another run. The result comes later, and a durable run waits for it without a worker. The
-/// job or run is named after the key of the call, so a repeated call finds the first one.
+/// job or run is named after the key of the call, so an interrupted attempt finds it again.
 extension AnyTool {
-    /// A tool that enqueues a job, for workers in any language. The job's function gets the arguments of the call as
-    /// keyword arguments.
-    ///
-    /// - Parameters:
-    ///   - queue: The queue of these workers. It must be on the store of the runs.
-    ///   - options: The options of the job. The id is always set by this tool. The result is kept for a week if the
-    ///     options do not set another time.
+    /// A tool that enqueues an unprotected job: if the job fails or loses its worker, a person is asked. See
+    /// ``job(name:description:parameters:function:queue:effect:options:)``.
     public static func job(
         name: String, description: String, parameters: JSONSchema, function: String, queue: Queue,
         options: JobOptions = JobOptions()
     ) -> AnyTool {
-        AnyTool(name: name, description: description, parameters: parameters, effect: .idempotent) { call, context in
+        .job(
+            name: name, description: description, parameters: parameters, function: function, queue: queue,
+            effect: .unprotected(onUnknown: .askHuman), options: options)
+    }
+
+    /// A tool that enqueues a job, for workers in any language. The job's function gets the arguments of the call as
+    /// keyword arguments. It says that it did nothing with an error of a type named `Refused`.
+    ///
+    /// - Parameters:
+    ///   - queue: The queue of these workers. It must be on the store of the runs.
+    ///   - effect: What happens if the function runs twice. Its job has the same id each time.
+    ///   - options: The options of the job. The id is always set by this tool. The result is kept for a week if the
+    ///     options do not set another time.
+    public static func job(
+        name: String, description: String, parameters: JSONSchema, function: String, queue: Queue,
+        effect: ToolEffect, options: JobOptions = JobOptions()
+    ) -> AnyTool {
+        .delegating(name: name, description: description, parameters: parameters, effect: effect) { call, context in
             let id = try JobID(context.workName)
             var options = options
             options.id = id
             options.resultTTL = options.resultTTL ?? .span(.seconds(7 * 86_400))
-            let payload: JobPayload
+            (options.generation, options.isAtMostOnce) = (context.generation, !effect.isRepeatable)
             do throws(JobsError) {
-                payload = try JobPayload(function: function, argumentsJSON: [], keywordsJSON: call.text)
+                let payload = try JobPayload(function: function, argumentsJSON: [], keywordsJSON: call.text)
+                _ = try await queue.enqueueOnce(NewJob(payload, options: options))
             } catch {
+                if error.redis != nil { throw error }
                 throw ToolError.refused(error.message)
             }
-            _ = try await queue.enqueueOnce(NewJob(payload, options: options))
             throw ToolWait.job(id, queue: queue.name)
         }
     }
@@ -40,6 +53,69 @@ extension AnyTool {
         name: String, description: String, agent: String, runs: AgentRuns, takesOver: Bool = false
     ) -> AnyTool {
         .agent(
-            name: name, description: description, agent: agent, settings: .null, runs: runs, takesOver: takesOver)
+            name: name, description: description, agent: agent, runs: runs, takesOver: takesOver, onUnknown: .askHuman)
+    }
+
+    /// A tool that asks another agent, with rules for its run.
+    ///
+    /// - Parameters:
+    ///   - onUnknown: What happens if that run ends while one of its calls may have taken effect. Repeating the call
+    ///     resumes the run.
+    ///   - timeLimit: How long workers may execute that run. Nil leaves that to its agent.
+    ///   - settings: What workers need to know beside the agent's name, as in ``RunRequest/settings``.
+    public static func agent(
+        name: String, description: String, agent: String, runs: AgentRuns, takesOver: Bool = false,
+        onUnknown: ToolEffect.UnknownPolicy, timeLimit: Duration? = nil, settings: JSONValue = .null
+    ) -> AnyTool {
+        let question = JSONSchema.string(length: 1...100_000, description: "All that the other agent needs to know")
+        var tool: AnyTool = .delegating(
+            name: name, description: description, parameters: .object([.required("input", question)]),
+            effect: .unprotected(onUnknown: onUnknown)
+        ) { call, context in
+            var request = RunRequest(
+                agent: agent, input: call["input"]?.string ?? "", settings: settings, parent: context.runID)
+            if let parent = context.parent {
+                (request.labels, request.startedBy, request.inherited) = (
+                    parent.labels, parent.startedBy, parent.bequest
+                )
+                request.inherited?.timeLimit = timeLimit
+            }
+            let key = context.idempotencyKey
+            // The key of a run with a long id is too long to be an id itself.
+            let id = key.utf8.count <= Agent.longestRunID ? key : RunNames.stem(of: key)
+            try await runs.startChild(request, id: id, generation: context.generation)
+            throw ToolWait.run(id)
+        }
+        tool.endsRun = takesOver
+        return tool
+    }
+
+    /// A tool that only starts work elsewhere, or finds the work that an earlier attempt has started. `effect` is that
+    /// of the work. `body` throws ``ToolError`` about the work; after any other error it is called again.
+    package static func delegating(
+        name: String, description: String, parameters: JSONSchema, effect: ToolEffect,
+        body: @escaping @Sendable (JSONValue, ToolContext) async throws -> JSONValue
+    ) -> AnyTool {
+        var tool = AnyTool(name: name, description: description, parameters: parameters, effect: effect, body: body)
+        tool.isDelegating = true
+        return tool
+    }
+}
+
+extension AgentRuns {
+    /// Starts the run of a call. In a later generation it resumes that run, so that its finished calls stay done.
+    fileprivate func startChild(_ request: RunRequest, id: String, generation: Int) async throws {
+        if request.inherited?.depth ?? 0 < 0 {
+            throw ToolError.refused("too many agents have passed this task on: do it without asking another one")
+        }
+        do throws(RunError) {
+            if try await start(request, id: id).isNew || generation == 0 { return }
+            let event: RunEvent = .reopened(turns: AgentLimits().turns, by: "the run \(request.parent ?? "")")
+            _ = try await store.call(
+                RunScripts.reopen, [RedisArgument(id), RedisArgument(event.json.text), RedisArgument(generation)])
+        } catch {
+            if case .store = error { throw error }
+            throw ToolError.refused(error.description)
+        }
     }
 }

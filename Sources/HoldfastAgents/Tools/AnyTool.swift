@@ -6,9 +6,16 @@ public struct AnyTool: Tool {
     public let effect: ToolEffect
     public let timeLimit: Duration
     public var approval = ToolApproval.never
+    public var keyLifetime: Duration = Self.usualKeyLifetime
+    public var onRepeat: RepeatPolicy = .allow
     /// Whether the result of the tool is the answer of the whole run.
     var endsRun = false
+    /// See ``delegating(name:description:parameters:effect:body:)``.
+    var isDelegating: Bool = false
     private let body: @Sendable (JSONValue, ToolContext) async throws -> JSONValue
+
+    /// Stripe and others keep a key for 24 hours.
+    static let usualKeyLifetime: Duration = .seconds(23 * 3600)
 
     public init(
         name: String, description: String, parameters: JSONSchema = .object(), effect: ToolEffect,
@@ -24,13 +31,35 @@ public struct AnyTool: Tool {
     }
 
     public init(_ tool: some Tool) {
-        self.init(
+        if let same = tool as? AnyTool {
+            self = same
+            return
+        }
+        self = AnyTool(
             name: tool.name, description: tool.description, parameters: tool.parameters, effect: tool.effect,
             timeLimit: tool.timeLimit
         ) { json, context in
             try await tool.call(try Self.decode(json, for: tool), context: context)
         }
-        approval = tool.approval
+        (approval, keyLifetime, onRepeat) = (tool.approval, tool.keyLifetime, tool.onRepeat)
+    }
+
+    /// Whether a call may run at the same time as its neighbours. Jobs and other runs are started to work side by side.
+    var isConcurrent: Bool {
+        if case .unprotected = effect { isDelegating } else { effect == .pure || effect == .idempotent }
+    }
+
+    /// The same tool with some parts replaced.
+    package func with(
+        name: String? = nil, effect: ToolEffect? = nil,
+        body: (@Sendable (JSONValue, ToolContext) async throws -> JSONValue)? = nil
+    ) -> AnyTool {
+        var tool: AnyTool = AnyTool(
+            name: name ?? self.name, description: description, parameters: parameters, effect: effect ?? self.effect,
+            timeLimit: timeLimit, body: body ?? self.body)
+        (tool.approval, tool.keyLifetime, tool.onRepeat) = (approval, keyLifetime, onRepeat)
+        (tool.endsRun, tool.isDelegating) = (endsRun, isDelegating)
+        return tool
     }
 
     public func call(_ arguments: JSONValue, context: ToolContext) async throws -> JSONValue {

@@ -94,14 +94,15 @@ private struct TransferTool: Tool {
             return ["journal": .string(receipt.journalID), "repeated": .bool(receipt.isReplay)]
         } catch let error as ResourceError {
             switch error {
-            case .invalid, .refused, .keyReused: throw ToolError.refused(error.description)
+            // The ledger looks for the key before it judges the transfer.
+            case .invalid, .refused, .keyReused: throw ToolError.neverApplied(error.description)
             // The lease ended too early. A repeat under a new lease and the same key tells whether the transfer is
             // committed.
             case .stale, .unavailable: throw ToolError.outcomeUnknown(error.description)
             }
         } catch let error as LockError {
             // The account's name is not valid as the name of a lock.
-            if case .invalid(let sentence) = error { throw ToolError.refused(sentence) }
+            if case .invalid(let sentence) = error { throw ToolError.neverApplied(sentence) }
             throw ToolError.outcomeUnknown(error.sentence)
         }
     }

@@ -15,6 +15,11 @@ public protocol Tool<Arguments>: Sendable {
     var timeLimit: Duration { get }
     /// Which calls need a person's permission. The default is none.
     var approval: ToolApproval { get }
+    /// How long the other side remembers an idempotency key. After that a person is asked before a call with an unknown
+    /// outcome is repeated. The default is 23 hours.
+    var keyLifetime: Duration { get }
+    /// What happens when a run calls the tool again with equal arguments. By default the call is made.
+    var onRepeat: RepeatPolicy { get }
 
     /// Performs the call.
     /// - Throws: `ToolError.refused` for a mistake that the model can correct, and ``ToolWait`` when the result comes
@@ -25,4 +30,6 @@ public protocol Tool<Arguments>: Sendable {
 extension Tool {
     public var timeLimit: Duration { .seconds(60) }
     public var approval: ToolApproval { .never }
+    public var keyLifetime: Duration { AnyTool.usualKeyLifetime }
+    public var onRepeat: RepeatPolicy { .allow }
 }

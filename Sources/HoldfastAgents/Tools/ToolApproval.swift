@@ -3,6 +3,10 @@
 public struct ToolApproval: Sendable {
     /// How long a person may take to answer. After that the call is denied. Nil sets no limit.
     public var expires: Duration?
+    /// How many different people must approve.
+    public var approvers: Int = 1
+    /// Whether the person who started the run may not approve.
+    public var excludesStarter: Bool = false
     private let rule: @Sendable (JSONValue) -> Bool
 
     /// - Parameter rule: Whether a call with these arguments needs permission.

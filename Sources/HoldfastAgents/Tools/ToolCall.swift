@@ -25,8 +25,11 @@ public struct ToolContext: Sendable, Hashable {
     public let index: Int
     /// The number of the try, from 1. A call whose outcome is unknown is repeated at the same position.
     public let attempt: Int
-    /// How many tokens a durable run may still use. Nil if they are not limited.
-    var tokens: Int?
+    /// How often the call was repeated on purpose. An attempt that was only interrupted is followed by one of the same
+    /// generation, which must find the job or run of the first and not start another.
+    package var generation: Int = 0
+    /// What a run needs of this one if the call starts it.
+    var parent: RunParent?
     /// Whether an earlier attempt of this call has ended without a known outcome.
     var mayHaveActed: Bool = false
 
@@ -43,14 +46,4 @@ public struct ToolContext: Sendable, Hashable {
     /// the same arguments have two effects, and a run that is executed again under the same id uses the same keys. The
     /// last two parts are numbers, so the keys of different runs are always different.
     public var idempotencyKey: String { "\(runID):\(step):\(index)" }
-}
-
-extension ToolContext {
-    /// Calls a program or a server whose refusals speak of one attempt only. After an attempt that may have taken
-    /// effect, the model must not read that nothing happened: it would make the call again under a new key.
-    package func doubtingRefusals(_ call: () async throws -> JSONValue) async throws -> JSONValue {
-        do { return try await call() } catch let error as ToolError where mayHaveActed && error.outcome == .notApplied {
-            throw ToolError.outcomeUnknown("an earlier try may have taken effect, and this one was refused: \(error)")
-        }
-    }
 }

@@ -20,8 +20,13 @@ public enum ToolEffect: Sendable, Hashable {
     /// Nothing prevents a second effect. Calls run one after the other.
     case unprotected(onUnknown: UnknownPolicy)
 
-    /// Whether a call may run at the same time as its neighbours.
-    var isConcurrent: Bool { self == .pure || self == .idempotent }
+    /// Whether a repeated call is harmless because the other side recognises its key.
+    var isKeyed: Bool {
+        switch self {
+        case .idempotent, .fenced: true
+        case .pure, .unprotected: false
+        }
+    }
 
     /// Whether a call with an unknown outcome may be repeated under the same key.
     var isRepeatable: Bool {

@@ -14,6 +14,11 @@ public struct ToolError: Error, Sendable, Hashable, CustomStringConvertible {
     /// The answer of a remote server, for the model.
     public var body: String?
     public var outcome: Outcome
+    /// Whether a refusal also holds for the earlier attempts of the call.
+    var coversAllAttempts: Bool = false
+
+    /// A job or a task says with an error of this name that it did nothing.
+    package static let refusalName: String = "Refused"
 
     public init(_ message: String, body: String? = nil, outcome: Outcome) {
         self.message = message
@@ -22,8 +27,17 @@ public struct ToolError: Error, Sendable, Hashable, CustomStringConvertible {
     }
 
     /// The call was refused and had no effect: wrong arguments, no such account, not enough money.
+    ///
+    /// This speaks of one attempt. If an earlier one may have taken effect, the outcome of the call stays unknown.
     public static func refused(_ message: String, body: String? = nil) -> ToolError {
         ToolError(message, body: body, outcome: .notApplied)
+    }
+
+    /// The call was refused, and no earlier attempt had an effect either: the other side has looked its key up.
+    public static func neverApplied(_ message: String, body: String? = nil) -> ToolError {
+        var error: ToolError = .refused(message, body: body)
+        error.coversAllAttempts = true
+        return error
     }
 
     public static func outcomeUnknown(_ message: String, body: String? = nil) -> ToolError {

@@ -47,16 +47,15 @@ public struct ToolSet: Sendable {
 
     /// Finds the tool for a call, and checks the arguments.
     ///
-    /// - Parameter edited: Replaces the arguments of the model.
     /// - Returns: the tool, and its arguments with defaults filled in.
     /// - Throws: `ToolError.refused`, with a message that lets the model correct its call.
-    func resolve(_ call: ToolCall, edited: JSONValue? = nil) throws(ToolError) -> (AnyTool, JSONValue) {
+    func resolve(_ call: ToolCall) throws(ToolError) -> (AnyTool, JSONValue) {
         guard let tool = self[call.tool] else {
             let names = tools.map(\.name).joined(separator: ", ")
             throw .refused("there is no tool named \(call.tool); the tools are: \(names.isEmpty ? "none" : names)")
         }
         do {
-            return (tool, try tool.parameters.checked(try edited ?? JSONValue(exactly: call.givenArguments)))
+            return (tool, try tool.parameters.checked(try JSONValue(exactly: call.givenArguments)))
         } catch let error as JSONValue.NotJSON {
             throw .refused("the arguments of \(call.tool) are \(error)")
         } catch {

@@ -35,7 +35,7 @@ struct RunWitness: Sendable {
         case .begun(let worker, _): ("begun", worker)
         case .planned(let steps): ("planned", steps.map(\.tool).joined(separator: ", "))
         case .called(let place, let attempt): ("called", "\(place), attempt \(attempt)")
-        case .deferred(let place, _, _): ("deferred", "\(place)")
+        case .deferred(let place, _, _), .retrying(let place, _, _, _): ("deferred", "\(place)")
         case .ended(let place, _, _): ("ended", "\(place)")
         case .asked(let place, _): ("asked", "\(place)")
         case .said(let text, _): ("said", text)

@@ -59,6 +59,7 @@ struct AgentReport: Sendable {
         switch event {
         case .asked(let place, let question):
             "\(place.step).\(place.index) asks     \(question.tool) \(question.arguments.text): "
+                + (question.note.map { "\($0) " } ?? "")
                 + "approve with 'holdfast agent approve \(replay.run.shellWord):\(place)', or deny"
         case .decided(let place, let decision): "\(place.step).\(place.index) \(Self.text(decision))"
         case .deferred(let place, .until(_, let reason?), _): "\(place.step).\(place.index) deferred \(reason)"
@@ -72,7 +73,7 @@ struct AgentReport: Sendable {
         case .shortened(let bytes): "    cuts     tool results after \(bytes) bytes: the model cannot read all"
         case .reopened(_, let by): "    resumed  \(by.isEmpty ? "" : "by \(by)")"
         case .finished(let end): summary(end)
-        case .created, .begun, .answered, .planned, .called, .ended: nil
+        case .created, .begun, .answered, .planned, .called, .retrying, .ended: nil
         }
     }
 
@@ -94,7 +95,8 @@ struct AgentReport: Sendable {
     private func summary(_ end: RunEnd) -> String {
         let counts = "Run \(replay.run): \(replay.turns.counted("turn")), \(replay.calls.counted("tool call"))."
         // Why a run stopped short is the command's complaint.
-        return end.status == .completed ? "\(end.text ?? "")\n\(counts)" : counts
+        let unused: String = end.unused.map { "    unused   \($0)\n" }.joined()
+        return unused + (end.status == .completed ? "\(end.text ?? "")\n\(counts)" : counts)
     }
 
     // ---- for programs

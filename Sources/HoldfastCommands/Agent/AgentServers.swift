@@ -48,6 +48,14 @@ struct AgentServers {
 }
 
 extension AgentHost {
+    /// The concurrency of the worker and the parallel calls of each run limit the requests. With a lower limit here, a
+    /// tool's request would wait behind those to slow models.
+    static var httpConfiguration: HTTPConfiguration {
+        var configuration: HTTPConfiguration = HTTPConfiguration()
+        configuration.maxConcurrent = 10_000
+        return configuration
+    }
+
     /// Runs `body` with what agents need beside the store.
     // The optimiser of Swift 6.3.1 crashes when it specialises this function.
     @_optimize(none)
@@ -56,7 +64,7 @@ extension AgentHost {
         _ body: (AgentHost) async throws -> Value
     ) async throws -> Value {
         let locks = try await LockCluster.connect(nodes, transport: transport)
-        let http = HTTPClient()
+        let http = HTTPClient(Self.httpConfiguration)
         let result: Result<Value, any Error>
         do {
             result = .success(

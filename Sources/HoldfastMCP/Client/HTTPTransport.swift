@@ -31,6 +31,8 @@ final class HTTPTransport: Transport {
         configuration.totalTimeout = max(limits.call, limits.start) + .seconds(5)
         configuration.stallTimeout = configuration.totalTimeout
         configuration.bodyLimit = limits.message
+        // The runs of a worker limit the calls. One that waited here would use up its time.
+        configuration.maxConcurrent = 10_000
         client = HTTPClient(configuration, runtime: runtime)
     }
 

@@ -98,9 +98,7 @@ public final class MCPClient: Sendable {
                 name: names.name(for: definition.name), description: definition.description,
                 parameters: .verbatim(definition.modelParameters), effect: effect, timeLimit: limits.call
             ) { arguments, context in
-                try await context.doubtingRefusals {
-                    try await self.call(definition.name, arguments, context) { rules.effect(of: $0) == effect }
-                }
+                try await self.call(definition.name, arguments, context) { rules.effect(of: $0) == effect }
             }
             return (definition.name, tool)
         }

@@ -65,7 +65,7 @@ extension Graph {
 
     /// Applies recorded steps, without executing them.
     func follow(
-        _ calls: [StepState.Call], from moment: GraphMoment<State>, _ cursor: inout GraphCursor
+        _ calls: [CallTable.Call], from moment: GraphMoment<State>, _ cursor: inout GraphCursor
     ) throws -> GraphMoment<State> {
         var moment = moment
         moment.step += 1

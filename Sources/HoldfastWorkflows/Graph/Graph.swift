@@ -62,7 +62,7 @@ public struct Graph<State: GraphState>: Sendable {
     ) {
         let tool = AnyTool(tool)
         add(name) { name, state, _ in
-            StepOrder(tool.renamed(name), try tool.parameters.checked(try arguments(state))) { report in
+            StepOrder(AnyTool(tool).with(name: name), try tool.parameters.checked(try arguments(state))) { report in
                 try JSONValue(encoding: try result(state, try report.value))
             }
         }
@@ -166,15 +166,5 @@ extension Graph where State.Update == State {
             try await body(&state, context)
             return [state]
         }
-    }
-}
-
-extension AnyTool {
-    fileprivate func renamed(_ name: String) -> AnyTool {
-        var tool = AnyTool(
-            name: name, description: description, parameters: parameters, effect: effect, timeLimit: timeLimit,
-            body: call)
-        tool.approval = approval
-        return tool
     }
 }

@@ -45,9 +45,12 @@ struct CeleryPeer: Sendable {
                 effects.write(self.request.id + "\\n")
             return {"order": order, "limit": self.request.timelimit[0]}
 
+        class Refused(Exception):
+            pass
+
         @app.task(name="billing.refuse")
         def refuse(cents):
-            raise ValueError("too much", cents)
+            raise Refused("too much", cents)
 
         @app.task(bind=True, name="billing.retry")
         def retry(self):

@@ -15,7 +15,11 @@ import Testing
             (#"{"status": "PROGRESS", "result": {"done": 5}}"#, nil),
             (
                 #"{"status": "FAILURE", "result": {"exc_type": "KeyError", "exc_message": ["a"]}}"#,
-                .failed("the task failed: KeyError: a")
+                .interrupted("the task ended with KeyError: a")
+            ),
+            (
+                #"{"status": "FAILURE", "result": {"exc_type": "SoftTimeLimitExceeded", "exc_message": []}}"#,
+                .interrupted("the task ended with SoftTimeLimitExceeded")
             ),
             (
                 #"{"status": "REVOKED", "result": {"exc_type": "TaskRevokedError", "exc_message": ["expired"]}}"#,
@@ -23,7 +27,7 @@ import Testing
             ),
             (
                 #"{"status": "REVOKED", "result": {"exc_type": "TaskRevokedError", "exc_message": ["revoked"]}}"#,
-                .failed("the task was revoked")
+                .interrupted("the task was revoked, perhaps while it ran")
             ),
             (
                 #"{"status": "REVOKED", "result": {"exc_type": "TaskRevokedError", "exc_message": ["terminated"]}}"#,
@@ -31,7 +35,7 @@ import Testing
             ),
             (
                 #"{"status": "FAILURE", "result": {"exc_type": "WorkerLostError", "exc_message": ["signal 9"]}}"#,
-                .interrupted("the task was interrupted: WorkerLostError: signal 9")
+                .interrupted("the task ended with WorkerLostError: signal 9")
             ),
             (#"{"status": "PROGRESS", "result": NaN}"#, nil),
             (#"{"status": "SUCCESS", "result": NaN}"#, .succeeded(#"{"status": "SUCCESS", "result": NaN}"#)),

@@ -106,7 +106,7 @@ enum CeleryChecks {
                 let (info, events) = try await world.journal(try world.agent(tools, turns: [calls]))
                 var outcomes: [Int: CallOutcome] = [:]
                 for case .ended(let place, let outcome, _) in events { outcomes[place.index] = outcome }
-                #expect(outcomes[0] == .failed("billing.refuse: the task failed: ValueError: too much, 5"))
+                #expect(outcomes[0] == .failed("billing.refuse: the task refused: too much, 5"))
                 #expect(outcomes[1] == .succeeded("the second time"))
                 #expect(
                     outcomes[2]

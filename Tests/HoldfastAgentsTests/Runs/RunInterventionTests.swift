@@ -39,9 +39,7 @@ import Testing
     @Test func aRefusedRetryLeavesTheOutcomeUnknown() async throws {
         try await RunFixture.with { fixture in
             let pay = tool("pay", CallLog()) { _, context in
-                try await context.doubtingRefusals {
-                    throw context.attempt == 1 ? ToolError.outcomeUnknown("cut") : .refused("cannot connect")
-                }
+                throw context.attempt == 1 ? ToolError.outcomeUnknown("cut") : .refused("cannot connect")
             }
             let info = try await fixture.run(try .scripted([pay], .init(calls: [.init("pay")]), .init(say: "no")))
             #expect(info.status == .waiting)
@@ -80,17 +78,13 @@ import Testing
             }
         }
         try await RunFixture.with { fixture in
-            let left = CallLog()
-            let look = tool("look", CallLog()) { _, context in
-                left.add("\(context.tokens ?? 0)")
-                return "seen"
-            }
-            var agent = Agent(model: Spender(), tools: try ToolSet([look]))
+            let log = CallLog()
+            var agent = Agent(model: Spender(), tools: try ToolSet([tool("look", log)]))
             agent.limits.tokens = 100
             try await fixture.run(agent)
             try await fixture.runs.reopen("r")
             #expect(try await fixture.resume(agent).status == .stopped)
-            #expect(left.all == ["40", "-20", "40", "-20"])
+            #expect(log.all.count == 4)
         }
     }
 
@@ -119,11 +113,9 @@ import Testing
     @Test(arguments: [true, false]) func aDoubtOutlastsPostponementsAndApprovals(_ isCut: Bool) async throws {
         try await RunFixture.with { fixture in
             let pay = tool("pay", CallLog()) { _, context in
-                try await context.doubtingRefusals {
-                    if context.attempt == 1, isCut { throw ToolError.outcomeUnknown("cut") }
-                    if context.attempt <= 2 { throw ToolWait.until(LiveRuntime().wallTime) }
-                    throw ToolError.refused("no")
-                }
+                if context.attempt == 1, isCut { throw ToolError.outcomeUnknown("cut") }
+                if context.attempt <= 2 { throw ToolWait.until(LiveRuntime().wallTime) }
+                throw ToolError.refused("no")
             }
             var agent = try Agent.scripted([pay], .init(calls: [.init("pay")]), .init(say: "no"))
             agent.limits.attempts = 2

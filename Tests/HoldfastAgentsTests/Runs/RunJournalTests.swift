@@ -18,10 +18,10 @@ import Testing
                 let known = journal.wakes
                 try await fixture.runs.say("The result is there.", to: "r")
                 journal.add(.called(CallPlace(step: 1, index: 0), attempt: 2))
-                _ = try await journal.commit(summary: [:])
+                _ = try await journal.commit(summary: RunSummary())
                 for known in [known, journal.wakes] {
                     let answer = try await journal.suspend(
-                        .waiting("a result", isOutage: false), until: nil, after: known, summary: [:])
+                        .waiting("a result", isOutage: false), until: nil, after: known, summary: RunSummary())
                     let waits = if case .written = answer { true } else { false }
                     answers.withLock { $0.append(waits) }
                 }

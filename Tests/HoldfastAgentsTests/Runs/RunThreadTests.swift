@@ -37,7 +37,7 @@ import Testing
             agent.model = next
             #expect(try await fixture.run(agent, id: "b", thread: "t").status == .completed)
             let said = try #require(next.requests.last)
-            let result = "The call was not made, or its result is not known: the run ended."
+            let result = "The call was not made: the run ended before it began."
             #expect(said.suffix(2) == [.tool(callID: "call_0", content: result), .user("go")])
         }
     }
@@ -54,23 +54,24 @@ import Testing
             try await runs.start("test", "4", id: "d", thread: "t", policy: .interrupt)
             let agent = Agent(model: EchoModel(), tools: .empty)
             try await fixture.serving({ _ in agent }) {
-                try await fixture.until(.completed, id: "c")
                 try await fixture.until(.completed, id: "d")
             }
             #expect(try await fixture.end(of: "a")?.status == .cancelled)
-            // The one that interrupted went first, and what the interrupted one was asked was not forgotten.
-            #expect(try await fixture.end(of: "d")?.text == "1 4")
-            #expect(try await fixture.end(of: "c")?.text == "1 4 3")
+            #expect(try await fixture.end(of: "c")?.status == .cancelled)
+            // The model reads all inputs, in the order in which they were accepted.
+            #expect(try await fixture.end(of: "d")?.text == "1 3 4")
         }
     }
 
     @Test func aReplacedRunIsForgotten() async throws {
         try await RunFixture.with { fixture in
             try await fixture.runs.start("test", "1", id: "a", thread: "t")
+            try await fixture.runs.start("test", "1.5", id: "x", thread: "t", policy: .replace)
             try await fixture.runs.start("test", "2", id: "b", thread: "t", policy: .replace)
             let agent = Agent(model: EchoModel(), tools: .empty)
             try await fixture.serving({ _ in agent }) { try await fixture.until(.completed, id: "b") }
             #expect(try await fixture.end(of: "b")?.text == "2")
+            #expect(try await fixture.runs.info("x")?.turns == 0)
         }
     }
 

@@ -62,6 +62,11 @@ private struct Delay: Error, Equatable {
                 let (job, jobs) = (try await queue.waiting()[0], JobAdministration(fixture.client))
                 _ = isDeleted ? try await jobs.delete(job) : try await jobs.cancel(job)
                 try await makeDue(callbacks)
+                if isDeleted {
+                    // Without its record nothing proves that the job never ran.
+                    try await eventually { try await !fixture.runs.approvals().isEmpty }
+                    try await fixture.runs.decide("r:1:0", RunDecision(.deny(reason: "gone"), by: "eve"))
+                }
                 try await fixture.until(.completed)
                 let left = try await callbacks.counts()
                 #expect(left.deferred == 0 && left.scheduled == 0 && left.failed == 0)

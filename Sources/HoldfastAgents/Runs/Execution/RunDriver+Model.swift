@@ -2,8 +2,6 @@ import HoldfastRedis
 import HoldfastRuntime
 
 extension RunDriver {
-    /// Events are written together with the model's answer if it comes within this time, and without it otherwise.
-    static let writeDelay = Duration.milliseconds(2)
     /// How often the text of the answer is published while the model writes it.
     private static let publishInterval = Duration.milliseconds(200)
     /// The run checks whether it was cancelled every time that it has published this often.
@@ -26,32 +24,38 @@ extension RunDriver {
     /// Asks the model for its next answer, and plans the calls in it.
     /// - Returns: whether the run waits now, because the model does not answer.
     mutating func ask() async throws(RunError) -> Bool {
+        // The store knows of a cancellation, and of what the other runs of a tree have used. A run without such
+        // relatives saves the round trip if it has just made one.
+        let isInTree: Bool = state.request?.parent != nil || state.calls.delegated != TokenUsage()
+        if executor.journal.hasPending, isInTree || executor.journal.age > CallExecutor<RunState>.writeDelay {
+            try await executor.commit()
+            return false
+        }
         // A message that came during the hand-off is for the model.
         if state.inbox.isEmpty, let answer = handedOver {
             state.end(.completed, "completed", text: answer)
             return false
         }
-        if let (status, reason) = exhausted() {
-            state.end(status, reason)
+        if let reason = exhaustion {
+            state.end(.stopped, reason)
             return false
         }
         let heard = state.heard + state.inbox.count
         var request = agent.request(state.conversation)
         let texts = RunTextStream(state.runID, store)
         request.onRetry = { texts.explain("\($0)") }
-        observe(.modelAsked(turn: state.step + 1, messages: request.messages.count))
+        executor.host.observe(.modelAsked(turn: state.step + 1, messages: request.messages.count))
         guard let result = try await answer(to: request, texts) else { return false }
         switch result {
         case .success(let written):
             let response = WrittenJSON.found(in: written, request)
-            record(.answered(response, heard: heard))
-            observe(.modelAnswered(turn: state.step, response))
-            if state.phase == .calling { plan(response.calls) }
+            executor.record(.answered(response, heard: heard))
+            executor.host.observe(.modelAnswered(turn: state.step, response))
             return false
         case .failure(.cancelled): return false
         case .failure(let error):
             if error.isTooLong, let relief {
-                record(relief)
+                executor.record(relief)
                 return false
             }
             return try await waitOut(error)
@@ -70,9 +74,9 @@ extension RunDriver {
         to request: ModelRequest, _ texts: RunTextStream
     ) async throws(RunError) -> Swift.Result<ModelResponse, ModelError>? {
         let (model, journal, summary, store, runtime, run) = (
-            agent.model, journal, summary, store, runtime, state.runID
+            agent.model, executor.journal, state.summary, store, runtime, state.runID
         )
-        let deadline = deadline
+        let deadline = executor.deadline
         let parts = await withTaskGroup(of: Part.self) { group in
             group.addTask {
                 do throws(ModelError) {
@@ -88,7 +92,7 @@ extension RunDriver {
             group.addTask {
                 var companion = Companion()
                 do {
-                    try await runtime.sleep(for: Self.writeDelay)
+                    try await runtime.sleep(for: CallExecutor<RunState>.writeDelay)
                     if journal.hasPending {
                         var journal = journal
                         // The events may be written although the read of news is cancelled.
@@ -125,19 +129,13 @@ extension RunDriver {
             switch part {
             case .answer(let result): answer = result
             case .companion(let companion):
-                if let journal = companion.journal { self.journal = journal }
-                hear(companion.news)
-                if companion.isCancelled { hear(try await self.journal.look()) }
+                if let journal = companion.journal { executor.journal = journal }
+                executor.apply(companion.news)
+                if companion.isCancelled { executor.apply(try await executor.journal.look()) }
             case .failed(let error): throw error
             }
         }
         return answer
-    }
-
-    /// How many tokens the run, and the runs that it starts, may still use. Nil if they are not limited.
-    var tokensLeft: Int? {
-        let limits = [state.request?.tokens, agent.limits.tokens].compactMap(\.self)
-        return limits.min().map { $0 - state.limitedUsage.input - state.limitedUsage.output }
     }
 
     /// The result of a call of the last turn, if its tool gives the answer of the whole run.
@@ -149,20 +147,21 @@ extension RunDriver {
     }
 
     /// The limit that forbids another request to the model.
-    private func exhausted() -> (RunStatus, String)? {
-        let limits = agent.limits
-        let usage = state.limitedUsage
-        if journal.seen >= RunJournal.longest {
-            return (.stopped, "its journal has reached the limit of \(RunJournal.longest) entries")
-        }
-        if runtime.now >= deadline { return (.stopped, "\(StopReason.timeLimit(limits.time))") }
-        if let tokensLeft, tokensLeft <= 0 {
-            return (.stopped, "the limit of \(usage.input + usage.output + tokensLeft) tokens is reached")
-        }
-        if let most = limits.cost, let price = agent.price, price.cost(of: usage) >= most {
-            return (.stopped, "the cost limit of \(most) is reached")
-        }
-        return nil
+    private var exhaustion: String? {
+        let journal: RunJournal = executor.journal
+        if journal.isFull { return RunJournal.fullReason }
+        if runtime.now >= executor.deadline { return executor.timeLimitReason }
+        let (limits, left): (RunBudget, RunBudget) = (
+            state.budget, state.summary.left - (journal.below ?? state.delegatedUse)
+        )
+        if left.tokens ?? 1 <= 0 { return "the limit of \(Int(exactly: limits.tokens ?? 0) ?? .max) tokens is reached" }
+        if left.cost ?? 1 <= 0 { return "the cost limit of \(limits.cost ?? 0) is reached" }
+        if left.calls ?? 0 < 0 { return "the limit of \(agent.limits.totalToolCalls) tool calls in all is reached" }
+        let above: RunBudget = journal.leftAbove ?? RunBudget()
+        let name: String? =
+            above.tokens ?? 1 <= 0
+            ? "tokens" : above.cost ?? 1 <= 0 ? "cost" : above.calls ?? 0 < 0 ? "tool calls" : nil
+        return name.map { "a run above it has reached its limit of \($0)" }
     }
 
     private static func pause(after outages: Int) -> Duration {
@@ -177,10 +176,10 @@ extension RunDriver {
             state.end(.failed, "\(error)")
             return false
         }
-        try await commit()
+        try await executor.commit()
+        if state.calls.cancellation != nil { return false }
         let due = runtime.wallTime.advanced(by: pause)
         let event = RunEvent.waiting("the model: \(error)", isOutage: true)
-        guard try await suspend(event, until: due) else { return false }
-        return true
+        return try await executor.suspend(event, until: due)
     }
 }

@@ -1,145 +1,99 @@
-import HoldfastRedis
 import HoldfastRuntime
 
-/// Executes a run in a worker until the run is over or waits.
-///
-/// The state depends on the journal alone: every event is both applied and written. The answer of the model is written
-/// before any of its calls begins. Every attempt of a call is written before it can take effect.
+/// Executes the run of an agent in a worker until the run is over or waits: it asks the model, and has the calls of
+/// each answer made.
 struct RunDriver: Sendable {
-    enum Result: Sendable, Hashable {
-        case over(RunStatus)
-        case waiting
-        /// The task was cancelled, because the worker stops or has lost the run.
-        case interrupted
-    }
-
     let agent: Agent
-    let store: RunStore
-    let worker: String
-    /// Called at every step as it happens.
-    let observe: @Sendable (AgentEvent) -> Void
     /// How long the run waits, in total, for a model that does not answer.
     let outage: Duration
-    /// The time limit of the run. The time that the run waited does not count.
-    let deadline: Instant
-    var state: RunState
-    var journal: RunJournal
-    var looks: ResultLooks = ResultLooks()
+    var executor: CallExecutor<RunState>
 
+    var state: RunState {
+        _read { yield executor.state }
+        _modify { yield &executor.state }
+    }
+
+    var store: RunStore { executor.store }
     var runtime: any Runtime { agent.runtime }
 
-    mutating func drive() async throws(RunError) -> Result {
-        try await begin()
+    mutating func drive() async throws(RunError) -> RunExit {
+        try await executor.begin(opening: try await opening())
         while true {
-            if Task.isCancelled {
-                try await commit()
-                if state.cancellation == nil { return .interrupted }
+            // A worker that stops still records an end.
+            if Task.isCancelled || executor.isLeaving && !state.phase.isEnding {
+                try await executor.commit()
+                if state.calls.cancellation == nil { return .interrupted }
             }
-            if let reason = state.cancellation, !state.phase.isEnding {
-                state.end(.cancelled, reason.isEmpty ? "cancelled" : "cancelled: \(reason)")
-            }
+            if state.calls.cancellation != nil, !state.phase.isEnding { state.end(.cancelled, "") }
             switch state.phase {
             case .new: preconditionFailure("a run that has begun has its first messages")
             case .asking: if try await ask() { return .waiting }
             case .calling:
-                try await makeCalls()
-                if state.phase == .calling, state.cancellation == nil, !Task.isCancelled, try await suspend() {
-                    return .waiting
+                switch try await executor.execute(orders, width: agent.limits.parallelCalls) {
+                case .ended: if let reason = state.fatalDoubt { state.end(.failed, "\(reason)") }
+                case .cancelled: break
+                case .timeUp: state.end(.stopped, executor.timeLimitReason)
+                case .left(let exit): return exit
                 }
-            case .ending(let end):
-                if let status = try await finish(end) { return .over(status) }
+            case .ending(let end): if let status = try await finish(end) { return .over(status) }
             case .over(let end): return .over(end.status)
             }
         }
     }
 
-    /// Applies an event, and writes it with the next commit.
-    mutating func record(_ event: RunEvent, mark: String = "") {
-        state.apply(event)
-        journal.add(event, mark: mark)
+    /// The messages before the first answer. Nil if the run has begun before.
+    private func opening() async throws(RunError) -> [Message]? {
+        guard state.phase == .new, let request = state.request else { return nil }
+        if let earlier = request.opening { return earlier + (request.input.isEmpty ? [] : [.user(request.input)]) }
+        let instructions = agent.instructions.map { [Message.system($0)] } ?? []
+        return instructions + (try await RunMemory.recall(request.thread, store)) + [.user(request.input)]
     }
 
-    mutating func commit() async throws(RunError) {
-        guard journal.hasPending || Task.isCancelled else { return }
-        hear(try await journal.commit(summary: summary))
-    }
-
-    mutating func hear(_ entries: [RunEntry]) {
-        for entry in entries { state.apply(entry.event) }
-    }
-
-    /// The numbers that lists show of the run.
-    var summary: JSONValue {
-        let usage = state.usage
-        return [
-            "turns": .integer(Int64(state.step)), "input": .integer(Int64(usage.input)),
-            "output": .integer(Int64(usage.output)),
-        ]
-    }
-
-    private mutating func begin() async throws(RunError) {
-        var opening: [Message]?
-        if state.phase == .new, let request = state.request {
-            let instructions = agent.instructions.map { [Message.system($0)] } ?? []
-            if let earlier = request.opening {
-                opening = earlier + (request.input.isEmpty ? [] : [.user(request.input)])
-            } else {
-                opening = instructions + (try await RunMemory.recall(request.thread, store)) + [.user(request.input)]
+    /// The calls of the last answer, with their tools.
+    private var orders: [CallOrder] {
+        var retry: RetryPolicy = .steps
+        retry.attempts = agent.limits.attempts
+        return state.calls.current.map { call in
+            do throws(ToolError) {
+                let (tool, arguments) = try agent.tools.resolve(call.wanted)
+                return CallOrder(tool: tool, arguments: arguments, retry: retry, conclude: Self.conclude)
+            } catch {
+                // A call whose tool is gone may have begun, and nothing is known of its effect.
+                let tool: AnyTool =
+                    agent.tools[call.wanted.tool]
+                    ?? AnyTool(name: call.wanted.tool, description: "", effect: .unprotected(onUnknown: .askHuman)) {
+                        _, _ in throw error
+                    }
+                let given: JSONValue = (try? JSONValue(text: call.wanted.givenArguments)) ?? .null
+                return CallOrder(
+                    tool: tool, arguments: given, retry: retry, mistake: error.description, conclude: Self.conclude)
             }
         }
-        record(.begun(worker: worker, opening: opening))
-        hear(try await journal.commit(.init(status: .running), summary: summary))
     }
 
-    /// Lets the run wait for the results of its calls.
-    /// - Returns: whether the run waits. False if new entries have arrived.
-    private mutating func suspend() async throws(RunError) -> Bool {
-        try await commit()
-        guard state.phase == .calling, state.cancellation == nil, let wait = state.wait else { return false }
-        return try await suspend(.waiting(wait.reason, isOutage: false), until: wait.due, after: looks.wakes)
-    }
-
-    /// The reason that the journal gives when an interrupted run waits.
-    static let pauseReason = "somebody who resumes it"
-
-    /// Lets an interrupted run wait until somebody resumes it.
-    mutating func pause() async throws(RunError) -> Bool {
-        try await commit()
-        return try await suspend(.waiting(Self.pauseReason, isOutage: false), until: nil)
-    }
-
-    mutating func suspend(
-        _ event: RunEvent, until due: WallTime?, after known: Int? = nil
-    ) async throws(RunError) -> Bool {
-        switch try await journal.suspend(event, until: due, after: known, summary: summary) {
-        case .written: return true
-        case .news:
-            hear(try await journal.news())
-            return false
+    @Sendable private static func conclude(_ report: CallReport) -> CallOutcome {
+        switch report {
+        case .failed(let message): return .failed(message)
+        // The table ends a call that a person has denied.
+        case .decided: return .failed("Nobody allowed the call in time.")
+        case .returned(let value):
+            let text = value.string ?? value.text
+            guard text.utf8.count > RunJournal.largestResult else { return .succeeded(value) }
+            let kept = String(decoding: text.utf8.prefix(RunJournal.largestResult), as: UTF8.self)
+            return .succeeded(.string(kept + "\n[cut: \(text.utf8.count) bytes in all]"))
         }
     }
 
-    /// - Returns: nil if the run continues, because a message arrived before the end was written.
+    /// - Returns: nil if the end was not written, because a message or a cancellation has arrived.
     private mutating func finish(_ end: RunEnd) async throws(RunError) -> RunStatus? {
-        if end.status == .completed, !state.inbox.isEmpty {
+        if end.status == .completed, !state.inbox.isEmpty, state.calls.cancellation == nil {
             state.goOn()
             return nil
         }
-        try await abandonWaits(because: state.cancellation ?? end.reason)
-        let last = RunEvent.finished(end)
-        var finished = state
-        finished.apply(last)
-        var change = RunJournal.Change(status: end.status)
-        change.memory = try await RunMemory(agent: agent).remember(finished)
-        // A person who sends a message to a run that completes either reaches it or gets an error.
-        change.mostWakes = end.status == .completed ? journal.wakes : nil
-        let open = state.openQuestions.map(\.description).joined(separator: " ")
-        guard case .written = try await journal.finish(last, closing: open, change, summary: summary) else {
-            hear(try await journal.news())
-            return nil
+        let (agent, orders): (Agent, [CallOrder]) = (agent, orders)
+        return try await executor.finish(end, orders, isPure: { agent.tools[$0]?.effect == .pure }) {
+            state throws(RunError) in try await RunMemory(agent: agent).remember(state)
         }
-        state = finished
-        return end.status
     }
 }
 

@@ -3,6 +3,8 @@ import HoldfastRedis
 
 /// Keeps the last messages of a thread for its next run, up to the limit of ``AgentMemory``.
 struct RunMemory: Sendable {
+    static let summaryPrefix: String = "Earlier in this conversation: "
+
     let agent: Agent
 
     /// The messages with which a new run of a thread begins.
@@ -19,17 +21,23 @@ struct RunMemory: Sendable {
 
     /// What the thread remembers after a run, as JSON. Nil if the run has no thread, or never began.
     func remember(_ run: RunState) async throws(RunError) -> String? {
-        let messages = run.loop.messages
-        guard run.request?.thread != nil, !messages.isEmpty else { return nil }
+        guard run.request?.thread != nil, !run.loop.messages.isEmpty else { return nil }
+        var run: RunState = run
+        run.closeTurn()
+        // The next run reads the messages that this one has not.
+        let messages = run.conversation
         // A message that the model cannot read must not push the earlier runs out of the thread.
         let said = messages.prefix(run.isUnread ? run.older : .max).filter {
             if case .system(let text) = $0 { text != agent.instructions } else { true }
         }
-        if run.isUnread { return JSONValue.array(said.map(\.json)).text }
+        // A cancelled run does not ask the model for a summary. The next run makes up for that.
+        if run.isUnread || agent.memory.isSummarized && run.calls.cancellation != nil {
+            return JSONValue.array(said.map(\.json)).text
+        }
         let (forgotten, kept) = Self.divide(said, tokens: agent.memory.tokens, keeping: messages.count - run.older)
         var memory = kept
         if !forgotten.isEmpty, agent.memory.isSummarized {
-            let notes = await summary(of: forgotten).map { [Message.system("Earlier in this conversation: \($0)")] }
+            let notes = await summary(of: forgotten).map { [Message.system(Self.summaryPrefix + $0)] }
             memory.insert(contentsOf: notes ?? forgotten.filter(\.isNote), at: 0)
         }
         return JSONValue.array(memory.map(\.json)).text

@@ -1,23 +1,10 @@
 import HoldfastRuntime
 
-/// The state of a run, computed from the events of its journal. A new run and a resumed run apply the same events.
+/// The state of an agent's run: its conversation, and the calls of its turns.
 ///
 /// The state does not depend on the tools. The journal contains the outcome of every call, refused ones included. So a
 /// run can continue even if its tools have changed.
-struct RunState: Sendable {
-    /// A call of the current turn.
-    enum Call: Sendable, Hashable {
-        /// The call may begin.
-        case ready(attempt: Int)
-        case asking(RunQuestion, attempt: Int)
-        /// The call has begun, and no outcome is recorded.
-        case begun(attempt: Int)
-        case deferred(ToolWait, attempt: Int)
-        case ended(CallOutcome)
-
-        var isOver: Bool { if case .ended = self { true } else { false } }
-    }
-
+struct RunState: RunProjection {
     enum Phase: Sendable, Hashable {
         /// No worker has begun the run.
         case new
@@ -32,17 +19,10 @@ struct RunState: Sendable {
     private(set) var phase = Phase.new
     private(set) var request: RunRequest?
     private(set) var loop: AgentLoop
-    /// The calls of the current turn, by their index.
-    private(set) var calls: [Call] = []
-    /// The arguments that people gave instead of the model's, for all attempts of these calls.
-    private(set) var edits: [Int: JSONValue] = [:]
-    private(set) var doubts: CallDoubts = CallDoubts()
-    private(set) var cancellation: String?
+    private(set) var calls: CallTable = CallTable(caller: .model)
     /// People's messages that the model has not seen.
     private(set) var inbox: [String] = []
     private(set) var heard = 0
-    /// The tokens of the runs that calls of this run have started.
-    private(set) var delegated = TokenUsage()
     /// How many messages at the beginning of the conversation the run can forget, because they are older than the run.
     /// The instructions, which may be among them, must stay.
     private(set) var older = 0
@@ -53,10 +33,11 @@ struct RunState: Sendable {
     /// How often the run has waited for the model since its last answer.
     private(set) var outages = 0
     /// What the run had used when somebody last resumed it from a limit.
-    private var usageAtResumption: TokenUsage = TokenUsage()
+    private var resumption: RunSummary = RunSummary()
+    private let ownPrice: ModelPrice?
 
-    init(runID: String, limits: AgentLimits, output: JSONSchema? = nil) {
-        self.runID = runID
+    init(runID: String, limits: AgentLimits, output: JSONSchema? = nil, price: ModelPrice? = nil) {
+        (self.runID, ownPrice) = (runID, price)
         loop = AgentLoop(runID: runID, messages: [], tools: .empty, limits: limits, output: output)
     }
 
@@ -66,52 +47,52 @@ struct RunState: Sendable {
     /// The messages for the next request.
     var conversation: [Message] { inbox.isEmpty ? loop.messages : loop.messages + inbox.map { .user($0) } }
 
-    var usage: TokenUsage {
-        var usage = loop.usage
-        usage += delegated
-        return usage
+    /// The limits that the run shares with the runs below it. Earlier releases gave a child a share of tokens.
+    var budget: RunBudget {
+        let limits: AgentLimits = loop.limits
+        return RunBudget(
+            tokens: [request?.tokens, limits.tokens].compactMap(\.self).min().map(Double.init), cost: limits.cost,
+            calls: Double(limits.totalToolCalls), runs: Double(limits.children))
     }
 
-    /// The tokens that count against the run's limits.
-    var limitedUsage: TokenUsage {
-        TokenUsage(input: usage.input - usageAtResumption.input, output: usage.output - usageAtResumption.output)
+    var summary: RunSummary {
+        var used: RunBudget = amounts(loop.usage, since: resumption.own)
+        used.calls = Double(loop.callCount - resumption.calls)
+        return RunSummary(
+            turns: step, own: loop.usage, delegated: calls.delegated, calls: loop.callCount, price: price,
+            left: budget - used, depth: loop.limits.depth)
     }
 
-    /// Set if a call of this turn has an unknown outcome that must end the run. No other call may begin then.
+    /// What the ended runs below have used, by this run's journal. Those of earlier releases tell the store nothing.
+    var delegatedUse: RunBudget { amounts(calls.delegated, since: resumption.delegated) }
+
+    private var price: ModelPrice? { ownPrice ?? request?.inherited?.price }
+
+    private func amounts(_ usage: TokenUsage, since start: TokenUsage) -> RunBudget {
+        let more: TokenUsage = TokenUsage(input: usage.input - start.input, output: usage.output - start.output)
+        return RunBudget(tokens: Double(more.input) + Double(more.output), cost: price?.cost(of: more))
+    }
+
+    /// Set if a call of this turn has an unknown outcome that must end the run.
     var fatalDoubt: StopReason? {
-        for case (let call, .ended(.unknown(let message))) in zip(loop.steps.last?.response.calls ?? [], calls) {
-            return .outcomeUnknown(call, message)
-        }
-        return nil
+        guard let index = calls.fatal, case .unknown(let message)? = calls[index].outcome else { return nil }
+        return .outcomeUnknown(calls[index].wanted, message)
     }
 
-    mutating func apply(_ event: RunEvent) {
-        doubts.apply(event)
+    mutating func apply(_ event: RunEvent, at time: WallTime) {
+        calls.apply(event, at: time)
         switch event {
         case .created(let request): self.request = request
         case .begun(_, let opening):
             guard phase == .new, let opening else { return }
             older = request?.opening == nil ? opening.count - 1 : 0
             act(loop.open(with: opening))
-        case .answered(let response, let heard):
-            let count = max(0, min(heard - self.heard, inbox.count))
-            loop.hear(Array(inbox.prefix(count)))
-            inbox.removeFirst(count)
-            self.heard += count
-            (outages, unabridged) = (0, nil)
-            answered(response)
-        // Only workflows plan steps.
-        case .planned: break
-        case .called(let place, let attempt): set(place, .begun(attempt: attempt))
-        case .deferred(let place, let wait, let attempt): set(place, .deferred(wait, attempt: attempt))
-        case .ended(let place, let outcome, let spent):
-            delegated += spent
-            set(place, .ended(outcome))
-            settle()
-        case .asked(let place, let question): set(place, .asking(question, attempt: attempt(at: place)))
-        case .decided(let place, let decision): decided(place, decision.verdict)
+        case .answered(let response, let heard): answered(response, heard: heard)
+        case .ended, .decided:
+            // An unknown outcome keeps the turn open, so that a person can settle it after the run has failed.
+            guard phase == .calling, calls.open == 0, calls.fatal == nil else { return }
+            act(passOutcomes())
         case .said(let text, _): inbox.append(text)
-        case .cancelled(let reason, _): cancellation = reason
         case .waiting(_, let isOutage): if isOutage { outages += 1 }
         case .forgot(let first, let count):
             if step == 0, unabridged == nil { unabridged = (loop, older) }
@@ -123,22 +104,18 @@ struct RunState: Sendable {
             // Forgetting has not helped, and the run may be resumed with a larger context.
             isUnread = unabridged != nil
             if let whole = unabridged.take() { (loop, older) = whole }
-            closeTurn("The call was not made, or its result is not known: the run ended.")
             phase = .over(end)
-        case .reopened(let turns, _):
-            if case .over(let end) = phase, end.status == .stopped { usageAtResumption = usage }
-            cancellation = nil
-            calls = []
-            // A run that was cancelled before it began has no messages yet.
-            if loop.messages.isEmpty { phase = .new } else { act(loop.reopen(turns: turns)) }
+        case .reopened(let turns, _): reopen(turns: turns)
+        case .planned, .called, .deferred, .retrying, .asked, .cancelled: break
         }
     }
 
-    /// Gives the model the outcomes of an unfinished turn, so that it repeats no call that has ended.
-    /// - Parameter reason: The result of the other calls.
-    mutating func closeTurn(_ reason: String) {
-        if loop.phase == .calling { _ = loop.called(outcomes) }
-        loop.close(reason)
+    /// Gives the model the outcomes of an unfinished turn, so that it repeats no call that has ended or may have.
+    /// - Parameter reason: The result of the other calls. Nil says whether each may have taken effect.
+    mutating func closeTurn(_ reason: String? = nil) {
+        if loop.phase == .calling { _ = passOutcomes() }
+        let made: [CallTable.Call] = calls.current
+        loop.close { index in reason ?? CallTable.Call.missingResult(of: index < made.count ? made[index] : nil) }
     }
 
     /// Ends the run. The end is not recorded yet.
@@ -152,81 +129,59 @@ struct RunState: Sendable {
         phase = .asking
     }
 
-    /// The calls with an open question to a person.
-    var openQuestions: [CallPlace] {
-        calls.enumerated().compactMap { index, call in
-            if case .asking = call { CallPlace(step: step, index: index) } else { nil }
+    private mutating func answered(_ response: ModelResponse, heard: Int) {
+        // Earlier releases dropped the open calls of a run that was resumed.
+        if loop.phase == .calling {
+            closeTurn()
+            loop.failedTurns = 0
         }
-    }
-
-    /// The reasons why the run waits when no call of the turn can begin. Nil if it does not wait.
-    var wait: OpenWaits? {
-        var waits = OpenWaits()
-        for (index, call) in calls.enumerated() {
-            let place = CallPlace(step: step, index: index)
-            switch call {
-            case .asking(let question, _): waits.add(question, at: place)
-            case .deferred(let wait, _): waits.add(wait, at: place)
-            case .ready, .begun, .ended: break
-            }
-        }
-        return waits.isEmpty ? nil : waits
-    }
-
-    private mutating func answered(_ response: ModelResponse) {
-        if case .ending = phase { loop.resume() }
+        let count = max(0, min(heard - self.heard, inbox.count))
+        loop.hear(Array(inbox.prefix(count)))
+        inbox.removeFirst(count)
+        self.heard += count
+        (outages, unabridged) = (0, nil)
+        loop.resume()
         switch loop.take(response) {
-        case .calls(let count):
+        case .calls:
             phase = .calling
-            calls = Array(repeating: .ready(attempt: 1), count: count)
-            edits = [:]
-        case .next(let action): act(action)
+            calls.append(response.calls.map { CallTable.Call(wanted: $0) })
+        case .next(let action):
+            calls.append([])
+            act(action)
         }
     }
 
-    private mutating func decided(_ place: CallPlace, _ verdict: RunDecision.Verdict) {
-        guard place.step == step, calls.indices.contains(place.index),
-            case .asking(_, let attempt) = calls[place.index]
-        else { return }
-        switch verdict {
-        case .approve(let arguments):
-            // The model must see the arguments of the call that is made, not those that it asked for.
-            if let arguments {
-                loop.edit(place.index, arguments)
-                edits[place.index] = arguments
+    /// An unfinished turn goes on, with its approvals and its questions.
+    private mutating func reopen(turns: Int) {
+        if case .over(let end) = phase, end.status == .stopped { resumption = summary }
+        // A run that was cancelled before it began has no messages yet.
+        guard !loop.messages.isEmpty else {
+            phase = .new
+            return
+        }
+        loop.extend(turns: turns)
+        if loop.phase != .calling {
+            closeTurn()
+            act(loop.nextTurn())
+        } else if calls.open > 0 {
+            phase = .calling
+        } else {
+            act(passOutcomes())
+        }
+    }
+
+    private mutating func passOutcomes() -> AgentLoop.Action {
+        var (outcomes, remarks): ([Int: AgentStep.Outcome], [Int: String]) = ([:], [:])
+        for (index, call) in calls.current.enumerated() {
+            remarks[index] = call.remark
+            switch call.outcome {
+            case .succeeded(let value)?: outcomes[index] = .succeeded(value)
+            case .failed(let message)?: outcomes[index] = .failed(message)
+            case .unknown(let message)?: outcomes[index] = .unknown(message)
+            case nil: break
             }
-            calls[place.index] = .ready(attempt: attempt + 1)
-        case .deny(let reason): calls[place.index] = .ended(.failed("A person refused the call: \(reason)"))
-        case .settle(let result): calls[place.index] = .ended(.succeeded(result))
         }
-        settle()
-    }
-
-    private func attempt(at place: CallPlace) -> Int {
-        guard place.step == step, calls.indices.contains(place.index) else { return 0 }
-        return switch calls[place.index] {
-        case .begun(let attempt), .deferred(_, let attempt), .asking(_, let attempt): attempt
-        case .ready(let attempt): attempt - 1
-        case .ended: 0
-        }
-    }
-
-    private mutating func set(_ place: CallPlace, _ call: Call) {
-        // Ignore entries of earlier turns.
-        guard place.step == step, calls.indices.contains(place.index), !calls[place.index].isOver else { return }
-        calls[place.index] = call
-    }
-
-    /// Continues when all calls of the turn have ended.
-    private mutating func settle() {
-        guard phase == .calling, calls.allSatisfy(\.isOver) else { return }
-        act(loop.called(outcomes))
-    }
-
-    private var outcomes: [Int: ToolOutcome] {
-        var outcomes: [Int: ToolOutcome] = [:]
-        for case (let index, .ended(let outcome)) in calls.enumerated() { outcomes[index] = outcome.tool }
-        return outcomes
+        return loop.called(outcomes, remarks: remarks)
     }
 
     private mutating func act(_ action: AgentLoop.Action) {
@@ -234,16 +189,6 @@ struct RunState: Sendable {
         case .ask: phase = .asking
         case .call: preconditionFailure("a durable run plans its calls itself")
         case .stop(let reason): end(reason.status, "\(reason)")
-        }
-    }
-}
-
-extension CallOutcome {
-    fileprivate var tool: ToolOutcome {
-        switch self {
-        case .succeeded(let value): .succeeded(value)
-        case .failed(let message): .failed(message)
-        case .unknown(let message): .unknown(message, needsHuman: false)
         }
     }
 }

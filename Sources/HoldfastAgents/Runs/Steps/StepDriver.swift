@@ -12,8 +12,8 @@ package actor StepDriver {
         case cancelled(String)
         /// The code asks for other steps than those that the run has recorded. The run fails.
         case changed(RunError)
-        /// The journal has reached its limit.
-        case full
+        /// The run has reached a limit.
+        case stopped(String)
         case failed(RunError)
     }
 
@@ -34,8 +34,8 @@ package actor StepDriver {
 
     init(_ runner: StepRunner) {
         self.runner = runner
-        run = runner.run
-        runtime = runner.runtime
+        run = runner.executor.run
+        runtime = runner.executor.runtime
     }
 
     /// - Returns: the outcomes of the steps. Nil if the code asks for them while other steps are executed.
@@ -47,48 +47,32 @@ package actor StepDriver {
         if isWriting { await withCheckedContinuation { afterWriting = $0 } }
         guard var runner else { preconditionFailure("only performing and writing take the runner") }
         self.runner = nil
-        let reply: StepRunner.Reply
-        do throws(RunError) { reply = try await runner.perform(orders) } catch {
-            self.runner = runner
-            throw stop(.failed(error))
-        }
-        self.runner = runner
-        switch reply {
-        case .ended(let outcomes):
+        defer { self.runner = runner }
+        do throws(Halt) {
+            let outcomes: [CallOutcome] = try await runner.perform(orders)
             ended += 1
-            if runner.journal.hasPending { results.continuation.yield(ended) }
+            if runner.executor.journal.hasPending { results.continuation.yield(ended) }
             return outcomes
-        case .waiting: throw stop(.waits)
-        case .interrupted: throw stop(.interrupted)
-        case .cancelled(let reason): throw stop(.cancelled(reason))
-        case .changed(let step, let recorded):
-            let (old, new) = (recorded.map(\.tool), orders.map(\.tool.name))
-            let wanted = (old == new ? new.map { "\($0) with other arguments" } : new).joined(separator: ", ")
-            throw stop(
-                .changed(.changed(run: run, step: step, recorded: old.joined(separator: ", "), wanted: wanted)))
-        case .full: throw stop(.full)
+        } catch {
+            halt = error
+            throw error
         }
     }
 
     /// Skips the steps that other executions have completed.
     /// - Returns: these steps, and the names of the steps at the next position if they have begun.
-    package func resume() -> (ended: [[StepState.Call]], begun: [String]) {
+    package func resume() -> (ended: [[CallTable.Call]], begun: [String]) {
         guard var runner, !isPerforming else { return ([], []) }
         let ended = runner.skipEnded()
         self.runner = runner
         return (ended, runner.unfinished.map(\.wanted.tool))
     }
 
-    private func stop(_ halt: Halt) -> Halt {
-        self.halt = halt
-        return halt
-    }
-
     /// Executes the code of the workflow until the run is over or waits.
-    func drive(_ program: RunProgram, mistake: String?) async throws(RunError) -> RunDriver.Result {
-        guard var runner, let request = runner.state.request else { return .interrupted }
+    func drive(_ program: RunProgram, mistake: String?) async throws(RunError) -> RunExit {
+        guard var runner, let request = runner.executor.state.request else { return .interrupted }
         self.runner = nil
-        try await runner.begin()
+        try await runner.executor.begin()
         self.runner = runner
         let end: RunEnd
         if let mistake {
@@ -103,7 +87,7 @@ package actor StepDriver {
     /// Lets an interrupted run wait until somebody resumes it.
     func pause() async throws(RunError) -> Bool {
         guard var runner else { return false }
-        return try await runner.pause()
+        return try await runner.executor.pause()
     }
 
     private func execute(_ program: RunProgram, _ request: RunRequest) async -> RunEnd {
@@ -124,25 +108,24 @@ package actor StepDriver {
         }
     }
 
-    private func finish(_ runner: StepRunner, _ end: RunEnd) async throws(RunError) -> RunDriver.Result {
+    private func finish(_ runner: StepRunner, _ end: RunEnd) async throws(RunError) -> RunExit {
         var runner = runner
         var end = end
         switch halt {
         case .waits: return .waiting
-        case .interrupted where Task.isCancelled: return .interrupted
+        case .interrupted where runner.executor.isLeaving: return .interrupted
         case .interrupted:
             // The worker goes on: the code itself has cancelled the step.
             if end.status == .completed { end = RunEnd(.failed, reason: "the code of the workflow cancelled a step") }
         case .failed(let error): throw error
-        case .cancelled(let reason):
-            end = RunEnd(.cancelled, reason: reason.isEmpty ? "cancelled" : "cancelled: \(reason)")
-        case .full:
-            end = RunEnd(.stopped, reason: "its journal has reached the limit of \(RunJournal.longest) entries")
+        case .cancelled(let reason): end = RunEnd(cancelledBecause: reason)
+        case .stopped(let reason): end = RunEnd(.stopped, reason: reason)
         case .changed(let error): end = RunEnd(.failed, reason: "\(error)")
         case nil:
             // A worker that stops cancels the code, which may then fail for this reason alone.
             if Task.isCancelled, end.status != .completed {
-                try await runner.commit()
+                try await runner.executor.commit()
+                self.runner = runner
                 return .interrupted
             }
             // The code has ended before steps that are recorded.
@@ -151,8 +134,7 @@ package actor StepDriver {
                 end = RunEnd(.failed, reason: "\(error)")
             }
         }
-        try await runner.finish(end)
-        return .over(end.status)
+        return .over(try await runner.finish(end))
     }
 
     /// Writes results that no other write takes along.
@@ -162,7 +144,7 @@ package actor StepDriver {
             guard number == ended, !isPerforming, halt == nil, var runner else { continue }
             isWriting = true
             self.runner = nil
-            do throws(RunError) { try await runner.commit() } catch { halt = .failed(error) }
+            do throws(RunError) { try await runner.executor.commit() } catch { halt = .failed(error) }
             self.runner = runner
             isWriting = false
             afterWriting?.resume()

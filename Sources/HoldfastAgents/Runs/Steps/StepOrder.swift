@@ -1,17 +1,7 @@
 /// A step that a workflow asks for.
 package struct StepOrder: Sendable {
-    /// What is known when a step ends, before its result is recorded.
-    package enum Report: Sendable {
-        /// The tool returned this, or the job or run that the step waited for.
-        case returned(JSONValue)
-        /// The step had no effect.
-        case failed(String)
-        /// A person answered a question. Nil if the question expired.
-        case decided(RunDecision?)
-    }
-
     /// Makes the result that is recorded. If it throws, the step has failed.
-    package typealias Conclusion = @Sendable (Report) throws -> JSONValue
+    package typealias Conclusion = @Sendable (CallReport) throws -> JSONValue
 
     package var tool: AnyTool
     package var arguments: JSONValue
@@ -34,13 +24,30 @@ package struct StepOrder: Sendable {
 
     var call: ToolCall { ToolCall(id: "", tool: tool.name, arguments: arguments.text) }
 
+    /// - Parameter recorded: The step as the journal has it.
+    func order(for recorded: ToolCall) -> CallOrder {
+        let first: JSONValue? = keepsFirstArguments ? try? JSONValue(text: recorded.arguments) : nil
+        return CallOrder(tool: tool, arguments: first ?? arguments, retry: retry, isQuestion: isQuestion) { report in
+            let value: JSONValue
+            do { value = try conclude(report) } catch {
+                // Resuming the run repeats a step that has failed, but this one has had its effect.
+                if case .returned = report, tool.effect != .pure { return .unknown("\(error)") }
+                return .failed("\(error)")
+            }
+            if value.bytes.count <= RunJournal.largestResult { return .succeeded(value) }
+            return .unknown(
+                "its result has more than \(RunJournal.largestResult) bytes and is not recorded: store it elsewhere, "
+                    + "and return its name")
+        }
+    }
+
     /// Whether the journal's step is this one.
     func matches(_ recorded: ToolCall) -> Bool {
         recorded.tool == tool.name && (keepsFirstArguments || recorded.arguments == arguments.text)
     }
 }
 
-extension StepOrder.Report {
+extension CallReport {
     package struct Failure: Error, CustomStringConvertible {
         package let description: String
     }
@@ -51,7 +58,11 @@ extension StepOrder.Report {
             switch self {
             case .returned(let value): return value
             case .failed(let message): throw Failure(description: message)
-            case .decided: preconditionFailure("only questions are decided, and they have a conclusion of their own")
+            case .decided(let decision):
+                guard case .deny(let reason)? = decision?.verdict else {
+                    throw Failure(description: "nobody allowed the step in time")
+                }
+                throw Failure(description: "a person refused the step: \(reason)")
             }
         }
     }

@@ -11,7 +11,8 @@ extension RunEvent {
         case .answered: "answered"
         case .planned: "planned"
         case .called: "called"
-        case .deferred: "deferred"
+        // Workers of earlier releases read a retry as the postponement that it is.
+        case .deferred, .retrying: "deferred"
         case .ended: "ended"
         case .asked: "asked"
         case .decided: "decided"
@@ -37,6 +38,11 @@ extension RunEvent {
         case .called(let place, let attempt): ["call": place.json, "attempt": .integer(Int64(attempt))]
         case .deferred(let place, let wait, let attempt):
             ["call": place.json, "attempt": .integer(Int64(attempt)), "wait": wait.json]
+        case .retrying(let place, let time, let reason, let attempt):
+            [
+                "call": place.json, "attempt": .integer(Int64(attempt)), "unknown": .string(reason),
+                "wait": ToolWait.until(time).json,
+            ]
         case .ended(let place, let outcome, let spent): Self.ended(place, outcome, spent)
         case .asked(let place, let question):
             .object(["call": place.json].merging(question.members) { own, _ in own })
@@ -72,6 +78,10 @@ extension RunEvent {
         case "answered": self = .answered(try ModelResponse(reader), heard: try reader.int("heard"))
         case "planned": self = .planned(try reader.calls("steps"))
         case "called": self = .called(try reader.place(), attempt: try reader.int("attempt"))
+        case "deferred" where json["unknown"] != nil:
+            let time: WallTime = WallTime(microseconds: Int64(try reader.at(try reader.value("wait")).int("until")))
+            self = .retrying(
+                try reader.place(), at: time, because: try reader.string("unknown"), attempt: try reader.int("attempt"))
         case "deferred":
             self = .deferred(
                 try reader.place(), try ToolWait(reader.at(try reader.value("wait"))),
@@ -133,6 +143,10 @@ extension JSONValue {
         members[name] = value
         return .object(members)
     }
+
+    fileprivate static func texts(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
+
+    fileprivate func texts(_ name: String) -> [String] { (self[name]?.array ?? []).compactMap(\.string) }
 }
 
 extension CallPlace {
@@ -144,7 +158,7 @@ extension RunRequest {
     /// and not the settings of the agent.
     var identity: JSONValue {
         var request = self
-        request.tokens = nil
+        (request.tokens, request.inherited, request.labels, request.startedBy) = (nil, nil, [:], nil)
         request.settings = .null
         return request.json
     }
@@ -157,6 +171,9 @@ extension RunRequest {
         members["opening"] = opening.map { .array($0.map(\.json)) }
         members["steps"] = steps.map { .array($0.map { .array($0.map(\.json)) }) }
         members["tokens"] = tokens.map { .integer(Int64($0)) }
+        members["inherited"] = inherited?.json
+        if !labels.isEmpty { members["labels"] = .object(labels.mapValues { .string($0) }) }
+        members["startedBy"] = startedBy.map { .string($0) }
         return .object(members)
     }
 
@@ -167,9 +184,27 @@ extension RunRequest {
             parent: reader.json["parent"]?.string)
         opening = try reader.messages("opening")
         steps = try reader.json["steps"]?.array?.map { group throws(RunError) in
-            try (group.array ?? []).map { call throws(RunError) in try StepState.Call(reader.at(call)) }
+            try (group.array ?? []).map { call throws(RunError) in try CallTable.Call(reader.at(call)) }
         }
         tokens = reader.json["tokens"]?.integer.map { Int($0) }
+        inherited = reader.json["inherited"].map(RunInheritance.init)
+        labels = (reader.json["labels"]?.object ?? [:]).compactMapValues(\.string)
+        startedBy = reader.json["startedBy"]?.string
+    }
+}
+
+extension RunInheritance {
+    fileprivate var json: JSONValue {
+        var members: [String: JSONValue] = ["depth": .integer(Int64(depth))]
+        members["price"] = price.map { ["input": .number($0.input), "output": .number($0.output)] }
+        members["milliseconds"] = timeLimit.map { .integer($0.milliseconds) }
+        return .object(members)
+    }
+
+    fileprivate init(_ json: JSONValue) {
+        depth = Int(json["depth"]?.integer ?? 0)
+        price = json["price"].map { ModelPrice(input: $0["input"]?.double ?? 0, output: $0["output"]?.double ?? 0) }
+        timeLimit = json["milliseconds"]?.integer.map { .milliseconds($0) }
     }
 }
 
@@ -208,7 +243,7 @@ extension ToolCall {
     }
 }
 
-extension StepState.Call {
+extension CallTable.Call {
     /// Only an ended step is copied to another run.
     fileprivate var json: JSONValue {
         guard case .object(let members) = wanted.json else { return .null }
@@ -328,6 +363,11 @@ extension RunQuestion {
         var members: [String: JSONValue] = ["tool": .string(tool), "arguments": arguments]
         if case .unknownOutcome(let message) = reason { members["unknown"] = .string(message) }
         members["expires"] = expires.map { .integer($0.microseconds) }
+        members["note"] = note.map { .string($0) }
+        members["description"] = description.map { .string($0) }
+        members["parameters"] = parameters
+        if approvers != 1 { members["approvers"] = .integer(Int64(approvers)) }
+        if excludesStarter { members["excludesStarter"] = true }
         return members
     }
 
@@ -336,6 +376,10 @@ extension RunQuestion {
         tool = try reader.string("tool")
         arguments = try reader.value("arguments")
         expires = reader.json["expires"]?.integer.map { WallTime(microseconds: $0) }
+        (note, description) = (reader.json["note"]?.string, reader.json["description"]?.string)
+        parameters = reader.json["parameters"]
+        approvers = Int(reader.json["approvers"]?.integer ?? 1)
+        excludesStarter = reader.json["excludesStarter"]?.bool ?? false
     }
 }
 
@@ -372,12 +416,17 @@ extension RunDecision {
 
 extension RunEnd {
     fileprivate var json: JSONValue {
-        .object(
-            ["status": .string(status.rawValue), "reason": .string(reason)], "text", text.map { .string($0) })
+        var members: [String: JSONValue] = ["status": .string(status.rawValue), "reason": .string(reason)]
+        members["text"] = text.map { .string($0) }
+        if !unused.isEmpty { members["unused"] = .texts(unused) }
+        members["effects"] = effects.map { ["done": .texts($0.done), "uncertain": .texts($0.uncertain)] }
+        return .object(members)
     }
 
     fileprivate init(_ reader: RunReader) throws(RunError) {
         guard let status = RunStatus(rawValue: try reader.string("status")) else { throw reader.missing("status") }
         self.init(status, reason: try reader.string("reason"), text: reader.json["text"]?.string)
+        unused = reader.json.texts("unused")
+        effects = reader.json["effects"].map { RunEffects(done: $0.texts("done"), uncertain: $0.texts("uncertain")) }
     }
 }

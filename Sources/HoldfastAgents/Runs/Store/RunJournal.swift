@@ -26,6 +26,7 @@ struct RunJournal: Sendable {
 
     /// The most entries of a journal. A run with so many entries is stopped.
     static let longest = 100_000
+    static let fullReason: String = "its journal has reached the limit of \(longest) entries"
     /// The most bytes of one result that a journal keeps. The rest is cut.
     static let largestResult = 1 << 20
 
@@ -41,6 +42,12 @@ struct RunJournal: Sendable {
     private var newest: Int
     /// How often the run had been woken when the store last answered.
     private(set) var wakes: Int
+    /// What the runs below this one had used, and what the runs above it had left, by the store's last reply.
+    private(set) var below: RunBudget?
+    private(set) var leftAbove: RunBudget?
+    /// How long this worker has waited for its writes.
+    private(set) var waited: Duration = .zero
+    private var lastReply: Instant = Instant(nanoseconds: 0)
     private var pending: [(event: RunEvent, mark: String)] = []
 
     /// The execution of the run's job. A worker may write while it holds the lease of this execution.
@@ -67,6 +74,9 @@ struct RunJournal: Sendable {
     }
 
     var hasPending: Bool { !pending.isEmpty }
+    var isFull: Bool { seen >= Self.longest }
+    /// The time since the store last told the news of the run.
+    var age: Duration { lastReply.duration(to: store.client.runtime.now) }
 
     /// Collects an event for the next ``commit``.
     /// - Parameter mark: See ``RunScripts/append``.
@@ -77,31 +87,32 @@ struct RunJournal: Sendable {
     /// Retries until the store has answered or the lease has ended. A retry writes nothing twice. A cancelled caller
     /// still completes the write.
     /// - Throws: `RunError.lostOwnership`, `.store`.
-    mutating func commit(_ change: Change = Change(), summary: JSONValue) async throws(RunError) -> [RunEntry] {
-        _ = try await write(pending, change, summary)
-        pending = []
+    mutating func commit(_ change: Change = Change(), summary: RunSummary) async throws(RunError) -> [RunEntry] {
+        _ = try await write(adding: [], change, summary)
         return try await news()
+    }
+
+    /// Writes the collected events and these ones, unless the run was woken since the store last answered.
+    mutating func commit(unlessWoken events: [RunEvent], summary: RunSummary) async throws(RunError) -> Answer {
+        try await write(adding: events.map { ($0, "") }, Change(mostWakes: wakes), summary)
     }
 
     /// Lets the run wait, unless it was woken.
     /// - Parameter known: ``wakes`` before the caller looked for the results that the run waits for. One that arrived
     ///   after that has woken the run, and nobody wakes it again. Nil if the run waits for no result.
     mutating func suspend(
-        _ event: RunEvent, until due: WallTime?, after known: Int? = nil, summary: JSONValue
+        _ event: RunEvent, until due: WallTime?, after known: Int? = nil, summary: RunSummary
     ) async throws(RunError) -> Answer {
-        precondition(pending.isEmpty, "all events are written before a run waits")
         let change = Change(status: .waiting, due: due, mostWakes: known ?? wakes)
-        return try await write([(event, "")], change, summary)
+        return try await write(adding: [(event, "")], change, summary)
     }
 
     /// Writes the end of the run, together with the collected events.
     /// - Parameter closing: The places of the open questions, which the end closes.
     mutating func finish(
-        _ event: RunEvent, closing: String, _ change: Change, summary: JSONValue
+        _ event: RunEvent, closing: String, _ change: Change, summary: RunSummary
     ) async throws(RunError) -> Answer {
-        let answer = try await write(pending + [(event, closing)], change, summary)
-        if case .written = answer { pending = [] }
-        return answer
+        try await write(adding: [(event, closing)], change, summary)
     }
 
     /// Reads new entries that people and other runs have written, without writing anything.
@@ -120,30 +131,34 @@ struct RunJournal: Sendable {
     }
 
     private mutating func write(
-        _ events: [(event: RunEvent, mark: String)], _ change: Change, _ summary: JSONValue
+        adding more: [(event: RunEvent, mark: String)], _ change: Change, _ summary: RunSummary
     ) async throws(RunError) -> Answer {
+        let events = pending + more
         if events.isEmpty && change.status == nil { return .written }
         var arguments: [RedisArgument] = [
             RedisArgument(store.keys.prefix), RedisArgument(run), RedisArgument(activation.queue),
             RedisArgument(activation.job), RedisArgument(activation.execution), RedisArgument(position),
             change.mostWakes.map { RedisArgument($0) } ?? "", RedisArgument(change.status?.rawValue ?? ""),
-            change.due.map { RedisArgument($0.seconds) } ?? "", RedisArgument(summary.text),
+            change.due.map { RedisArgument($0.seconds) } ?? "", RedisArgument(summary.json.text),
             RedisArgument(change.memory ?? ""), RedisArgument(most),
         ]
         for (event, mark) in events {
             arguments += [RedisArgument(event.kind), RedisArgument(event.json.text), RedisArgument(mark)]
         }
+        let start: Instant = store.client.runtime.now
         let reply = try await ask(arguments)
+        lastReply = store.client.runtime.now
+        waited += start.duration(to: lastReply)
         switch reply.array?.first?.text {
         case "ok", "news":
-            let counts = reply.array?.dropFirst().map { Int($0.integer ?? 0) } ?? []
-            guard counts.count == 2 else { break }
-            newest = counts[0]
-            wakes = counts[1]
+            guard let parts = reply.array, parts.count == 5 else { break }
+            (newest, wakes) = (Int(parts[1].integer ?? 0), Int(parts[2].integer ?? 0))
+            (below, leftAbove) = (RunBudget(text: parts[3].text), RunBudget(text: parts[4].text))
             if reply.array?.first?.text == "news" { return .news }
             // If nobody else has written in between, there is nothing to read.
             if newest == seen + events.count { seen = newest }
             position += events.count
+            pending = []
             return .written
         case "lost": throw .lostOwnership(run: run)
         case "gap": throw .forgotten(run: run)
@@ -192,7 +207,7 @@ extension RunEvent {
     /// Whether only the run's worker writes such events. People and other runs write the others.
     var isOfWorker: Bool {
         switch self {
-        case .begun, .answered, .planned, .called, .deferred, .ended, .asked, .waiting: true
+        case .begun, .answered, .planned, .called, .deferred, .retrying, .ended, .asked, .waiting: true
         case .forgot, .shortened, .finished: true
         case .created, .decided, .said, .cancelled, .reopened: false
         }

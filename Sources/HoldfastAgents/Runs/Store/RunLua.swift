@@ -2,18 +2,21 @@ import HoldfastJobs
 
 /// Lua functions that the scripts of runs share.
 enum RunLua {
-    /// - `run(id)`, `journal(id)`, `thread(name)`, `line(name)`: the keys. `MS`, `micros`: the server's time.
+    /// - `run(id)`, `journal(id)`, `children(id)`, `thread(name)`, `line(name)`: the keys.
+    /// - `MS`, `micros`: the server's time.
     /// - `live(id)`: returns the id if this run exists and has not ended, else nil.
     /// - `move(id, status)`: changes the status of a run.
     /// - `write(id, kind, data)`: appends one entry. `tell(id)`: announces new entries.
     /// - `activate(id)`: enqueues the job that continues a run.
     /// - `wake(id)`: activates a run that waits. If a worker is about to let the run wait, the worker learns of the
-    ///   wake.
-    /// - `stop(id, data)`: asks a run to end.
+    ///   wake. A run whose job will not run gets a new one.
+    /// - `jobState(id)`: the status of that job, or ''. `restart(id)`: replaces it.
+    /// - `charge(parent, used)`: adds amounts of a ``RunBudget`` to what the runs below `parent`, and below each run
+    ///   above it, have used. Returns the least that any of them has left.
     /// - `alarm(id, due)`: wakes a run at a time. `forget(id, status)`: deletes a run.
     /// - `report(id, number, kind, data, place)`: creates the webhook about an entry of a run: its end, or a question
     ///   about the call at this place.
-    /// - `finish(id, status, memory, most)`: ends a run, and wakes the run that waits for it.
+    /// - `finish(id, status, memory, most)`: ends a run, and wakes the runs that wait for it.
     static let prelude =
         Lua.prelude + Lua.spawn + Lua.notify + """
             local MS = SEC * 1000 + math.floor(USEC / 1000)
@@ -21,6 +24,8 @@ enum RunLua {
             local over = { completed = true, stopped = true, failed = true, cancelled = true }
             local function run(id) return P .. ':hf:run:' .. id end
             local function journal(id) return P .. ':hf:journal:' .. id end
+            local function children(id) return P .. ':hf:children:' .. id end
+            local function decode(text) return text and text ~= '' and cjson.decode(text) or {} end
             local function thread(name) return P .. ':hf:thread:' .. name end
             local function line(name) return P .. ':hf:line:' .. name end
             local function live(id)
@@ -50,16 +55,44 @@ enum RunLua {
               if known[3] ~= '' then call('HSET', P .. ':job:' .. job, 'hf_trace', known[3]) end
               move(id, 'queued')
             end
+            local function jobState(id) return field(P .. ':job:' .. field(run(id), 'job'), 'status') end
+            local function restart(id)
+              local known = call('HMGET', run(id), 'job', 'queue')
+              for _, registry in ipairs({ 'scheduled', 'failed', 'canceled' }) do
+                call('ZREM', P .. ':' .. registry .. ':' .. known[2], known[1])
+              end
+              call('DEL', P .. ':job:' .. known[1], P .. ':results:' .. known[1])
+              activate(id)
+            end
             local function wake(id)
               local status = field(run(id), 'status')
               if status == '' or over[status] then return end
               call('HINCRBY', run(id), 'wakes', 1)
-              if status == 'waiting' then activate(id) end
+              if status == 'waiting' then return activate(id) end
+              if status == 'pending' then return end
+              local state = jobState(id)
+              -- A worker that cannot serve the agent has put the job off, but any worker can end a cancelled run.
+              local isLate = state == 'scheduled' and field(run(id), 'stop') ~= ''
+              if isLate or state == '' or state == 'canceled' or state == 'stopped' or state == 'failed' then
+                restart(id)
+              end
             end
-            local function stop(id, data)
-              write(id, 'cancelled', data)
-              call('HSET', run(id), 'stop', '1')
-              wake(id)
+            local function charge(parent, used)
+              local least, seen = {}, {}
+              while not seen[parent] and live(parent) do
+                seen[parent] = true
+                local known = call('HMGET', run(parent), 'parent', 'summary', 'below')
+                local below = decode(known[3])
+                for name, amount in pairs(used) do below[name] = (below[name] or 0) + amount end
+                if next(used) then call('HSET', run(parent), 'below', cjson.encode(below)) end
+                for name, left in pairs(decode(known[2]).left or {}) do
+                  if type(left) == 'number' then
+                    least[name] = math.min(least[name] or left, left - (below[name] or 0))
+                  end
+                end
+                parent = known[1]
+              end
+              return least
             end
             local function alarm(id, due)
               local known = call('HMGET', run(id), 'home', 'stem', 'entries')
@@ -91,7 +124,7 @@ enum RunLua {
               call('DEL', run(id), journal(id))
             end
             local function finish(id, status, memory, most)
-              local known = call('HMGET', run(id), 'thread', 'parent', 'keep', 'forget')
+              local known = call('HMGET', run(id), 'thread', 'parent', 'keep', 'forget', 'waiters')
               move(id, status)
               call('ZREM', P .. ':hf:attached', id)
               local keep, index = tonumber(known[3]), P .. ':hf:runs:' .. status
@@ -122,7 +155,31 @@ enum RunLua {
                   end
                 end
               end
-              if known[2] ~= '' then wake(known[2]) end
+              if known[2] ~= '' then
+                call('SREM', children(known[2]), id)
+                wake(known[2])
+              end
+              for waiter in pairs(decode(known[5])) do wake(waiter) end
+            end
+
+            """
+
+    /// `stop(id, data)` asks a run and all runs below it to end, and cancels the jobs of their calls that have not
+    /// begun. So nothing of the tree starts afterwards, even if no worker of agents is there.
+    static let stop: String =
+        Lua.cancel + """
+            local function stop(id, data)
+              local tree, at = { id }, 1
+              while tree[at] do
+                local one = tree[at]
+                at = at + 1
+                if live(one) and call('HSETNX', run(one), 'stop', '1') == 1 then
+                  write(one, 'cancelled', data)
+                  for job in string.gmatch(field(run(one), 'jobs'), '%S+') do cancelJob(job, false) end
+                  for _, child in ipairs(call('SMEMBERS', children(one))) do tree[#tree + 1] = child end
+                end
+                wake(one)
+              end
             end
 
             """

@@ -10,6 +10,7 @@ import HoldfastRedis
 /// |---|---|
 /// | `P:hf:run:ID` | the run's record, see ``RunRecord`` |
 /// | `P:hf:journal:ID` | its entries: `kind`, `at` (microseconds), `data` (JSON) |
+/// | `P:hf:children:ID` | the runs that it has started, until they end |
 /// | `P:hf:runs:STATUS` | the runs with one status, by the time of its last change |
 /// | `P:hf:approvals` | open questions, `ID:STEP:INDEX`, by the time when they were asked |
 /// | `P:hf:attached` | runs that a process executes on a private queue |
@@ -38,20 +39,28 @@ enum RunScripts {
     ///   the run if it leaves this queue; seconds to keep it after its end, or -1; thread or ''; what to do if the
     ///   thread has an active run (`reject`, `queue`, `interrupt`, `replace`); parent or ''; agent; data of the first
     ///   entry; data of the entry that cancels the active run; the trace of the run, in the form that jobs store, or
-    ///   ''; the URL of its webhook or ''.
+    ///   ''; the URL of its webhook or ''; 1 if a call of the parent starts it, else 0.
     /// - Returns: `{'created'}`; `{'exists', status}` the same request has started the run before; `{'other'}` the id
-    ///   belongs to another request; `{'busy', id}` the thread has this active run.
-    /// Atomic: two requests at the same time start one run, and a thread never has two active runs.
+    ///   belongs to another request; `{'busy', id}` the thread has this active run; `{'orphan'}` the parent is ending;
+    ///   `{'limit'}` the runs above may start no more runs.
+    /// Atomic: two requests at the same time start one run, a thread never has two active runs, and a cancellation of
+    /// the parent either reaches the run or refuses it.
     static let create = RedisScript(
         name: "agent.create",
-        RunLua.prelude + """
-            local id, digest, name, policy = ARGV[2], ARGV[3], ARGV[8], ARGV[9]
+        RunLua.prelude + RunLua.stop + """
+            local id, digest, name, policy, parent = ARGV[2], ARGV[3], ARGV[8], ARGV[9], ARGV[10]
             local known = call('HMGET', run(id), 'digest', 'status')
             if known[1] then return known[1] == digest and { 'exists', known[2] } or { 'other' } end
             local active = name ~= '' and live(field(thread(name), 'active')) or nil
             if active and policy == 'reject' then return { 'busy', active } end
+            if ARGV[16] == '1' then
+              if over[field(run(parent), 'status')] or field(run(parent), 'stop') ~= '' then return { 'orphan' } end
+              if (charge(parent, {}).runs or 1) < 1 then return { 'limit' } end
+              charge(parent, { runs = 1 })
+            end
+            if parent ~= '' then call('SADD', children(parent), id) end
             call('HSET', run(id), 'digest', digest, 'stem', ARGV[4], 'queue', ARGV[5], 'home', ARGV[6],
-              'keep', ARGV[7], 'thread', name, 'parent', ARGV[10], 'agent', ARGV[11], 'created', micros,
+              'keep', ARGV[7], 'thread', name, 'parent', parent, 'agent', ARGV[11], 'created', micros,
               'trace', ARGV[14], 'webhook', ARGV[15])
             write(id, 'created', ARGV[12])
             if ARGV[5] ~= ARGV[6] then call('ZADD', P .. ':hf:attached', int(MS), id) end
@@ -64,13 +73,17 @@ enum RunScripts {
               return { 'created' }
             end
             move(id, 'pending')
-            if policy == 'queue' then
-              call('RPUSH', line(name), id)
-            else
-              call('LPUSH', line(name), id)
-              if policy == 'replace' then call('HSET', run(active), 'forget', '1') end
-              stop(active, ARGV[13])
+            if policy ~= 'queue' then
+              -- The runs that wait are superseded too. They keep their places, so the thread learns their inputs in
+              -- order.
+              local earlier = call('LRANGE', line(name), 0, -1)
+              earlier[#earlier + 1] = active
+              for _, one in ipairs(earlier) do
+                if policy == 'replace' and live(one) then call('HSET', run(one), 'forget', '1') end
+                stop(one, ARGV[13])
+              end
             end
+            call('RPUSH', line(name), id)
             return { 'created' }
             """)
 
@@ -81,23 +94,41 @@ enum RunScripts {
     ///   these; the number of wakes that the worker knows, or '' to write in any case; the new status or ''; when to
     ///   wake the run (Unix seconds) or ''; a summary for lists, in JSON; the new memory of the thread, in JSON, or '';
     ///   the most ended runs of a status to keep, or -1; then three arguments for each new entry: kind, data, and a
-    ///   mark. The mark of `asked` is the place of its call. The mark of other kinds lists the places whose questions
-    ///   are closed, separated by spaces.
-    /// - Returns: `{'ok', entries, wakes}`, also if these entries were written before; `{'news', entries, wakes}` the
-    ///   run has been woken since, and nothing is written; `{'lost'}` this worker no longer has the run; `{'gap',
-    ///   count}` the store has lost entries of the workers. Atomic: only the run's current worker writes, and the
-    ///   parent of an ended run is always woken.
+    ///   mark. The mark of `asked` is the place of its call. That of `deferred` is `job:ID` for a job that is cancelled
+    ///   with the run, `run:ID` for a run whose end wakes it, or ''. The mark of other kinds lists the places whose
+    ///   questions are closed, separated by spaces.
+    /// - Returns: `{'ok', entries, wakes, below, left}`, also if these entries were written before. `below` is what the
+    ///   runs below have used, and `left` what those above have left, as JSON of ``RunBudget`` or ''. The same with
+    ///   `'news'`: the run has been woken since, and nothing is written. `{'lost'}` this worker no longer has the run;
+    ///   `{'gap', count}` the store has lost entries of the workers.
+    /// Atomic: only the run's current worker writes, the parent of an ended run is always woken, and each token is
+    /// counted once.
     static let append = RedisScript(
         name: "agent.append",
         RunLua.prelude + """
             local id, queue, job, execution = ARGV[2], ARGV[3], ARGV[4], ARGV[5]
             local position, status, count = tonumber(ARGV[6]), ARGV[8], (#ARGV - 12) / 3
-            local known = call('HMGET', run(id), 'job', 'owned', 'entries', 'wakes', 'status')
+            local known = call('HMGET', run(id), 'job', 'owned', 'entries', 'wakes', 'parent', 'below', 'jobs')
             \(ownerGuard)
             local owned, entries, wakes = tonumber(known[2] or 0), tonumber(known[3]), tonumber(known[4] or 0)
-            if owned == position + count then return { 'ok', entries, wakes } end
+            local parent, jobs = known[5], known[7] or ''
+            local function reply(word, used)
+              return { word, entries, wakes, known[6] or '', parent ~= '' and cjson.encode(charge(parent, used)) or '' }
+            end
+            local function await(other)
+              -- A child wakes its parent in any case.
+              if field(run(other), 'parent') == id then return end
+              if not live(other) then
+                wakes = call('HINCRBY', run(id), 'wakes', 1)
+                return
+              end
+              local waiters = decode(field(run(other), 'waiters'))
+              waiters[id] = true
+              call('HSET', run(other), 'waiters', cjson.encode(waiters))
+            end
+            if owned == position + count then return reply('ok', {}) end
             if owned ~= position then return { 'gap', owned } end
-            if ARGV[7] ~= '' and wakes ~= tonumber(ARGV[7]) then return { 'news', entries, wakes } end
+            if ARGV[7] ~= '' and wakes ~= tonumber(ARGV[7]) then return reply('news', {}) end
             for at = 13, #ARGV, 3 do
               entries = entries + 1
               call('XADD', journal(id), int(entries) .. '-0', 'kind', ARGV[at], 'at', micros, 'data', ARGV[at + 1])
@@ -105,6 +136,11 @@ enum RunScripts {
                 call('HSET', run(id), 'ask:' .. ARGV[at + 2], 'open', 'asked:' .. ARGV[at + 2], int(entries))
                 call('ZADD', P .. ':hf:approvals', int(MS), id .. ':' .. ARGV[at + 2])
                 report(id, entries, 'asked', ARGV[at + 1], ARGV[at + 2])
+              elseif ARGV[at] == 'deferred' then
+                local kind, other = string.match(ARGV[at + 2], '^(%a+):(.*)$')
+                if kind == 'job' then jobs = jobs .. ' ' .. other elseif kind == 'run' then await(other) end
+              elseif ARGV[at] == 'answered' or ARGV[at] == 'planned' then
+                jobs = ''
               elseif ARGV[at + 2] ~= '' then
                 for place in string.gmatch(ARGV[at + 2], '%S+') do
                   call('HSET', run(id), 'ask:' .. place, 'closed')
@@ -112,9 +148,20 @@ enum RunScripts {
                 end
               end
             end
+            if jobs ~= (known[7] or '') then call('HSET', run(id), 'jobs', jobs) end
+            local used = {}
+            if parent ~= '' then
+              local before = decode(field(run(id), 'summary')).used or {}
+              for name, amount in pairs(decode(ARGV[10]).used or {}) do
+                local more = type(amount) == 'number' and amount - (before[name] or 0) or 0
+                if more > 0 then used[name] = more end
+              end
+            end
             call('HSET', run(id), 'owned', int(owned + count), 'entries', int(entries), 'summary', ARGV[10])
             if status == 'running' then
               move(id, status)
+              -- A run that was resumed, or that an earlier release has started, is not among the children yet.
+              if parent ~= '' then call('SADD', children(parent), id) end
             elseif status == 'waiting' then
               -- Any worker may continue the run when it is woken.
               call('HSET', run(id), 'queue', field(run(id), 'home'))
@@ -127,7 +174,7 @@ enum RunScripts {
               finish(id, status, ARGV[11], tonumber(ARGV[12]))
             end
             tell(id)
-            return { 'ok', entries, wakes }
+            return reply('ok', used)
             """)
 
     /// Records a person's answer to a question. Only the first answer counts.
@@ -180,8 +227,8 @@ enum RunScripts {
             return 'ok'
             """)
 
-    /// Asks a run to end. Its worker first records the outcomes of the calls. A run that waits for its thread ends at
-    /// once.
+    /// Asks a run and all runs below it to end. Its worker first records the outcomes of the calls. A run that waits
+    /// for its thread ends at once.
     ///
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; id; data of the entry; data of the last entry, for a run that has not begun.
@@ -189,7 +236,7 @@ enum RunScripts {
     /// Atomic: the end of a run never changes.
     static let cancel = RedisScript(
         name: "agent.cancel",
-        RunLua.prelude + """
+        RunLua.prelude + RunLua.stop + """
             local id = ARGV[2]
             local status = field(run(id), 'status')
             if status == '' then return 'none' end
@@ -223,9 +270,9 @@ enum RunScripts {
     /// Continues an ended run.
     ///
     /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; data of the entry.
-    /// - Returns: `{'ok'}`; `{'none'}`; `{'live', status}` the run has not ended; `{'completed'}`; `{'busy', id}` the
-    ///   thread has this active run.
+    /// - ARGV: prefix; id; data of the entry; if a call of the parent does this, the generation of that call.
+    /// - Returns: `{'ok'}`, also if the generation has done it before or the parent is ending; `{'none'}`; `{'live',
+    ///   status}` the run has not ended; `{'completed'}`; `{'busy', id}` the thread has this active run.
     /// Atomic: two calls at the same time start one activation.
     static let reopen = RedisScript(
         name: "agent.reopen",
@@ -234,6 +281,12 @@ enum RunScripts {
             local status, name = field(run(id), 'status'), field(run(id), 'thread')
             if status == '' then return { 'none' } end
             if status == 'completed' then return { 'completed' } end
+            local parent = field(run(id), 'parent')
+            if ARGV[4] then
+              local isDone = (tonumber(field(run(id), 'generation')) or 0) >= tonumber(ARGV[4])
+              if isDone or not live(parent) or field(run(parent), 'stop') ~= '' then return { 'ok' } end
+              call('HSET', run(id), 'generation', ARGV[4])
+            end
             if not over[status] then return { 'live', status } end
             if name ~= '' then
               local active = live(field(thread(name), 'active'))
@@ -242,6 +295,9 @@ enum RunScripts {
               call('PERSIST', thread(name))
             end
             call('HDEL', run(id), 'stop', 'forget')
+            -- The limits count from zero again after one of them has stopped the run.
+            if status == 'stopped' then call('HDEL', run(id), 'below') end
+            if parent ~= '' then call('SADD', children(parent), id) end
             -- A run that has begun knows nothing of later runs, so its end must not replace the thread's memory.
             local last = name ~= '' and field(thread(name), 'last') or ''
             if last ~= '' and last ~= id and field(run(id), 'owned') ~= '' then call('HSET', run(id), 'forget', '1') end
@@ -265,7 +321,8 @@ enum RunScripts {
             return transfer(ARGV[2], ARGV[3])
             """)
 
-    /// Moves runs whose process has ended from its private queue to the queue of all workers.
+    /// Moves runs whose process has ended from its private queue to the queue of all workers. Also gives a new job to
+    /// runs whose job somebody has canceled, stopped or deleted. A job that has failed stays, so that people see why.
     ///
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; how many runs to check; for how many ms a run may wait for its process.
@@ -283,6 +340,12 @@ enum RunScripts {
                 call('ZREM', P .. ':hf:attached', id)
               elseif known[1] == 'running' or MS - tonumber(known[2]) > tonumber(ARGV[3]) then
                 if transfer(id, known[3])[1] == 'attached' then adopted[#adopted + 1] = id end
+              end
+            end
+            for _, status in ipairs({ 'queued', 'running' }) do
+              for _, id in ipairs(call('ZRANDMEMBER', P .. ':hf:runs:' .. status, ARGV[2]) or {}) do
+                local state = field(run(id), 'status') == status and jobState(id)
+                if state == '' or state == 'canceled' or state == 'stopped' then restart(id) end
               end
             end
             return adopted

@@ -12,7 +12,7 @@ extension RunStore {
 
     /// - Returns: the status that the run had; nil if there is no such run.
     func cancel(_ run: String, reason: String, by: String) async throws(RunError) -> RunStatus? {
-        let end = RunEnd(.cancelled, reason: reason.isEmpty ? "cancelled" : "cancelled: \(reason)")
+        let end = RunEnd(cancelledBecause: reason)
         let reply = try await call(
             RunScripts.cancel,
             [
@@ -26,10 +26,25 @@ extension RunStore {
         !(try await send(RedisCommand("HGET", RedisArgument(key("run", run)), "stop")).isNull)
     }
 
-    /// Lets the end of a job wake the run. Nothing is needed for the other kinds: a run wakes its parent when it ends,
-    /// and a time is passed to the store when the run begins to wait.
-    func follow(_ wait: ToolWait, for run: String, at place: CallPlace) async throws(RunError) {
-        guard case .job(let job, _) = wait, let home = try await home(of: run) else { return }
+    /// Cancels the run that a call waits for, or the job that the call has enqueued, if that has not begun.
+    func cancel(_ wait: ToolWait, of run: String, at place: CallPlace, reason: String) async throws(RunError) {
+        if case .run(let child) = wait { _ = try await cancel(child, reason: reason, by: "the run \(run)") }
+        guard case .job(let job, _) = wait, Self.isOwn(job, run, place) else { return }
+        do { try await JobAdministration(client, keys: keys).cancel(job) } catch {
+            if error.code != .noSuchJob, error.code != .wrongState { throw RunError(error) }
+        }
+    }
+
+    /// A tool may also wait for a job that others need.
+    private static func isOwn(_ job: JobID, _ run: String, _ place: CallPlace) -> Bool {
+        job.text == ToolContext(runID: run, step: place.step, index: place.index).workName
+    }
+
+    /// Lets the end of a job wake the run. A time is passed to the store when the run begins to wait.
+    /// - Returns: the mark of the entry `deferred`, by which the store follows a run and cancels a job.
+    func follow(_ wait: ToolWait, for run: String, at place: CallPlace) async throws(RunError) -> String {
+        if case .run(let other) = wait { return "run:\(other)" }
+        guard case .job(let job, _) = wait, let home = try await home(of: run) else { return "" }
         do {
             let (alarm, watch) = try Self.followers(of: run, at: place)
             var alarming = JobOptions(id: alarm, resultTTL: .span(.zero), description: "wakes agent run \(run)")
@@ -47,6 +62,7 @@ extension RunStore {
         } catch {
             throw RunError(error)
         }
+        return Self.isOwn(job, run, place) ? "job:\(job)" : ""
     }
 
     private static func followers(of run: String, at place: CallPlace) throws(JobsError) -> (alarm: JobID, watch: JobID)
@@ -71,55 +87,25 @@ extension RunStore {
 
     /// The result that a call waits for, with the tokens that it cost. Nil if there is no result yet. With the result,
     /// the job is followed no longer.
-    func take(_ wait: ToolWait, for run: String, at place: CallPlace) async throws(RunError) -> (
-        CallOutcome, TokenUsage
-    )? {
+    /// - Parameter mayHaveActed: Whether an earlier attempt of the call may have taken effect.
+    func take(
+        _ wait: ToolWait, for run: String, at place: CallPlace, effect: ToolEffect, mayHaveActed: Bool
+    ) async throws(RunError) -> (outcome: ToolOutcome, spent: TokenUsage)? {
         switch wait {
         case .until: return nil
         case .run(let child): return try await result(ofRun: child)
         case .job(let id, let queue):
-            guard let outcome = try await result(ofJob: id, queue) else { return nil }
-            do {
+            do throws(JobsError) {
+                guard let outcome = try await result(ofJob: id, in: queue, effect: effect, mayHaveActed: mayHaveActed)
+                else { return nil }
                 let (alarm, watch) = try Self.followers(of: run, at: place)
                 try await discard(alarm)
                 try await discard(watch, evenIfRunning: true)
+                return (outcome, TokenUsage())
             } catch {
                 throw RunError(error)
             }
-            return (outcome, TokenUsage())
         }
-    }
-
-    private func result(ofJob id: JobID, _ name: QueueName) async throws(RunError) -> CallOutcome? {
-        let queue = Queue(name, client: client, keys: keys)
-        do {
-            guard let record = try await queue.fetch(id) else {
-                return .failed("The job \(id) no longer exists, and its result is lost.")
-            }
-            switch record.status {
-            case .finished:
-                guard let value = try await queue.result(of: id)?.returnValue else { return .succeeded(.null) }
-                return .succeeded(JSONValue(result: value))
-            case .failed, .stopped, .canceled:
-                let reason = try await queue.result(of: id)?.failure ?? "it was \(record.status.rawValue)"
-                return .failed("The job \(id) failed: \(reason)")
-            default: return nil
-            }
-        } catch {
-            throw RunError(error)
-        }
-    }
-
-    private func result(ofRun run: String) async throws(RunError) -> (CallOutcome, TokenUsage)? {
-        guard let record = try await record(of: run) else {
-            return (.failed("The run \(run) no longer exists, and its answer is lost."), TokenUsage())
-        }
-        guard record.status.isOver else { return nil }
-        guard case .finished(let end)? = try await entries(of: run, after: record.entries - 1).last?.event else {
-            throw .damaged("the run \(run) has ended, but its journal has no end")
-        }
-        if end.status == .completed { return (.succeeded(.string(end.text ?? "")), record.usage) }
-        return (.failed("The run \(run) did not complete: \(end.reason)"), record.usage)
     }
 }
 

@@ -13,17 +13,28 @@ struct RunStore: Sendable {
     /// The entries after a number, oldest first.
     /// - Parameter limit: The most entries. Nil for all.
     func entries(of run: String, after number: Int = 0, limit: Int? = nil) async throws(RunError) -> [RunEntry] {
-        var entries: [RunEntry] = []
+        try await journal(of: run, after: number, limit: limit).entries
+    }
+
+    /// The same entries, with their size.
+    func journal(of run: String, after number: Int = 0, limit: Int? = nil) async throws(RunError)
+        -> JournalCache.Journal
+    {
+        var journal: JournalCache.Journal = JournalCache.Journal()
         while true {
-            let count = min(Self.page, (limit ?? .max) - entries.count)
-            guard count > 0 else { return entries }
+            let count = min(Self.page, (limit ?? .max) - journal.entries.count)
+            guard count > 0 else { return journal }
+            let last: Int = journal.entries.last?.number ?? number
             let reply = try await send(
                 RedisCommand(
-                    "XRANGE", RedisArgument(key("journal", run)), RedisArgument("(\(entries.last?.number ?? number)-0"),
-                    "+", "COUNT", RedisArgument(count)))
+                    "XRANGE", RedisArgument(key("journal", run)), RedisArgument("(\(last)-0"), "+", "COUNT",
+                    RedisArgument(count)))
             let page = reply.array ?? []
-            for entry in page { entries.append(try RunEntry(entry)) }
-            if page.count < count { return entries }
+            for entry in page {
+                journal.entries.append(try RunEntry(entry))
+                journal.bytes += MemoryLayout<RunEntry>.stride + (entry.array?.last?.array?.last?.bytes?.count ?? 0)
+            }
+            if page.count < count { return journal }
         }
     }
 
@@ -33,13 +44,23 @@ struct RunStore: Sendable {
         return RunRecord(run: run, try await send(command))
     }
 
-    /// The request of a run. Nil if the run does not exist or is over.
-    func request(of run: String) async throws(RunError) -> RunRequest? {
-        guard let record = try await record(of: run), !record.status.isOver else { return nil }
-        guard case .created(let request)? = try await entries(of: run, limit: 1).first?.event else {
-            throw .damaged("the journal does not begin with a request")
+    /// A run, and the runs below it that have not ended.
+    func tree(of run: String) async throws(RunError) -> Set<String> {
+        var (tree, level): (Set<String>, [String]) = ([run], [run])
+        while !level.isEmpty {
+            let commands: [RedisCommand] = level.map {
+                RedisCommand("SMEMBERS", RedisArgument(key("children", $0))).idempotent
+            }
+            let replies: [Result<RedisReply, RedisError>]
+            do { replies = try await client.pipeline(commands) } catch { throw .store(error) }
+            level = []
+            for reply in replies {
+                let children: [RedisReply]
+                do { children = try reply.get().array ?? [] } catch { throw .store(error) }
+                level += children.compactMap(\.text).filter { tree.insert($0).inserted }
+            }
         }
-        return request
+        return tree
     }
 
     /// The name of a key.
@@ -63,6 +84,7 @@ struct RunStore: Sendable {
 struct RunRecord: Sendable {
     static let fields: [RedisArgument] = [
         "status", "owned", "wakes", "agent", "created", "updated", "thread", "parent", "summary", "entries",
+        "stop",
     ]
 
     let run: String
@@ -79,6 +101,8 @@ struct RunRecord: Sendable {
     let parent: String?
     let summary: JSONValue
     let entries: Int
+    /// Whether the run was asked to end.
+    let isCancelled: Bool
 
     /// The tokens of the run and of the runs that it started.
     var usage: TokenUsage {
@@ -103,6 +127,7 @@ struct RunRecord: Sendable {
         parent = text(7)
         summary = text(8).flatMap { try? JSONValue(text: $0) } ?? .null
         entries = Int(number(9))
+        isCancelled = text(10) != nil
     }
 }
 

@@ -53,6 +53,8 @@ struct RunTimeline: Sendable {
                 step.notes.append(wait.sentence)
                 step.tone = .wait
             }
+        case .retrying(let place, _, let reason, _):
+            change(place, entry) { $0.notes.append("unknown outcome: \(reason.prefix(200))") }
         case .asked(let place, let question):
             change(place, entry) { step in
                 if case .unknownOutcome = question.reason { step.notes.append(Self.mayHaveActed) }

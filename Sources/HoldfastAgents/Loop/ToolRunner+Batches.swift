@@ -1,0 +1,48 @@
+internal import HoldfastRuntime
+
+/// The calls of a run without a journal, ``Agent/run(_:runID:history:observe:)``. It can neither wait nor ask a person.
+extension ToolRunner {
+    /// Makes the calls of these batches. Stops after a batch with an unknown outcome, and when the run's time has
+    /// passed.
+    /// - Returns: the outcomes by the index of the call.
+    func run(_ batches: [[AgentLoop.PlannedCall]], _ limits: AgentLimits) async -> [Int: AgentStep.Outcome] {
+        var outcomes: [Int: AgentStep.Outcome] = [:]
+        for batch in batches {
+            if Task.isCancelled || runtime.now >= deadline { break }
+            await withTaskGroup(of: (Int, AgentStep.Outcome).self) { group in
+                for (place, call) in batch.enumerated() {
+                    if place >= max(1, limits.parallelCalls), let (index, outcome) = await group.next() {
+                        outcomes[index] = outcome
+                    }
+                    group.addTask { (call.context.index, await run(call, attempts: limits.attempts)) }
+                }
+                for await (index, outcome) in group { outcomes[index] = outcome }
+            }
+            if outcomes.values.contains(where: { if case .unknown = $0 { true } else { false } }) { break }
+        }
+        return outcomes
+    }
+
+    /// Makes one call. Repeats it while its outcome is unknown, if its effect allows that.
+    private func run(_ first: AgentLoop.PlannedCall, attempts: Int) async -> AgentStep.Outcome {
+        var planned: AgentLoop.PlannedCall = first
+        while true {
+            let known: ToolContext = planned.context
+            switch await attempt(planned) {
+            case .succeeded(let value): return .succeeded(value)
+            case .failed(let message): return .failed(message)
+            case .later: return .unknown("its result comes later, and only a durable run can wait for it")
+            case .unknown(let message):
+                if first.tool.effect == .pure { return .failed(message) }
+                guard first.tool.effect.isRepeatable, known.attempt < attempts, runtime.now < deadline,
+                    !Task.isCancelled,
+                    (try? await runtime.sleep(for: RetryPolicy.steps.pause(after: known.attempt, runtime: runtime)))
+                        != nil
+                else { return .unknown(message) }
+            }
+            planned.context = ToolContext(
+                runID: known.runID, step: known.step, index: known.index, attempt: known.attempt + 1)
+            planned.context.mayHaveActed = true
+        }
+    }
+}

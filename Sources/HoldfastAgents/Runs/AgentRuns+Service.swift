@@ -1,0 +1,139 @@
+import HoldfastJobs
+import HoldfastRedis
+import HoldfastRuntime
+
+extension AgentRuns.Service {
+    /// After this many crashes of its workers a run fails, because it would probably crash the next worker too.
+    private static let mostCrashes = 4
+
+    func execute(_ run: String, _ context: JobContext) async throws {
+        do {
+            try await proceed(with: run, context)
+        } catch RunError.store(let error) {
+            if Task.isCancelled { throw CancellationError() }
+            // If the job failed, no worker would continue the run. So the job is retried: when the store works again,
+            // any worker can continue from the journal.
+            throw RetryLater(after: .seconds(1), maximum: .max, "\(error)")
+        }
+    }
+
+    private func proceed(with run: String, _ context: JobContext) async throws {
+        while true {
+            // Read the record before the entries: entries that arrive in between then count as news.
+            guard let record = try await runs.store.record(of: run), !record.status.isOver else {
+                journals.remove(run)
+                return left(.interrupted)
+            }
+            let entries: [RunEntry] = try await journals.entries(of: run, in: runs.store)
+            guard case .created(let request)? = entries.first?.event else {
+                throw RunError.damaged("the journal does not begin with a request")
+            }
+            let (performer, failure) = try await performer(of: request, record, entries)
+            let crashes: Int = context.crashes
+            let mistake: String? = crashes >= Self.mostCrashes ? "it has crashed its workers \(crashes) times" : failure
+            do {
+                let exit: RunExit = try await AgentSpans.system.invoke(
+                    run, agent: request.agent, thread: request.thread
+                ) {
+                    try await drive(performer, mistake, record, entries, context)
+                }
+                if exit == .interrupted { throw HandBack() }
+                if exit != .waiting { journals.remove(run) }
+                return left(exit)
+            } catch RunError.forgotten {
+                // The next iteration reads what the store has kept, and continues from there.
+            } catch RunError.lostOwnership {
+                // Another worker has the run and continues it. The store refuses the outcome of this execution.
+                if Task.isCancelled { throw CancellationError() }
+                return left(.interrupted)
+            }
+        }
+    }
+
+    /// What executes a run, or else why the run fails.
+    /// - Throws: `RetryLater` if another worker may be able to execute it.
+    private func performer(
+        of request: RunRequest, _ record: RunRecord, _ entries: [RunEntry]
+    ) async throws -> (RunPerformer, String?) {
+        do {
+            if let known = try await directory(request) { return (known, nil) }
+            throw RetryLater(after: .seconds(5), maximum: .max, "this worker does not know the agent \(request.agent)")
+        } catch {
+            if Task.isCancelled { throw CancellationError() }
+            // Any worker can end a cancelled run, also if none can serve its agent any more.
+            if record.isCancelled { return (.placeholder(for: entries), nil) }
+            guard error is RetryLater else { return (.placeholder(for: entries), "\(error)") }
+            let watchers = RunTextStream(record.run, runs.store)
+            watchers.explain("a worker says: \(error)")
+            try? await watchers.flush()
+            // A cancellation may have come while this job was running, and then has not replaced it.
+            if try await runs.store.isCancelled(record.run) { return (.placeholder(for: entries), nil) }
+            throw error
+        }
+    }
+
+    /// Executes a run until it is over, waits, or must be handed on.
+    private func drive(
+        _ performer: RunPerformer, _ mistake: String?, _ record: RunRecord, _ entries: [RunEntry], _ context: JobContext
+    ) async throws(RunError) -> RunExit {
+        let run: String = record.run
+        let activation = RunJournal.Activation(
+            queue: context.queue.text, job: context.jobID.text, execution: context.executionID,
+            leaseEnd: { context.leaseDeadline })
+        let journal = RunJournal(
+            run: run, store: runs.store, activation: activation, most: runs.mostKept ?? -1, record: record,
+            seen: entries.last?.number ?? 0)
+        func host(_ runtime: any Runtime) -> RunHost {
+            RunHost(
+                name: context.workerName, runtime: runtime, observe: { observe(run, $0) },
+                isStopping: { context.isWorkerStopping })
+        }
+        switch performer {
+        case .agent(let agent):
+            let state = RunState(runID: run, limits: agent.limits, output: agent.output, price: agent.price)
+            var driver = RunDriver(
+                agent: agent, outage: outage,
+                executor: CallExecutor(state, entries, journal, on: host(agent.runtime), timeLimit: agent.limits.time))
+            if let mistake { driver.state.end(.failed, mistake) }
+            let exit: RunExit = try await driver.drive()
+            if exit == .interrupted, isAttached, try await driver.executor.pause() { return .waiting }
+            return exit
+        case .program(let program):
+            let executor = CallExecutor(StepState(), entries, journal, on: host(runs.client.runtime))
+            let driver = StepDriver(StepRunner(executor))
+            let exit: RunExit = try await driver.drive(program, mistake: mistake)
+            if exit == .interrupted, isAttached, try await driver.pause() { return .waiting }
+            return exit
+        }
+    }
+}
+
+extension RunPerformer {
+    /// Stands in for an agent or a workflow that this worker cannot make. It can only end the run.
+    fileprivate static func placeholder(for entries: [RunEntry]) -> RunPerformer {
+        if entries.areOfWorkflow { return .program(RunProgram { _, _ in RunEnd(.failed, reason: "") }) }
+        var agent = Agent(model: ScriptedModel(turns: []), tools: .empty)
+        // The thread keeps all of the conversation but the instructions.
+        (agent.memory.tokens, agent.limits.turns, agent.limits.toolCalls, agent.limits.corrections) = (
+            .max, .max, .max, .max
+        )
+        for case .begun(_, let opening?) in entries.lazy.map(\.event) {
+            guard case .system(let text)? = opening.first, !text.hasPrefix(RunMemory.summaryPrefix) else { break }
+            agent.instructions = text
+        }
+        return .agent(agent)
+    }
+}
+
+extension [RunEntry] {
+    /// Whether these are the entries of a workflow that has begun.
+    var areOfWorkflow: Bool {
+        contains { entry in
+            switch entry.event {
+            case .planned: true
+            case .created(let request): request.steps != nil
+            default: false
+            }
+        }
+    }
+}

@@ -1,0 +1,64 @@
+import HoldfastJobs
+import HoldfastRuntime
+
+extension CallExecutor {
+    /// Ends the run. Nothing that it waits for starts afterwards.
+    ///
+    /// - Parameters:
+    ///   - orders: Those of the table's last position, if they are known.
+    ///   - isPure: Whether the tool of this name is known to have no effect.
+    ///   - memory: What the thread remembers of the run, in JSON.
+    /// - Returns: nil if nothing was written, because a message or a cancellation has arrived.
+    mutating func finish(
+        _ wanted: RunEnd, _ orders: [CallOrder], isPure: (String) -> Bool,
+        memory: (State) async throws(RunError) -> String? = { _ in nil }
+    ) async throws(RunError) -> RunStatus? {
+        let news: [RunEntry] = try await journal.news()
+        apply(news)
+        guard news.isEmpty else { return nil }
+        var end: RunEnd = wanted
+        if let reason = state.calls.cancellation { end = RunEnd(cancelledBecause: reason, text: wanted.text) }
+        try await abandonWaits(orders, because: state.calls.cancellation ?? end.reason)
+        end.unused = state.inbox.map { "the message \($0.excerpt)" } + state.calls.unusedApprovals
+        if end.status != .completed, state.request?.parent != nil { end.effects = state.calls.effects(isPure: isPure) }
+        let last: RunEvent = .finished(end)
+        var finished: State = state
+        finished.apply(last, at: runtime.wallTime)
+        // A message or a cancellation either reaches the run, or its sender gets an error.
+        let change: RunJournal.Change = RunJournal.Change(
+            status: end.status, memory: try await memory(finished), mostWakes: journal.wakes)
+        let questions: String = state.calls.openQuestions.map(\.description).joined(separator: " ")
+        guard case .written = try await journal.finish(last, closing: questions, change, summary: state.summary) else {
+            apply(try await journal.news())
+            return nil
+        }
+        state = finished
+        return end.status
+    }
+
+    /// Cancels the runs and the waiting jobs that calls still wait for, and records the results that have arrived, so
+    /// that no later run repeats their calls.
+    private mutating func abandonWaits(_ orders: [CallOrder], because reason: String) async throws(RunError) {
+        for (index, call) in state.calls.current.enumerated() {
+            guard case .deferred(let wait) = call.stage else { continue }
+            let place: CallPlace = state.calls.place(index)
+            try await store.cancel(wait, of: run, at: place, reason: reason)
+            guard orders.indices.contains(index), let result = try await result(of: wait, index, orders[index].tool)
+            else { continue }
+            switch (result.outcome, wait) {
+            case (.succeeded(let value), _):
+                record(.ended(place, orders[index].conclude(.returned(value)), spent: result.spent))
+            case (.failed(let message), .job):
+                record(.ended(place, orders[index].conclude(.failed(message)), spent: result.spent))
+            // The call stays open, so that resuming the run resumes its child too.
+            default: break
+            }
+        }
+    }
+}
+
+extension RunEnd {
+    init(cancelledBecause reason: String, text: String? = nil) {
+        self.init(.cancelled, reason: reason.isEmpty ? "cancelled" : "cancelled: \(reason)", text: text)
+    }
+}

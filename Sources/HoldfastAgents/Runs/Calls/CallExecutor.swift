@@ -1,0 +1,122 @@
+import HoldfastRuntime
+
+/// The state of a run, computed from the events of its journal. A new run and a resumed run apply the same events.
+protocol RunProjection: Sendable {
+    var request: RunRequest? { get }
+    var calls: CallTable { get }
+    /// People's messages that nothing has read.
+    var inbox: [String] { get }
+    /// What lists show of the run, and what it has used of its limits.
+    var summary: RunSummary { get }
+
+    mutating func apply(_ event: RunEvent, at time: WallTime)
+}
+
+/// How a worker leaves a run.
+enum RunExit: Sendable, Hashable {
+    case over(RunStatus)
+    /// The run waits without a worker.
+    case waiting
+    /// The worker stops or has lost the run.
+    case interrupted
+}
+
+/// The worker that executes a run.
+struct RunHost: Sendable {
+    let name: String
+    let runtime: any Runtime
+    /// Called at every step as it happens.
+    let observe: @Sendable (AgentEvent) -> Void
+    /// Whether the worker has been asked to stop.
+    let isStopping: @Sendable () -> Bool
+}
+
+/// Executes the calls of a run in a worker, and writes what happens to the journal. Nothing else starts an effect.
+///
+/// Every event is both applied and written, so the state depends on the journal alone. ``CallTable`` decides; agents
+/// and workflows only say which calls come next.
+struct CallExecutor<State: RunProjection>: Sendable {
+    /// Events are written together with later ones that come within this time.
+    static var writeDelay: Duration { .milliseconds(2) }
+
+    let host: RunHost
+    var state: State
+    var journal: RunJournal
+    /// How long the run may be executed in all.
+    let timeLimit: Duration?
+    /// When the time limit would pass if the store took no time.
+    private let end: Instant?
+    /// When the pending events are written at the latest while calls are running.
+    var writeTime: Instant = Instant(nanoseconds: .max)
+    var polled: PolledCalls = PolledCalls()
+    var repeats: RepeatGuard = RepeatGuard()
+
+    /// - Parameter entries: The journal so far, which is applied to `state`.
+    init(_ state: State, _ entries: [RunEntry], _ journal: RunJournal, on host: RunHost, timeLimit: Duration? = nil) {
+        (self.state, self.journal, self.host) = (state, journal, host)
+        for entry in entries { self.state.apply(entry.event, at: entry.at) }
+        self.timeLimit = [timeLimit, self.state.request?.inherited?.timeLimit].compactMap(\.self).min()
+        end = self.timeLimit.map { host.runtime.now.advanced(by: $0 - RunClock.active(entries)) }
+    }
+
+    var run: String { journal.run }
+    var store: RunStore { journal.store }
+    var runtime: any Runtime { host.runtime }
+
+    /// When the run's time limit passes. The time that it waited, also for the store, does not count.
+    var deadline: Instant { end?.advanced(by: journal.waited) ?? Instant(nanoseconds: .max) }
+
+    var timeLimitReason: String { "\(StopReason.timeLimit(timeLimit ?? .zero))" }
+
+    /// Whether this worker must start nothing new, and hand the run on.
+    var isLeaving: Bool { Task.isCancelled || host.isStopping() }
+
+    /// - Parameter opening: The messages before the first answer, if the run is new.
+    mutating func begin(opening: [Message]? = nil) async throws(RunError) {
+        record(.begun(worker: host.name, opening: opening))
+        apply(try await journal.commit(.init(status: .running), summary: state.summary))
+    }
+
+    /// Applies an event, and writes it with the next commit.
+    mutating func record(_ event: RunEvent, mark: String = "") {
+        if !journal.hasPending { writeTime = runtime.now.advanced(by: Self.writeDelay) }
+        state.apply(event, at: runtime.wallTime)
+        journal.add(event, mark: mark)
+    }
+
+    mutating func commit() async throws(RunError) {
+        guard journal.hasPending || Task.isCancelled else { return }
+        apply(try await journal.commit(summary: state.summary))
+    }
+
+    /// Applies what people and other runs have written.
+    mutating func apply(_ entries: [RunEntry]) {
+        for entry in entries { state.apply(entry.event, at: entry.at) }
+    }
+
+    /// Lets the run wait without a worker.
+    /// - Parameter known: See ``RunJournal/suspend(_:until:after:summary:)``.
+    /// - Returns: false if the run was woken meanwhile, and goes on.
+    mutating func suspend(
+        _ event: RunEvent, until due: WallTime?, after known: Int? = nil
+    ) async throws(RunError) -> Bool {
+        if case .written = try await journal.suspend(event, until: due, after: known, summary: state.summary) {
+            return true
+        }
+        apply(try await journal.news())
+        return false
+    }
+
+    /// Lets an interrupted run wait until somebody resumes it.
+    mutating func pause() async throws(RunError) -> Bool {
+        try await commit()
+        // Nothing would wake the run again for a cancellation that it already knows.
+        if state.calls.cancellation != nil { return false }
+        return try await suspend(.waiting(RunEvent.pauseReason, isOutage: false), until: nil)
+    }
+}
+
+extension RunEvent {
+    /// The reason that the journal gives when an interrupted run waits.
+    static let pauseReason: String = "somebody who resumes it"
+}

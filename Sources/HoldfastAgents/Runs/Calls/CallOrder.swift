@@ -1,0 +1,24 @@
+/// A call that an agent or a workflow wants to be made, with the rules for it.
+struct CallOrder: Sendable {
+    var tool: AnyTool
+    /// The arguments with their defaults, unless a person gives others.
+    var arguments: JSONValue
+    /// How often an attempt with an unknown outcome is repeated, if the effect allows that.
+    var retry: RetryPolicy
+    /// Why the call cannot be made: its tool does not exist, or its arguments are wrong.
+    var mistake: String?
+    /// Whether the order is a question to a person. Then its tool is not called.
+    var isQuestion: Bool = false
+    /// Makes the outcome that is recorded.
+    var conclude: @Sendable (CallReport) -> CallOutcome
+}
+
+/// What is known when a call ends, before its outcome is recorded.
+package enum CallReport: Sendable {
+    /// The tool returned this, or the job or run that the call waited for.
+    case returned(JSONValue)
+    /// The call had no effect, or the message names its effects.
+    case failed(String)
+    /// A person answered a question or denied the call. Nil if the question expired.
+    case decided(RunDecision?)
+}

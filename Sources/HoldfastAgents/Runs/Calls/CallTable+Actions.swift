@@ -1,0 +1,164 @@
+import HoldfastRuntime
+
+/// The rule that a call has its effect once, or a person is asked. It holds for every kind of tool, in agents and in
+/// workflows, and has no effects itself.
+extension CallTable {
+    enum Action: Sendable {
+        case record(RunEvent)
+        /// Begin an attempt with these arguments.
+        case begin(JSONValue)
+        /// Ask the store for the result.
+        case poll(ToolWait)
+        /// The call has ended, or waits for a person, a time or an equal call.
+        case wait
+    }
+
+    /// What happens next to a call that is not running in this worker.
+    /// - Parameter twin: An earlier equal call, if the tool guards against those.
+    func action(for index: Int, _ order: CallOrder, twin: RepeatGuard.Twin?, now: WallTime) -> Action {
+        let call: Call = self[index]
+        switch call.stage {
+        case .ended: return .wait
+        case .ready: return admit(index, order, twin, now)
+        case .asking(let question):
+            return question.expires.map { $0 <= now } == true ? .record(end(index, order, .decided(nil))) : .wait
+        case .decided(let decision):
+            switch decision.verdict {
+            case .approve where !order.isQuestion: return start(index, order, now)
+            case .settle(let result) where !order.isQuestion: return .record(end(index, order, .returned(result)))
+            case .deny(let reason) where call.hadUnknownOutcome:
+                let refusal: String =
+                    "a person refused to repeat the step, which \(CallOutcome.mayHaveActed): \(reason)"
+                return .record(end(index, order, .failed(refusal)))
+            default: return .record(end(index, order, .decided(decision)))
+            }
+        case .begun:
+            if order.tool.isDelegating || order.tool.effect.isRepeatable { return start(index, order, now) }
+            return .record(escalate(index, order, "the worker ended or lost the run while the call was made"))
+        case .uncertain(let message): return .record(ask(index, order, .unknownOutcome(message)))
+        case .retrying(let time), .deferred(.until(let time, _)): return time <= now ? start(index, order, now) : .wait
+        case .deferred(.run) where call.isAbandoned && order.tool.isDelegating: return start(index, order, now)
+        case .deferred(let wait):
+            return call.isAbandoned ? .record(.deferred(place(index), wait, attempt: call.attempt)) : .poll(wait)
+        }
+    }
+
+    /// The entry for the end of an attempt, or of the job or run that it waited for.
+    /// - Parameter retryTime: When the next attempt would begin.
+    func event(
+        after outcome: ToolOutcome, spent: TokenUsage, _ index: Int, _ order: CallOrder, retryTime: () -> WallTime
+    ) -> RunEvent {
+        let (call, effect): (Call, ToolEffect) = (self[index], order.tool.effect)
+        switch outcome {
+        case .succeeded(let value): return end(index, order, .returned(value), spent: spent)
+        case .failed(let message): return end(index, order, .failed(message), spent: spent)
+        case .later(let wait): return .deferred(place(index), wait, attempt: call.attempt)
+        case .unknown(let message):
+            // A model decides for itself whether to try a pure call again.
+            let isRepeated: Bool = effect.isRepeatable && (effect != .pure || caller == .program)
+            if isRepeated, call.failures + 1 < order.retry.attempts {
+                return .retrying(place(index), at: retryTime(), because: message, attempt: call.attempt)
+            }
+            return effect == .pure ? end(index, order, .failed(message), spent: spent) : escalate(index, order, message)
+        }
+    }
+
+    /// Whether an earlier attempt may have taken effect, so that the refusal of another one proves nothing.
+    func mayHaveActed(_ index: Int, _ tool: AnyTool) -> Bool {
+        if tool.effect == .pure { return false }
+        let call: Call = self[index]
+        // A person who allows another attempt of an unprotected call has found that it had no effect.
+        let isCleared: Bool = call.isCleared && !tool.effect.isRepeatable
+        // A tool that delegates finds the job or run of an interrupted attempt again.
+        if tool.isDelegating { return call.hadUnknownOutcome && !isCleared }
+        return call.stage == .begun || (call.hadUnknownOutcome || call.wasInterrupted) && !isCleared
+    }
+
+    /// The reasons why the run waits when no call can begin.
+    var waits: OpenWaits {
+        var waits: OpenWaits = OpenWaits()
+        for (index, call) in current.enumerated() {
+            switch call.stage {
+            case .asking(let question): waits.add(question, at: place(index))
+            case .deferred(let wait): waits.add(wait, at: place(index))
+            case .retrying(let time): waits.add(.until(time, because: "its outcome is unknown"), at: place(index))
+            case .ready, .decided, .begun, .uncertain, .ended: break
+            }
+        }
+        return waits
+    }
+
+    /// Decides about a call before its first attempt.
+    private func admit(_ index: Int, _ order: CallOrder, _ twin: RepeatGuard.Twin?, _ now: WallTime) -> Action {
+        if order.mistake != nil { return start(index, order, now) }
+        var note: String?
+        switch twin {
+        case .open?: return .wait
+        case .done(_, let result)? where order.tool.onRepeat == .firstResult:
+            return .record(.ended(place(index), .succeeded(result), spent: TokenUsage()))
+        case .done(let first, _)?: note = "An equal call (\(first)) has already been made in this run."
+        case .uncertain(let first)?: note = "An equal call (\(first)) of this run \(CallOutcome.mayHaveActed)."
+        case nil: break
+        }
+        guard note != nil || order.isQuestion || order.tool.approval.isNeeded(for: order.arguments) else {
+            return start(index, order, now)
+        }
+        let expires: WallTime? = order.tool.approval.expires.map { now.advanced(by: $0) }
+        return .record(ask(index, order, .permission, note: note, expires: expires))
+    }
+
+    private func start(_ index: Int, _ order: CallOrder, _ now: WallTime) -> Action {
+        let (call, tool): (Call, AnyTool) = (self[index], order.tool)
+        var (arguments, mistake): (JSONValue, String?) = (order.arguments, order.mistake)
+        if let edited = call.edited, mistake == nil {
+            do { arguments = try tool.parameters.checked(edited) } catch {
+                mistake = "the arguments that a person gave are wrong: \(error)"
+            }
+        }
+        if let mistake {
+            // The tool may have started a job or a task, even if that tool is gone now.
+            let isUnderWay: Bool = if case .deferred = call.stage { tool.effect != .pure } else { false }
+            guard isUnderWay || mayHaveActed(index, tool) else { return .record(end(index, order, .failed(mistake))) }
+            return .record(ask(index, order, .unknownOutcome("it cannot be repeated: \(mistake)")))
+        }
+        // Repeating an attempt is harmless only while the other side remembers its key, or the id of its work.
+        let isKeyed: Bool = tool.effect.isKeyed && mayHaveActed(index, tool)
+        let since: WallTime? =
+            isKeyed ? call.firstAttempt : call.stage == .begun && tool.isDelegating ? call.lastAttempt : nil
+        if let since, since.advanced(by: tool.keyLifetime) <= now {
+            let message: String = "it began so long ago that the other side may have forgotten its key"
+            return .record(ask(index, order, .unknownOutcome(message)))
+        }
+        return .begin(arguments)
+    }
+
+    /// The call may or may not have taken effect, and is not repeated without a person.
+    private func escalate(_ index: Int, _ order: CallOrder, _ message: String) -> RunEvent {
+        guard order.tool.effect == .unprotected(onUnknown: .fail) else {
+            return ask(index, order, .unknownOutcome(message))
+        }
+        return .ended(place(index), .unknown(message), spent: TokenUsage())
+    }
+
+    private func ask(
+        _ index: Int, _ order: CallOrder, _ reason: RunQuestion.Reason, note: String? = nil, expires: WallTime? = nil
+    ) -> RunEvent {
+        let tool: AnyTool = order.tool
+        // The person reads what the call is made with, and not what was first asked for.
+        let edited: JSONValue? = self[index].edited.map { (try? tool.parameters.checked($0)) ?? $0 }
+        var question: RunQuestion = RunQuestion(
+            reason: reason, tool: tool.name, arguments: edited ?? order.arguments, expires: expires)
+        (question.note, question.approvers) = (note, tool.approval.approvers)
+        question.excludesStarter = tool.approval.excludesStarter
+        if !order.isQuestion, order.mistake == nil {
+            (question.description, question.parameters) = (tool.description, tool.parameters.json)
+        }
+        return .asked(place(index), question)
+    }
+
+    private func end(
+        _ index: Int, _ order: CallOrder, _ report: CallReport, spent: TokenUsage = TokenUsage()
+    ) -> RunEvent {
+        .ended(place(index), order.conclude(report), spent: spent)
+    }
+}

@@ -1,0 +1,78 @@
+/// What a run that has not completed tells the run that started it.
+struct RunEffects: Sendable, Hashable {
+    /// The calls that have taken effect, in words.
+    var done: [String] = []
+    /// The calls that may have taken effect.
+    var uncertain: [String] = []
+}
+
+/// What the calls of a run have done, for people, models and other runs.
+extension CallTable {
+    /// The most calls that a list names.
+    private static let longestList: Int = 20
+
+    func effects(isPure: (String) -> Bool) -> RunEffects {
+        var effects: RunEffects = RunEffects()
+        for call in steps.joined() where !isPure(call.wanted.tool) {
+            let words: String = "\(call.wanted.tool) \((call.edited?.text ?? call.wanted.arguments).prefix(200))"
+            switch call.outcome {
+            case .succeeded?: effects.done.append(words)
+            case .unknown?: effects.uncertain.append(words)
+            case let failure?: if failure.mayHaveTakenEffect { effects.done.append("\(words) (perhaps, or in part)") }
+            case nil: if call.attempt > 0 { effects.uncertain.append(words) }
+            }
+        }
+        return RunEffects(done: Self.cut(effects.done), uncertain: Self.cut(effects.uncertain))
+    }
+
+    /// The places with an open question to a person.
+    var openQuestions: [CallPlace] {
+        current.enumerated().compactMap { index, call in if case .asking = call.stage { place(index) } else { nil } }
+    }
+
+    /// The approvals whose calls have not begun since, in words.
+    var unusedApprovals: [String] {
+        current.enumerated().compactMap { index, call in
+            guard case .decided(let decision) = call.stage, case .approve = decision.verdict else { return nil }
+            return "the approval of \(call.wanted.tool) (\(place(index)))"
+        }
+    }
+
+    private static func cut(_ calls: [String]) -> [String] {
+        calls.count > longestList ? calls.prefix(longestList) + ["and \(calls.count - longestList) more"] : calls
+    }
+}
+
+extension CallTable.Call {
+    /// What a model reads in place of a result that it will not get.
+    /// - Parameter call: Nil for a call of an answer that was not accepted.
+    static func missingResult(of call: Self?) -> String {
+        if call?.attempt ?? 0 == 0 { return "The call was not made: the run ended before it began." }
+        return "The call \(CallOutcome.mayHaveActed): the run ended before its result was known."
+    }
+
+    /// What a model reads before the result, if the call was not made as it asked.
+    var remark: String? {
+        guard attempt > 0, let edited else { return nil }
+        return "A person changed the arguments of this call to \(edited.text)."
+    }
+}
+
+extension CallOutcome {
+    /// Every failure that does not prove that nothing happened says so in these words.
+    static let mayHaveActed: String = "may have taken effect"
+    /// The failure of a run names the calls that have taken effect after these words.
+    static let hasActed: String = "These calls of it have taken effect and must not be made again"
+
+    package var mayHaveTakenEffect: Bool {
+        switch self {
+        case .succeeded, .unknown: true
+        case .failed(let message): message.contains(Self.mayHaveActed) || message.contains(Self.hasActed)
+        }
+    }
+}
+
+extension String {
+    /// The beginning of a text in quotes.
+    var excerpt: String { JSONValue.string(count > 200 ? prefix(200) + "…" : self).text }
+}

@@ -1,0 +1,184 @@
+package import HoldfastRuntime
+
+/// The calls of a run, computed from the events of its journal: an agent's turns, or a workflow's steps.
+///
+/// The table does not depend on the tools, so a run can continue although its tools have changed. `CallTable+Actions`
+/// decides what happens to a call next, and ``CallExecutor`` does it.
+package struct CallTable: Sendable {
+    package enum Stage: Sendable, Hashable {
+        case ready
+        case asking(RunQuestion)
+        /// A person has answered, and nothing has followed from it yet.
+        case decided(RunDecision)
+        /// An attempt has begun, and no outcome is recorded.
+        case begun
+        case deferred(ToolWait)
+        /// An attempt had an unknown outcome, and the next one begins at this time.
+        case retrying(WallTime)
+        /// The run ended while the outcome was unknown, and somebody has resumed it. A person must decide.
+        case uncertain(String)
+        case ended(CallOutcome)
+    }
+
+    package struct Call: Sendable, Hashable {
+        package let wanted: ToolCall
+        package var stage: Stage = .ready
+        /// The arguments that a person gave instead, for all attempts.
+        var edited: JSONValue?
+        var isApproved: Bool = false
+        /// The number of the last attempt, or 0.
+        var attempt: Int = 0
+        /// How often the call was repeated on purpose, see ``ToolContext/generation``.
+        var generation: Int = 0
+        /// The attempts with an unknown outcome since a person last decided.
+        var failures: Int = 0
+        /// When the other side may first have seen the key, since a person last decided.
+        var firstAttempt: WallTime?
+        var lastAttempt: WallTime?
+        /// Whether a worker died or stopped in the middle of an attempt.
+        var wasInterrupted: Bool = false
+        var hadUnknownOutcome: Bool = false
+        /// Whether a person has allowed another attempt after the last of these doubts.
+        var isCleared: Bool = false
+        /// Whether the run ended while the call waited, so that nothing follows its job or its run any more.
+        var isAbandoned: Bool = false
+
+        package var outcome: CallOutcome? { if case .ended(let outcome) = stage { outcome } else { nil } }
+    }
+
+    /// Who asks for the calls.
+    enum Caller: Sendable {
+        /// A model reads failures and denials, and must never read an unknown outcome.
+        case model
+        /// A workflow's code gets each outcome. Resuming its run repeats the steps that failed.
+        case program
+    }
+
+    let caller: Caller
+    /// The calls in their order. Calls that are asked for together have one position. Only the last position can have
+    /// open calls.
+    package private(set) var steps: [[Call]] = []
+    /// The number of calls of the last position that have not ended.
+    private(set) var open: Int = 0
+    /// The index of a call of the last position whose unknown outcome ends the run. No other call may begin then.
+    private(set) var fatal: Int?
+    /// The tokens of the runs that calls have started.
+    private(set) var delegated: TokenUsage = TokenUsage()
+    private(set) var cancellation: String?
+
+    init(caller: Caller) { self.caller = caller }
+
+    var current: [Call] { steps.last ?? [] }
+
+    func place(_ index: Int) -> CallPlace { CallPlace(step: steps.count, index: index) }
+
+    subscript(index: Int) -> Call { steps[steps.count - 1][index] }
+
+    /// Begins a position.
+    mutating func append(_ calls: [Call]) {
+        steps.append(calls)
+        (open, fatal) = (calls.count { $0.outcome == nil }, nil)
+    }
+
+    mutating func apply(_ event: RunEvent, at time: WallTime) {
+        switch event {
+        case .called(let place, let attempt): change(place) { $0.begin(attempt, at: time) }
+        case .deferred(let place, let wait, let attempt):
+            change(place) { call in
+                // Earlier releases repeated a call after an unknown outcome without an entry.
+                if attempt > call.attempt { call.doubt() }
+                (call.stage, call.attempt, call.isAbandoned) = (.deferred(wait), attempt, false)
+            }
+        case .retrying(let place, let due, _, _):
+            change(place) { call in
+                call.doubt()
+                call.stage = .retrying(due)
+                call.failures += 1
+                call.generation += 1
+            }
+        case .asked(let place, let question):
+            change(place) { call in
+                if case .unknownOutcome = question.reason { call.doubt() }
+                call.stage = .asking(question)
+            }
+        case .decided(let place, let decision):
+            change(place) { [caller] call in call.apply(decision, endsCall: caller == .model) }
+        case .ended(let place, let outcome, let spent):
+            delegated += spent
+            change(place) { $0.stage = .ended(outcome) }
+        case .cancelled(let reason, _): cancellation = reason
+        case .reopened: reopen()
+        case .created, .begun, .answered, .planned, .said, .waiting, .forgot, .shortened, .finished: break
+        }
+    }
+
+    /// Changes an open call. Entries about other calls are ignored.
+    private mutating func change(_ place: CallPlace, _ body: (inout Call) -> Void) {
+        let last: Int = steps.count - 1
+        guard place.step == steps.count, steps[last].indices.contains(place.index), self[place.index].outcome == nil
+        else { return }
+        body(&steps[last][place.index])
+        guard let outcome = self[place.index].outcome else { return }
+        open -= 1
+        if case .unknown = outcome, caller == .model { fatal = fatal ?? place.index }
+    }
+
+    private mutating func reopen() {
+        cancellation = nil
+        guard var calls = steps.popLast() else { return }
+        for index in calls.indices { calls[index].reopen(repeatsFailures: caller == .program) }
+        append(calls)
+    }
+}
+
+extension CallTable.Call {
+    fileprivate mutating func begin(_ number: Int, at time: WallTime) {
+        if stage == .begun { (wasInterrupted, isCleared) = (true, false) }
+        (stage, attempt, isAbandoned) = (.begun, number, false)
+        (firstAttempt, lastAttempt) = (firstAttempt ?? time, time)
+    }
+
+    fileprivate mutating func doubt() { (hadUnknownOutcome, isCleared) = (true, false) }
+
+    /// - Parameter endsCall: Whether a denial or a result is the end of the call, which no other entry records.
+    fileprivate mutating func apply(_ decision: RunDecision, endsCall: Bool) {
+        guard case .asking(let question) = stage else { return }
+        stage = .decided(decision)
+        switch decision.verdict {
+        case .approve(let arguments):
+            (edited, isApproved) = (arguments ?? edited, true)
+            guard case .unknownOutcome = question.reason else { return }
+            (isCleared, failures, firstAttempt) = (true, 0, nil)
+            generation += 1
+        case .deny(let reason) where endsCall:
+            let refusal: String =
+                hadUnknownOutcome ? "to repeat the call, which \(CallOutcome.mayHaveActed)" : "the call"
+            stage = .ended(.failed("A person refused \(refusal): \(reason)"))
+        case .settle(let result) where endsCall: stage = .ended(.succeeded(result))
+        case .deny, .settle: break
+        }
+    }
+
+    fileprivate mutating func reopen(repeatsFailures: Bool) {
+        switch stage {
+        case .ended(.failed(let message)) where repeatsFailures && message.contains(CallOutcome.mayHaveActed):
+            stage = .uncertain(message)
+        case .ended(.failed) where repeatsFailures:
+            // A person is asked anew, and about the arguments of the workflow.
+            self = Self(wanted: wanted, attempt: attempt, generation: generation + 1)
+        case .ended(.unknown(let message)): stage = .uncertain(message)
+        case .asking(let question):
+            if case .unknownOutcome(let message) = question.reason {
+                stage = .uncertain(message)
+            } else {
+                stage = .ready
+            }
+        case .deferred(.run):
+            // The end of the run has cancelled its child, which a new generation resumes.
+            isAbandoned = true
+            generation += 1
+        case .deferred(.job): isAbandoned = true
+        case .ready, .decided, .begun, .deferred(.until), .retrying, .uncertain, .ended: break
+        }
+    }
+}

@@ -1,0 +1,94 @@
+import HoldfastRuntime
+
+/// Amounts that a run and all runs below it share. Nil stands for no limit, or for nothing used.
+struct RunBudget: Sendable, Hashable {
+    var tokens: Double?
+    var cost: Double?
+    var calls: Double?
+    /// The runs that it starts, and that those start.
+    var runs: Double?
+
+    static func - (limit: RunBudget, used: RunBudget) -> RunBudget {
+        RunBudget(
+            tokens: limit.tokens.map { $0 - (used.tokens ?? 0) }, cost: limit.cost.map { $0 - (used.cost ?? 0) },
+            calls: limit.calls.map { $0 - (used.calls ?? 0) }, runs: limit.runs.map { $0 - (used.runs ?? 0) })
+    }
+
+    var json: JSONValue {
+        let amounts: [String: Double?] = ["tokens": tokens, "cost": cost, "calls": calls, "runs": runs]
+        return .object(amounts.compactMapValues { $0.map(JSONValue.number) })
+    }
+}
+
+extension RunBudget {
+    /// Nil for an empty text.
+    init?(text: String?) {
+        guard let text, !text.isEmpty, let json = try? JSONValue(text: text) else { return nil }
+        self.init(
+            tokens: json["tokens"]?.double, cost: json["cost"]?.double, calls: json["calls"]?.double,
+            runs: json["runs"]?.double)
+    }
+}
+
+/// The numbers that the store keeps beside a run's journal: for lists, and for the limits of the runs above and below.
+struct RunSummary: Sendable {
+    var turns: Int = 0
+    /// The tokens of the run itself.
+    var own: TokenUsage = TokenUsage()
+    /// The tokens of the runs that it has started, as far as they have ended.
+    var delegated: TokenUsage = TokenUsage()
+    var calls: Int = 0
+    var price: ModelPrice?
+    /// The run's limits, less what it has used itself.
+    var left: RunBudget = RunBudget()
+    /// How many levels of runs may stand below the run.
+    var depth: Int = AgentLimits().depth
+
+    var json: JSONValue {
+        var usage: TokenUsage = own
+        usage += delegated
+        var members: [String: JSONValue] = [
+            "turns": .integer(Int64(turns)), "input": .integer(Int64(usage.input)),
+            "output": .integer(Int64(usage.output)),
+        ]
+        // The summary is written with every step, and a workflow has no more to say.
+        if left == RunBudget() { return .object(members) }
+        let used: RunBudget = RunBudget(
+            tokens: Double(own.input) + Double(own.output), cost: price?.cost(of: own), calls: Double(calls))
+        (members["used"], members["left"]) = (used.json, left.json)
+        return .object(members)
+    }
+}
+
+/// What a run gets from the run that starts it.
+struct RunInheritance: Sendable, Hashable {
+    /// How many levels of runs may stand below the run.
+    var depth: Int
+    /// The price of tokens, for an agent without one.
+    var price: ModelPrice?
+    var timeLimit: Duration?
+}
+
+/// A run, as a tool needs it to start another one.
+struct RunParent: Sendable, Hashable {
+    let labels: [String: String]
+    let startedBy: String?
+    let bequest: RunInheritance
+
+    init(_ request: RunRequest, _ summary: RunSummary) {
+        (labels, startedBy) = (request.labels, request.startedBy)
+        bequest = RunInheritance(
+            depth: min(summary.depth, request.inherited?.depth ?? .max) - 1,
+            price: summary.price ?? request.inherited?.price)
+    }
+}
+
+extension JSONValue {
+    var double: Double? {
+        switch self {
+        case .integer(let value): Double(value)
+        case .number(let value): value
+        default: nil
+        }
+    }
+}

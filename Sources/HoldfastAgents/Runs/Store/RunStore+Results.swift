@@ -1,0 +1,74 @@
+import HoldfastJobs
+
+/// What the end of a job or of another run means for the call that waits for it. Without proof of the contrary, its
+/// outcome is unknown.
+extension RunStore {
+    /// - Parameter mayHaveActed: Whether an earlier attempt of the call may have taken effect.
+    /// - Returns: nil while the job is live.
+    func result(
+        ofJob id: JobID, in name: QueueName, effect: ToolEffect, mayHaveActed: Bool
+    ) async throws(JobsError) -> ToolOutcome? {
+        let queue: Queue = Queue(name, client: client, keys: keys)
+        guard let record = try await queue.fetch(id) else {
+            return .unknown("the job \(id) no longer exists, and its result is lost")
+        }
+        guard record.status.isFinal else { return nil }
+        let result: JobResult? = try await queue.result(of: id)
+        if record.status == .finished { return .succeeded(result?.returnValue.map(JSONValue.init(result:)) ?? .null) }
+        if record.status == .canceled, record.startedAt == nil, !mayHaveActed {
+            return .failed("The job \(id) was canceled before it began.")
+        }
+        let reason: String = result?.failure ?? "it was \(record.status.rawValue)"
+        // The job of an unprotected call runs again only if it has asked for that, and so has done nothing.
+        let isFirst: Bool =
+            record.retriesLeft == nil && record.crashes == 0 && (record.executions <= 1 || !effect.isRepeatable)
+        if record.status == .failed, result?.isRefusal == true, isFirst, !mayHaveActed {
+            return .failed("The job \(id) failed: \(reason)")
+        }
+        return .unknown("the job \(id) failed: \(reason)")
+    }
+
+    /// - Returns: nil while the run has not ended.
+    func result(ofRun run: String) async throws(RunError) -> (outcome: ToolOutcome, spent: TokenUsage)? {
+        guard let record = try await record(of: run) else {
+            return (.unknown("the run \(run) no longer exists, and its answer is lost"), TokenUsage())
+        }
+        guard record.status.isOver else { return nil }
+        // Somebody may have resumed it since its record was read.
+        let last: RunEntry? = try await entries(of: run, after: record.entries - 1, limit: 1).first
+        guard case .finished(let end)? = last?.event else {
+            throw .damaged("the run \(run) has ended, but its journal has no end")
+        }
+        if end.status == .completed { return (.succeeded(.string(end.text ?? "")), record.usage) }
+        let failure: String = "run \(run) did not complete: \(end.reason)"
+        // An earlier release has recorded no effects, nor does a run without a parent.
+        guard let effects = end.effects ?? (record.summary["turns"]?.integer ?? 0 == 0 ? RunEffects() : nil) else {
+            return (.unknown("the \(failure)"), record.usage)
+        }
+        let done: String =
+            effects.done.isEmpty ? "" : ". \(CallOutcome.hasActed): \(effects.done.joined(separator: "; "))"
+        if effects.uncertain.isEmpty { return (.failed("The \(failure)\(done)"), record.usage) }
+        let uncertain: String = effects.uncertain.joined(separator: "; ")
+        return (
+            .unknown("the \(failure). These calls of it \(CallOutcome.mayHaveActed): \(uncertain)\(done)"), record.usage
+        )
+    }
+}
+
+extension JobResult {
+    /// Whether the failure says that the function did nothing. RQ's format has only a text for it, which the worker
+    /// begins or ends.
+    fileprivate var isRefusal: Bool {
+        guard let head = failure?.prefix(while: { $0 != "\n" }) else { return false }
+        if head.hasPrefix("the program ") {
+            return head.hasSuffix(" ended with exit status 65:")
+                || head.hasSuffix(" ended with exit status 65, without a message on standard error")
+        }
+        if head.hasPrefix("this worker has no handler for ") || head.hasPrefix("the arguments do not fit ") {
+            return true
+        }
+        // Python writes the module before the name of the exception.
+        let error: Substring = head.hasPrefix("Traceback ") ? reason[...] : head
+        return error.prefix { $0 != ":" }.split(separator: ".").last.map(String.init) == ToolError.refusalName
+    }
+}
