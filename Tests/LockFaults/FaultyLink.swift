@@ -6,6 +6,7 @@ public final class FaultyLink: Sendable {
         var isCut = false
         var holdsRequests = false
         var holdsReplies = false
+        var replacements: [(old: [UInt8], new: [UInt8])] = []
         var streams: [ObjectIdentifier: FaultyStream] = [:]
     }
 
@@ -44,9 +45,16 @@ public final class FaultyLink: Sendable {
         for stream in streams { stream.deliver() }
     }
 
+    /// Replaces a text in all requests from now on, by one of the same length.
+    public func replace(_ old: String, with new: String) {
+        precondition(old.utf8.count == new.utf8.count, "a request states the lengths of its parts")
+        state.withLock { $0.replacements.append((Array(old.utf8), Array(new.utf8))) }
+    }
+
     /// Whether no stream is open or being opened.
     public var isIdle: Bool { state.withLock { $0.streams.isEmpty } }
 
+    var replacements: [(old: [UInt8], new: [UInt8])] { state.withLock { $0.replacements } }
     var isCut: Bool { state.withLock { $0.isCut } }
     var holdsRequests: Bool { state.withLock { $0.holdsRequests } }
     var holdsReplies: Bool { state.withLock { $0.holdsReplies } }

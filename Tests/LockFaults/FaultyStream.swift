@@ -50,6 +50,10 @@ final class FaultyStream: ByteStream, ByteStreamEvents, @unchecked Sendable {
 
     func write(_ bytes: ByteBuffer) {
         Step.take()
+        var bytes = bytes
+        for (old, new) in link.replacements {
+            bytes = ByteBuffer(bytes: Array(bytes.readableBytesView).replacing(old, with: new))
+        }
         if link.holdsRequests || !requests.isEmpty { requests.append(bytes) } else { base?.write(bytes) }
     }
 

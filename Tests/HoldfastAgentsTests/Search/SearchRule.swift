@@ -1,0 +1,66 @@
+import HoldfastRedis
+
+@testable import HoldfastAgents
+@testable import HoldfastJobs
+
+/// The rules that hold for a whole tree of runs, see docs/calls.md.
+enum SearchRule: Sendable, Hashable { case once, cancel, budget, input, progress, truth, shutdown }
+
+struct SearchViolation: Sendable, CustomStringConvertible {
+    let rule: SearchRule
+    let description: String
+}
+
+/// The product with one protection removed. The search must find a violation of its rule.
+struct SearchMutant: Sendable, CustomStringConvertible {
+    let description: String
+    let rule: SearchRule
+    /// Nil for the mutant whose worker does not tell its handlers that it stops.
+    var change: (script: RedisScript, line: String, replacement: String)?
+
+    static let all = [
+        SearchMutant(
+            description: "a lost job runs again", rule: .once,
+            change: (JobScripts.repair, "elseif abandon(queue, job, worker, execution) then", "elseif false then")),
+        SearchMutant(
+            description: "a child hides its unknown calls", rule: .once,
+            change: (
+                RunScripts.append, "'data', ARGV[at + 1])",
+                #"'data', (string.gsub(ARGV[at + 1], '"effects":%b{}', '"effects":{}')))"#
+            )),
+        SearchMutant(
+            description: "a cancel misses children", rule: .cancel,
+            change: (RunScripts.cancel, "do tree[#tree + 1] = child end", "do end")),
+        SearchMutant(
+            description: "a cancel misses jobs", rule: .cancel,
+            change: (RunScripts.cancel, "do cancelJob(job, false) end", "do end")),
+        SearchMutant(
+            description: "children's tokens are not counted", rule: .budget,
+            change: (RunScripts.append, "return reply('ok', used)", "return reply('ok', {})")),
+        SearchMutant(
+            description: "the newest run of a thread goes first", rule: .input,
+            change: (RunScripts.create, "call('RPUSH', line(name), id)", "call('LPUSH', line(name), id)")),
+        SearchMutant(
+            description: "a child does not wake its parent", rule: .progress,
+            change: (RunScripts.append, "wake(known[2])", "")),
+        SearchMutant(
+            description: "a person's edit is dropped", rule: .truth,
+            change: (
+                RunScripts.decide, "write(id, 'decided', ARGV[5])",
+                #"write(id, 'decided', (string.gsub(ARGV[5], '"arguments"', '"other"')))"#
+            )),
+        SearchMutant(description: "a stopping worker goes on", rule: .shutdown),
+    ]
+
+    /// Loads the changed script.
+    /// - Returns: its digest and that of the original, which clients exchange on their way to the server.
+    func install(with client: RedisClient) async throws -> (old: String, new: String)? {
+        guard let (script, line, replacement) = change else { return nil }
+        guard script.source.contains(line) else { throw Unexpected("\(script.name) has no line \(line)") }
+        var digests: [String] = []
+        for source in [script.source, script.source.replacing(line, with: replacement)] {
+            digests.append(try await client.send(RedisCommand("SCRIPT", "LOAD", RedisArgument(source))).text ?? "")
+        }
+        return (digests[0], digests[1])
+    }
+}
