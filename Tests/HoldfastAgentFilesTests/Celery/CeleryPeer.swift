@@ -101,15 +101,15 @@ struct CeleryPeer: Sendable {
         }
     }
 
+    /// The folder of Python with Celery.
+    static let environment =
+        ProcessInfo.processInfo.environment["HOLDFAST_CELERY_VENV"]
+        ?? URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../.build/celery-venv").path
+
     private func work(_ body: @Sendable (CeleryPeer) async throws -> Void) async throws {
         try Self.tasks.write(toFile: folder + "/tasks.py", atomically: true, encoding: .utf8)
-        let package = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent().deletingLastPathComponent()
-        let environment =
-            ProcessInfo.processInfo.environment["HOLDFAST_CELERY_VENV"]
-            ?? package.appending(path: ".build/celery-venv").path
         var command = Command(
-            environment + "/bin/celery",
+            Self.environment + "/bin/celery",
             ["-A", "tasks", "worker", "-Q", "mail", "-c", "2", "-l", "info"]
                 + ["gossip", "mingle", "heartbeat"].map { "--without-\($0)" })
         command.directory = folder

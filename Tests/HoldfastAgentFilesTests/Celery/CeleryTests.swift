@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastProcess
 import HoldfastRedis
 import RedisFixture
 import TestWorld
@@ -128,4 +129,30 @@ enum CeleryChecks {
     func aTaskIsSentOnce(_ route: CeleryPeer.Route) async throws { try await CeleryChecks.aTaskIsSentOnce(route) }
 
     @Test func tasksTravelThroughTLS() async throws { try await CeleryChecks.tasksTravelThroughTLS(.rabbitMQ) }
+
+    @Test func aTaskThatAFullQueueRejectsIsSentAgain() async throws {
+        let broker = try #require(RabbitMQTrait.server)
+        @Sendable func python(_ code: String) async throws -> Bool {
+            let start =
+                "import amqp; c = amqp.Connection('127.0.0.1:\(broker.port)', confirm_publish=True); c.connect()"
+            let command = Command(
+                CeleryPeer.environment + "/bin/python", ["-c", "\(start); ch = c.channel(); \(code)"])
+            return await (try await ChildProcess.start(command)).wait().isSuccess
+        }
+        try await RedisServer.with { server in
+            let store = RedisClient(server.configuration)
+            let client = try CeleryClient(broker: broker.url, results: "rpc://", store: store)
+            let task = CeleryTask(id: "a", name: "a", queue: "full", keywords: [:], options: CeleryOptions())
+            let isFull = try await python(
+                "ch.queue_declare('full', durable=True, auto_delete=False, "
+                    + "arguments={'x-max-length': 1, 'x-overflow': 'reject-publish'}); "
+                    + "ch.basic_publish(amqp.Message('earlier'), routing_key='full')")
+            await #expect(throws: CeleryError.self) { try await client.send(task) }
+            let isPurged = try await python("ch.queue_purge('full')")
+            _ = try await client.send(task)
+            let isSent = try await python("assert ch.queue_declare('full', passive=True).message_count == 1")
+            #expect(isFull && isPurged && isSent)
+            await store.close()
+        }
+    }
 }

@@ -40,7 +40,10 @@ import Testing
     private static func search(
         _ plans: [SearchPlan], _ mutant: SearchMutant?, _ server: RedisServer, for rule: SearchRule? = nil
     ) async throws -> Finding? {
-        let loader = RedisClient(server.configuration, scripts: JobScripts.all + AgentRuns.scripts)
+        let loader = RedisClient(
+            server.configuration, scripts: JobScripts.all + AgentRuns.scripts + [SearchTrial.census])
+        // Connecting loads the scripts, so that all other clients send only their digests.
+        try await loader.send(RedisCommand("PING"))
         let digests = try await mutant?.install(with: loader)
         await loader.close()
         let people = SearchMachine(server.configuration, digests: digests).client

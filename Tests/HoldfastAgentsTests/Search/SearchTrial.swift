@@ -17,7 +17,7 @@ struct SearchTrial: Sendable {
     /// - Returns: the numbers of ended leases, of jobs in queues or workers, of scheduled jobs that are soon due, of
     ///   slow jobs, of open questions, and of runs that have not ended.
     /// Atomic: a tree with nothing under way is really at rest.
-    private static let census = RedisScript(
+    static let census = RedisScript(
         name: "search.census",
         """
         local P, call, counts = ARGV[1], redis.call, { 0, 0, 0, 0, 0, 0 }
@@ -85,13 +85,16 @@ struct SearchTrial: Sendable {
             }
             try await LiveRuntime().sleep(for: .milliseconds(10))
             for machine in machines { machine.dropHeldReplies() }
+            // The store need not be asked to learn that a worker is busy.
+            let newest = machines[machines.count - 1].state.value
+            if round % 10 != 0, !newest.isDead, !newest.isStopping, newest.worker?.running.isEmpty != true { continue }
             let counts = try await runs.client.run(Self.census, keys: [], arguments: [prefix] + buried).array ?? []
             let (lost, busy, due, slow, questions, live) = (
                 counts[0] != .integer(0), counts[1] != .integer(0), counts[2] != .integer(0), counts[3] != .integer(0),
                 counts[4] != .integer(0), counts[5] != .integer(0)
             )
             // A take whose reply was lost is also returned by the maintenance.
-            if lost || due || round % 50 == 0 { try await maintain(machines) }
+            if lost || due || round % 30 == 0 { try await maintain(machines) }
             if busy || due { continue }
             if mayCancel, live, slow || questions {
                 mayCancel = false
