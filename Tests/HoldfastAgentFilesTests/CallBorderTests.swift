@@ -30,6 +30,24 @@ import Testing
         }
     }
 
+    /// The server is busy, and refuses the repeated request.
+    @Test(arguments: [(429, RunStatus.completed), (503, .waiting)])
+    func onlyTooManyRequestsProvesThatNothingHappened(first: Int, status: RunStatus) async throws {
+        let requests = Log<Int>()
+        try await LocalHTTPServer.run { _, responder in
+            requests.add(first)
+            try await responder.answer(requests.all.count == 1 ? first : 404, [("Retry-After", "1")])
+        } _: { server in
+            try await AgentFileWorld.run(variables: ["SHOP": server.url]) { world in
+                let file = try world.agent(
+                    #"  - {name: pay, description: Pays., http: "POST ${SHOP}/pay", effect: idempotent}"#, call: "pay",
+                    [:])
+                let info = try await world.journal(file).0
+                #expect(info.status == status)
+            }
+        }
+    }
+
     @Test(arguments: [
         ("echo no >&2; exit 65", "", RunStatus.completed), ("exit 65", "", .completed), ("kill -9 $$", "", .waiting),
         ("echo not JSON", "", .waiting), ("kill -9 $$", ", on_unknown: fail", .failed),

@@ -38,7 +38,10 @@ struct HTTPTool: Sendable {
         {
         case .succeeded: return text.isEmpty ? .null : (try? JSONValue(exactly: text)) ?? .string(text)
         case .refused: throw ToolError.refused(status, body: said)
-        case .later(let pause): throw Postponement.of(context, after: pause, because: status, runtime)
+        case .later(let pause):
+            // Only "too many requests" proves that the server has not begun the work.
+            let mayHaveActed: Bool = response.status != 429 && effect != .pure
+            throw Postponement.of(context, after: pause, because: status, mayHaveActed: mayHaveActed, runtime)
         case .unknown: throw ToolError.outcomeUnknown(status, body: said)
         }
     }

@@ -7,7 +7,7 @@ enum HTTPVerdict: Sendable, Equatable {
     case succeeded
     /// Nothing happened, and the model can correct the call.
     case refused
-    /// Nothing happened yet: the same call may come again after this pause.
+    /// The same call may come again after this pause.
     case later(Duration?)
     case unknown
 

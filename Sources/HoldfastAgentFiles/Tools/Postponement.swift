@@ -7,14 +7,19 @@ enum Postponement {
     static let mostAttempts = 20
     private static let longest = Duration.seconds(3600)
 
-    /// - Parameter pause: What the other side asked for; nil doubles the pause with each attempt, up to a minute.
+    /// - Parameters:
+    ///   - pause: What the other side asked for; nil doubles the pause with each attempt, up to a minute.
+    ///   - mayHaveActed: Whether the other side may have acted on this attempt all the same.
     static func of(
-        _ context: ToolContext, after pause: Duration?, because reason: String, _ runtime: any Runtime
+        _ context: ToolContext, after pause: Duration?, because reason: String, mayHaveActed: Bool = false,
+        _ runtime: any Runtime
     ) -> any Error {
         if context.attempt >= mostAttempts {
-            return ToolError.refused("after \(context.attempt) attempts: \(reason)")
+            return ToolError(
+                "after \(context.attempt) attempts: \(reason)", outcome: mayHaveActed ? .unknown : .notApplied)
         }
         let pause = pause ?? .seconds(min(60, 1 << min(context.attempt - 1, 6)))
-        return ToolWait.until(runtime.wallTime.advanced(by: min(pause, longest)), because: reason)
+        let time: WallTime = runtime.wallTime.advanced(by: min(pause, longest))
+        return mayHaveActed ? RetryRequest(at: time, because: reason) : ToolWait.until(time, because: reason)
     }
 }

@@ -31,7 +31,7 @@ extension ToolRunner {
             switch await attempt(planned) {
             case .succeeded(let value): return .succeeded(value)
             case .failed(let message): return .failed(message)
-            case .later: return .unknown("its result comes later, and only a durable run can wait for it")
+            case .later, .retry: return .unknown("its result comes later, and only a durable run can wait for it")
             case .unknown(let message):
                 if first.tool.effect == .pure { return .failed(message) }
                 guard first.tool.effect.isRepeatable, known.attempt < attempts, runtime.now < deadline,

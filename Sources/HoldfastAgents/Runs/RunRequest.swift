@@ -21,6 +21,8 @@ public struct RunRequest: Sendable, Hashable {
     var tokens: Int?
     /// Set if a call of the parent has started the run.
     var inherited: RunInheritance?
+    /// Whether an earlier release has started the run. Those recorded a job that may have acted as a plain failure.
+    var isOfEarlierRelease: Bool = false
 
     public init(
         agent: String, input: String, settings: JSONValue = .null, thread: String? = nil, parent: String? = nil
@@ -32,6 +34,12 @@ public struct RunRequest: Sendable, Hashable {
         self.parent = parent
     }
 
+    /// Whether both requests start the same run under one id, whoever sends them and with whichever settings.
+    package func isSameRun(as other: RunRequest) -> Bool { identity == other.identity }
+
     /// Makes the request independent of the thread, the parent and the person of its run, for a copy.
-    mutating func detach() { (thread, parent, tokens, inherited, startedBy) = (nil, nil, nil, nil, nil) }
+    mutating func detach() {
+        (thread, parent, tokens, inherited, startedBy) = (nil, nil, nil, nil, nil)
+        isOfEarlierRelease = false
+    }
 }

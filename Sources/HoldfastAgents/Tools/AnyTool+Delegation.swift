@@ -1,5 +1,6 @@
 public import HoldfastJobs
 import HoldfastRedis
+import HoldfastRuntime
 
 /// Tools that start a job or another run. The result comes later, and a durable run waits for it without a worker. The
 /// job or run is named after the key of the call, so an interrupted attempt finds it again.
@@ -108,14 +109,21 @@ extension AgentRuns {
         if request.inherited?.depth ?? 0 < 0 {
             throw ToolError.refused("too many agents have passed this task on: do it without asking another one")
         }
+        let reply: RedisReply
         do throws(RunError) {
             if try await start(request, id: id).isNew || generation == 0 { return }
             let event: RunEvent = .reopened(turns: AgentLimits().turns, by: "the run \(request.parent ?? "")")
-            _ = try await store.call(
+            reply = try await store.call(
                 RunScripts.reopen, [RedisArgument(id), RedisArgument(event.json.text), RedisArgument(generation)])
         } catch {
             if case .store = error { throw error }
+            if case .otherRequest = error, generation > 0 {
+                throw ToolError.outcomeUnknown("the run \(id) has begun, and cannot be resumed with another input")
+            }
             throw ToolError.refused(error.description)
         }
+        guard reply.array?.first?.text == "ending" else { return }
+        let time: WallTime = client.runtime.wallTime.advanced(by: .seconds(1))
+        throw ToolWait.until(time, because: "the run \(id) must end before it can be resumed")
     }
 }

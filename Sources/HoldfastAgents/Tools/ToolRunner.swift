@@ -23,7 +23,7 @@ struct ToolRunner: Sendable {
         case .unknown(let message) where planned.tool.effect == .pure:
             observe(.toolFailed(call, context, message: message))
         case .unknown(let message): observe(.toolOutcomeUnknown(call, context, message: message))
-        case .later: break
+        case .later, .retry: break
         }
         return outcome
     }
@@ -46,6 +46,7 @@ struct ToolRunner: Sendable {
         switch raced.value {
         case .success(let value): return .succeeded(value)
         case .failure(let wait as ToolWait): return .later(wait)
+        case .failure(let request as RetryRequest): return .retry(request)
         case .failure(let error as ToolError) where error.outcome == .notApplied:
             // The model must not read that nothing happened: it would make the call again under a new key.
             guard context.mayHaveActed, !error.coversAllAttempts else { return .failed(error.description) }
@@ -70,4 +71,6 @@ enum ToolOutcome: Sendable {
     case unknown(String)
     /// The result comes later. Only a durable run can wait for it.
     case later(ToolWait)
+    /// The outcome is unknown, and the other side has asked for another attempt.
+    case retry(RetryRequest)
 }

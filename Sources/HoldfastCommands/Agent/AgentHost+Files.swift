@@ -81,9 +81,7 @@ extension AgentHost {
         guard let id, let now = try AgentDescription(settings: request.settings), let old = try await created(id),
             let before = try AgentDescription(settings: old.settings), before.path == now.path, before != now
         else { return request }
-        var same = request
-        same.settings = old.settings
-        guard same == old else { return request }
+        guard request.isSameRun(as: old) else { return request }
         try say("The run \(id) began with another version of \(now.file), and continues with that one.")
         return old
     }

@@ -90,6 +90,19 @@ import Testing
         }
     }
 
+    /// An earlier release recorded a job that was killed after its effect as a failure.
+    @Test(arguments: [true, false]) func onlyAProvenFailureStartsNewWork(isOfEarlierRelease: Bool) {
+        var (state, request) = (StepState(), RunRequest(agent: "a", input: ""))
+        request.isOfEarlierRelease = isOfEarlierRelease
+        let place = CallPlace(step: 1, index: 0)
+        let events: [RunEvent] = [
+            .created(request), .planned([ToolCall(id: "", tool: "pay", arguments: "{}")]), .called(place, attempt: 1),
+            .ended(place, .failed("killed"), spent: TokenUsage()), .reopened(turns: 1, by: ""),
+        ]
+        for event in events { state.apply(event, at: WallTime(microseconds: 0)) }
+        #expect(state.calls[0].generation == (isOfEarlierRelease ? 0 : 1))
+    }
+
     @Test func aRefusalThatCoversAllAttemptsIsAFailure() async throws {
         try await RunFixture.with { fixture in
             let pay = tool("pay", CallLog()) { _, context in

@@ -78,14 +78,19 @@ import Testing
     }
 
     @Test func whatPeopleSayIsHeardBeforeTheEnd() async throws {
-        try await RunFixture.with { fixture in
-            let log = CallLog()
-            let spoken = tool("look", log, .pure) { _, context in
-                try await fixture.runs.say("Hurry.", to: context.runID, by: "eve")
-                return "seen"
+        /// A person writes while the model gives its first answer.
+        struct Interrupted: Model {
+            let model: TranscriptModel
+            let runs: AgentRuns
+
+            func complete(_ request: ModelRequest) async throws(ModelError) -> ModelResponse {
+                if model.requests.isEmpty { try? await runs.say("Hurry.", to: "r", by: "eve") }
+                return try await model.complete(request)
             }
-            let model = TranscriptModel(.init(calls: [.init("look")]), .init(say: "done"), .init(say: "at once"))
-            let agent = Agent(model: model, tools: try ToolSet([spoken]))
+        }
+        try await RunFixture.with { fixture in
+            let model = TranscriptModel(.init(say: "done"), .init(say: "at once"))
+            let agent = Agent(model: Interrupted(model: model, runs: fixture.runs))
             // The model had answered before it heard of it, so it is asked again.
             #expect(try await fixture.run(agent).status == .completed)
             #expect(model.requests.last?.suffix(2) == [.assistant(text: "done", calls: []), .user("Hurry.")])

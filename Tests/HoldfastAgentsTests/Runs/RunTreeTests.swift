@@ -81,6 +81,45 @@ import Testing
         }
     }
 
+    @Test func aRunThatAStrangerHasEndedBeforeItBeganKeepsItsInstructions() async throws {
+        try await RunFixture.with { fixture in
+            try await fixture.runs.start("test", "go", id: "r", thread: "t")
+            try await fixture.runs.cancel("r")
+            try await fixture.serving({ _ in nil }) { try await fixture.until(.cancelled) }
+            let remembered = try await RunMemory.recall("t", fixture.runs.store)
+            try await fixture.runs.reopen("r")
+            let model = TranscriptModel(.init(say: "ok"))
+            _ = try await fixture.resume(Agent(model: model, instructions: "Be brief."))
+            #expect(remembered == [.user("go")] && model.requests.last?.first == .system("Be brief."))
+        }
+    }
+
+    @Test func aChildThatIsStillEndingIsResumedWithItsParent() async throws {
+        try await RunFixture.with { fixture in
+            let (began, mayEnd, log) = (Gate(), Gate(), CallLog())
+            let pay = tool("pay", log) { _, _ in
+                began.open()
+                try await mayEnd.pass()
+                return "paid"
+            }
+            let child = try Agent.scripted([pay], .init(calls: [.init("pay")]), .init(say: "paid"))
+            let root = try Self.asking(fixture)
+            try await fixture.runs.start("root", "go", id: "r")
+            try await fixture.serving({ $0.agent == "root" ? root : child }) {
+                try await began.pass()
+                try await fixture.until(.waiting)
+                try await fixture.runs.cancel("r")
+                try await fixture.until(.cancelled)
+                try await fixture.runs.reopen("r")
+                try await fixture.until(.waiting)
+                mayEnd.open()
+                try await fixture.until(.completed)
+            }
+            let status = try await fixture.runs.info("r:1:0")?.status
+            #expect(status == .completed && log.all.count == 1)
+        }
+    }
+
     @Test(arguments: [true, false]) func aRunWhoseJobWasCanceledGetsAnother(isWoken: Bool) async throws {
         try await RunFixture.with { fixture in
             try await fixture.runs.start("test", "go", id: "r")

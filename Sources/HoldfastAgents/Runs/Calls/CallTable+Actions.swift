@@ -53,6 +53,9 @@ extension CallTable {
         case .succeeded(let value): return end(index, order, .returned(value), spent: spent)
         case .failed(let message): return end(index, order, .failed(message), spent: spent)
         case .later(let wait): return .deferred(place(index), wait, attempt: call.attempt)
+        case .retry(let request):
+            guard effect.isRepeatable else { return escalate(index, order, request.reason) }
+            return .retrying(place(index), at: request.time, because: request.reason, attempt: call.attempt)
         case .unknown(let message):
             // A model decides for itself whether to try a pure call again.
             let isRepeated: Bool = effect.isRepeatable && (effect != .pure || caller == .program)

@@ -65,6 +65,9 @@ package struct CallTable: Sendable {
     /// The tokens of the runs that calls have started.
     private(set) var delegated: TokenUsage = TokenUsage()
     private(set) var cancellation: String?
+    /// Whether a failure in the journal proves that nothing happened. Otherwise a step that is repeated after it must
+    /// find its old job or task, and not start another.
+    private var areFailuresProven: Bool = true
 
     init(caller: Caller) { self.caller = caller }
 
@@ -108,7 +111,8 @@ package struct CallTable: Sendable {
             change(place) { $0.stage = .ended(outcome) }
         case .cancelled(let reason, _): cancellation = reason
         case .reopened: reopen()
-        case .created, .begun, .answered, .planned, .said, .waiting, .forgot, .shortened, .finished: break
+        case .created(let request): areFailuresProven = !request.isOfEarlierRelease
+        case .begun, .answered, .planned, .said, .waiting, .forgot, .shortened, .finished: break
         }
     }
 
@@ -126,7 +130,7 @@ package struct CallTable: Sendable {
     private mutating func reopen() {
         cancellation = nil
         guard var calls = steps.popLast() else { return }
-        for index in calls.indices { calls[index].reopen(repeatsFailures: caller == .program) }
+        for index in calls.indices { calls[index].reopen(repeatsFailures: caller == .program, anew: areFailuresProven) }
         append(calls)
     }
 }
@@ -159,13 +163,13 @@ extension CallTable.Call {
         }
     }
 
-    fileprivate mutating func reopen(repeatsFailures: Bool) {
+    fileprivate mutating func reopen(repeatsFailures: Bool, anew: Bool) {
         switch stage {
         case .ended(.failed(let message)) where repeatsFailures && message.contains(CallOutcome.mayHaveActed):
             stage = .uncertain(message)
         case .ended(.failed) where repeatsFailures:
             // A person is asked anew, and about the arguments of the workflow.
-            self = Self(wanted: wanted, attempt: attempt, generation: generation + 1)
+            self = Self(wanted: wanted, attempt: attempt, generation: generation + (anew ? 1 : 0))
         case .ended(.unknown(let message)): stage = .uncertain(message)
         case .asking(let question):
             if case .unknownOutcome(let message) = question.reason {

@@ -51,6 +51,11 @@ struct RunSummary: Sendable {
             "turns": .integer(Int64(turns)), "input": .integer(Int64(usage.input)),
             "output": .integer(Int64(usage.output)),
         ]
+        if delegated != TokenUsage() {
+            members["delegated"] = [
+                "input": .integer(Int64(delegated.input)), "output": .integer(Int64(delegated.output)),
+            ]
+        }
         // The summary is written with every step, and a workflow has no more to say.
         if left == RunBudget() { return .object(members) }
         let used: RunBudget = RunBudget(

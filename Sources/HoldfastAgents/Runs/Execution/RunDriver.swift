@@ -90,9 +90,9 @@ struct RunDriver: Sendable {
             state.goOn()
             return nil
         }
-        let (agent, orders): (Agent, [CallOrder]) = (agent, orders)
+        let (agent, orders, store): (Agent, [CallOrder], RunStore) = (agent, orders, store)
         return try await executor.finish(end, orders, isPure: { agent.tools[$0]?.effect == .pure }) {
-            state throws(RunError) in try await RunMemory(agent: agent).remember(state)
+            state throws(RunError) in try await RunMemory(agent: agent).remember(state, store)
         }
     }
 }

@@ -19,9 +19,16 @@ struct RunMemory: Sendable {
         return try list.map { message throws(RunError) in try Message(RunReader(kind: "memory", json: message)) }
     }
 
-    /// What the thread remembers after a run, as JSON. Nil if the run has no thread, or never began.
-    func remember(_ run: RunState) async throws(RunError) -> String? {
-        guard run.request?.thread != nil, !run.loop.messages.isEmpty else { return nil }
+    /// What the thread remembers after a run, as JSON. Nil if the run has no thread, or failed before it began.
+    func remember(_ run: RunState, _ store: RunStore) async throws(RunError) -> String? {
+        guard let request = run.request, request.thread != nil else { return nil }
+        if run.loop.messages.isEmpty {
+            // A worker that cannot serve the agent has ended the run. The next run must read its input all the same.
+            guard run.calls.cancellation != nil else { return nil }
+            let said: [Message] =
+                try await Self.recall(request.thread, store) + [.user(request.input)] + run.conversation
+            return JSONValue.array(said.map(\.json)).text
+        }
         var run: RunState = run
         run.closeTurn()
         // The next run reads the messages that this one has not.

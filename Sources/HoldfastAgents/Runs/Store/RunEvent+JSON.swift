@@ -160,6 +160,8 @@ extension RunRequest {
         var request = self
         (request.tokens, request.inherited, request.labels, request.startedBy) = (nil, nil, [:], nil)
         request.settings = .null
+        // The digest of a request must be the same in every release.
+        request.isOfEarlierRelease = true
         return request.json
     }
 
@@ -171,6 +173,7 @@ extension RunRequest {
         members["opening"] = opening.map { .array($0.map(\.json)) }
         members["steps"] = steps.map { .array($0.map { .array($0.map(\.json)) }) }
         members["tokens"] = tokens.map { .integer(Int64($0)) }
+        if !isOfEarlierRelease { members["format"] = 3 }
         members["inherited"] = inherited?.json
         if !labels.isEmpty { members["labels"] = .object(labels.mapValues { .string($0) }) }
         members["startedBy"] = startedBy.map { .string($0) }
@@ -187,6 +190,7 @@ extension RunRequest {
             try (group.array ?? []).map { call throws(RunError) in try CallTable.Call(reader.at(call)) }
         }
         tokens = reader.json["tokens"]?.integer.map { Int($0) }
+        isOfEarlierRelease = reader.json["format"] == nil
         inherited = reader.json["inherited"].map(RunInheritance.init)
         labels = (reader.json["labels"]?.object ?? [:]).compactMapValues(\.string)
         startedBy = reader.json["startedBy"]?.string

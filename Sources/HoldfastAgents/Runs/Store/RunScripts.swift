@@ -271,8 +271,9 @@ enum RunScripts {
     ///
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; id; data of the entry; if a call of the parent does this, the generation of that call.
-    /// - Returns: `{'ok'}`, also if the generation has done it before or the parent is ending; `{'none'}`; `{'live',
-    ///   status}` the run has not ended; `{'completed'}`; `{'busy', id}` the thread has this active run.
+    /// - Returns: `{'ok'}`, also if the generation has done it before or the parent is ending; `{'ending'}` the
+    ///   generation must wait for the end of a cancelled run; `{'none'}`; `{'live', status}` the run has not ended;
+    ///   `{'completed'}`; `{'busy', id}` the thread has this active run.
     /// Atomic: two calls at the same time start one activation.
     static let reopen = RedisScript(
         name: "agent.reopen",
@@ -285,6 +286,7 @@ enum RunScripts {
             if ARGV[4] then
               local isDone = (tonumber(field(run(id), 'generation')) or 0) >= tonumber(ARGV[4])
               if isDone or not live(parent) or field(run(parent), 'stop') ~= '' then return { 'ok' } end
+              if not over[status] and field(run(id), 'stop') ~= '' then return { 'ending' } end
               call('HSET', run(id), 'generation', ARGV[4])
             end
             if not over[status] then return { 'live', status } end
