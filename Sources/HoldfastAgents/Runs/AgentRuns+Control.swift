@@ -61,5 +61,7 @@ extension AgentRuns {
         if reply.text != "ok", reply.text != "none" {
             throw .wrongState("the run \(run) is \(reply.text ?? ""): cancel it first")
         }
+        // The index notices by itself only that the oldest runs are gone.
+        _ = try? await listed([run])
     }
 }

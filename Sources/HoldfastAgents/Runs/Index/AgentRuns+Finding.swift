@@ -1,0 +1,154 @@
+import HoldfastJobs
+import HoldfastRedis
+import HoldfastRuntime
+
+extension AgentRuns {
+    /// How many runs one page looks at, if it must check conditions that its index does not cover.
+    private static let mostSeen: Int = 2000
+
+    /// Finds runs. Those that changed last come first. The cost of a page does not grow with the number of runs.
+    ///
+    /// - Parameters:
+    ///   - before: ``RunPage/next`` of the previous page.
+    ///   - limit: The most runs on the page, at least 1.
+    /// - Throws: ``RunError``
+    public func find(_ filter: RunFilter, before: String? = nil, limit: Int = 50) async throws(RunError) -> RunPage {
+        var cursor: IndexPlace?
+        if let before { cursor = try IndexPlace(before) }
+        let limit: Int = max(1, limit)
+        let (keys, size) = try await smallestSource(for: filter)
+        var page: RunPage = RunPage(runs: [], next: nil, count: filter.terms.count > 1 ? nil : size)
+        // Ids have no set of their own.
+        var named: [IndexPlace] = []
+        if let id = filter.text { named = try await listed([id]).filter(filter.matches).map(\.place) }
+        var seen: Int = 0
+        while true {
+            let wanted: Int = seen == 0 ? limit + 1 : 200
+            let found: Set<IndexPlace> = try await places(in: keys, filter, before: cursor, limit: wanted).union(named)
+            let places: [IndexPlace] = Array(
+                found.filter { place in cursor.map { place < $0 } ?? true }.sorted(by: >).prefix(wanted))
+            // A run that has changed since its place was read belongs to an earlier page.
+            let expected: Set<IndexPlace> = Set(places)
+            for run in try await listed(places.map(\.id)) where filter.matches(run) && expected.contains(run.place) {
+                guard page.runs.count < limit else {
+                    page.next = page.runs.last?.place.text
+                    return page
+                }
+                page.runs.append(run)
+            }
+            if places.count < wanted { break }
+            (cursor, seen) = (places.last, seen + places.count)
+            if seen >= Self.mostSeen {
+                page.next = cursor?.text
+                return page
+            }
+        }
+        if before == nil { page.count = page.runs.count }
+        return page
+    }
+
+    /// These runs, in this order, without those that do not exist.
+    package func listed(_ ids: [String]) async throws(RunError) -> [ListedRun] {
+        var found: [Stored] = try await read(ids)
+        let stale: [String] = zip(ids, found).filter { !Self.agree($1.record, $1.entry) }.map(\.0)
+        if !stale.isEmpty {
+            // A store that is full, or a user who may only read, still shows the runs, without their labels.
+            for start in stride(from: 0, to: stale.count, by: 100) {
+                _ = try? await store.call(RunIndexScript.update, stale[start...].prefix(100).map { RedisArgument($0) })
+            }
+            found = try await read(ids)
+        }
+        return found.compactMap { record, entry, below in
+            guard let record else { return nil }
+            let isSameRun: Bool = entry["created"]?.string == String(record.created.microseconds)
+            return ListedRun(record, entry: isSameRun ? entry : .null, below: below)
+        }
+    }
+
+    /// Lets the index catch up with the runs that have changed. The first call on a store reads all of them.
+    package func updateIndex() async throws(RunError) {
+        while try await store.call(RunIndexScript.update, []).integer == 1 {}
+    }
+
+    func indexKey(_ name: String) -> RedisArgument { RedisArgument(store.key("index", name)) }
+
+    /// Sends commands that change nothing, in one round trip.
+    func read(all commands: [RedisCommand]) async throws(RunError) -> [RedisReply] {
+        guard !commands.isEmpty else { return [] }
+        do throws(RedisError) {
+            var replies: [RedisReply] = []
+            for outcome in try await client.pipeline(commands.map(\.idempotent)) { replies.append(try outcome.get()) }
+            return replies
+        } catch { throw .store(error) }
+    }
+
+    private typealias Stored = (record: RunRecord?, entry: JSONValue, below: RunBudget?)
+
+    private func read(_ ids: [String]) async throws(RunError) -> [Stored] {
+        let index: RedisArgument = RedisArgument("\(store.keys.prefix):hf:index")
+        let replies: [RedisReply] = try await read(
+            all: ids.flatMap { id in
+                [
+                    RedisCommand("HMGET", arguments: [RedisArgument(store.key("run", id))] + RunRecord.fields),
+                    RedisCommand("HGET", index, RedisArgument(id)),
+                    RedisCommand("HGET", RedisArgument(store.key("run", id)), "below"),
+                ]
+            })
+        return ids.enumerated().map { number, id in
+            // The script cuts texts after some bytes, perhaps within a character.
+            let text: String = String(decoding: replies[3 * number + 1].bytes ?? [], as: UTF8.self)
+            return (
+                RunRecord(run: id, replies[3 * number]), (try? JSONValue(text: text)) ?? .null,
+                RunBudget(text: replies[3 * number + 2].text)
+            )
+        }
+    }
+
+    private static func agree(_ record: RunRecord?, _ entry: JSONValue) -> Bool {
+        guard let record else { return entry == .null }
+        return entry["status"]?.string == record.status.rawValue
+            && entry["updated"]?.string == String(record.updated.microseconds / 1000)
+    }
+
+    /// The sorted sets that together have all matches and the fewest other runs, and how many runs they have.
+    private func smallestSource(for filter: RunFilter) async throws(RunError) -> (keys: [RedisArgument], size: Int) {
+        let statuses: [String] = RunStatus.allCases.filter { filter.statuses.isEmpty || filter.statuses.contains($0) }
+            .map(\.rawValue)
+        var sources: [[RedisArgument]] = filter.terms.map { terms in
+            statuses.flatMap { status in terms.map { indexKey("\(status):\($0)") } }
+        }
+        if sources.isEmpty {
+            sources = [statuses.map { RedisArgument(store.key("runs", $0)) }]
+        } else {
+            try await updateIndex()
+        }
+        let (from, before) = filter.milliseconds
+        var sizes: ArraySlice<RedisReply> = try await read(
+            all: sources.joined().map { RedisCommand("ZCOUNT", $0, RedisArgument(from), RedisArgument("(\(before)")) }
+        )[...]
+        var best: (keys: [RedisArgument], size: Int) = ([], .max)
+        for keys in sources {
+            let counts: [Int] = sizes.prefix(keys.count).map { Int($0.integer ?? 0) }
+            sizes = sizes.dropFirst(keys.count)
+            let size: Int = counts.reduce(0, +)
+            if size < best.size { best = (zip(keys, counts).filter { $1 > 0 }.map(\.0), size) }
+        }
+        return best
+    }
+
+    /// The next members of each set, and all that have the cursor's time.
+    private func places(
+        in keys: [RedisArgument], _ filter: RunFilter, before cursor: IndexPlace?, limit: Int
+    ) async throws(RunError) -> Set<IndexPlace> {
+        let (from, before) = filter.milliseconds
+        let end: RedisArgument = RedisArgument("(\(min(before, cursor?.score ?? .max))")
+        var commands: [RedisCommand] = keys.map {
+            RedisCommand(
+                "ZREVRANGEBYSCORE", $0, end, RedisArgument(from), "WITHSCORES", "LIMIT", 0, RedisArgument(limit))
+        }
+        if let time = cursor.map({ RedisArgument($0.score) }) {
+            commands += keys.map { RedisCommand("ZRANGEBYSCORE", $0, time, time, "WITHSCORES") }
+        }
+        return Set(try await read(all: commands).flatMap(IndexPlace.all))
+    }
+}
