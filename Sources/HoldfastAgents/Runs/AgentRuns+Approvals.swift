@@ -19,28 +19,22 @@ extension AgentRuns {
                     RedisArgument(range.upperBound)))
             for id in pages.unseen(in: (reply.array ?? []).compactMap(\.text), id: \.self) {
                 guard approvals.count < limit else { return approvals }
-                guard let (owner, place) = Self.parts(id), tree?.contains(owner) != false else { continue }
-                if let approval = try await approval(id, owner, place) { approvals.append(approval) }
+                guard let owner = Self.run(ofCall: id), tree?.contains(owner) != false else { continue }
+                approvals += try await questions([id])
             }
         }
         return approvals
     }
 
-    private func approval(_ id: String, _ run: String, _ place: CallPlace) async throws(RunError) -> RunApproval? {
-        let number = try await store.send(
-            RedisCommand("HGET", RedisArgument(store.key("run", run)), RedisArgument("asked:\(place)")))
-        guard let number = number.text.flatMap({ Int($0) }),
-            let entry = try await store.entries(of: run, after: number - 1, limit: 1).first,
-            case .asked(_, let question) = entry.event
-        else { return nil }
-        return RunApproval(id: id, run: run, place: place, asked: entry.at, question: question)
-    }
-
     /// Answers a question. Only the first answer counts; a repeat of the same answer is no error.
+    ///
+    /// If the question needs several ``RunQuestion/approvers``, it stays open until so many people have given the same
+    /// answer. One denial is enough.
     ///
     /// - Parameter approval: ``RunApproval/id``.
     /// - Throws: ``RunError``: `notFound`; `wrongState` when somebody has given another answer, the question has
-    ///   expired, or the run is over; `store`.
+    ///   expired, or the run is over, and for a starter who may not approve; `invalid` for arguments that do not fit
+    ///   the tool; `store`.
     public func decide(_ approval: String, _ decision: RunDecision) async throws(RunError) {
         try await decide(approval, asked: nil, decision)
     }
@@ -57,6 +51,11 @@ extension AgentRuns {
     public func decide(
         _ approval: String, asked time: WallTime?, _ decision: RunDecision
     ) async throws(RunError) {
+        _ = try await answer(approval, asked: time, decision)
+    }
+
+    /// Stores an answer that has passed the question's rules.
+    func record(_ decision: RunDecision, about approval: String, asked time: WallTime) async throws(RunError) {
         guard let (run, place) = Self.parts(approval) else {
             throw .invalid("\(approval) is not the id of a question, which has the form RUN:STEP:INDEX")
         }
@@ -66,7 +65,7 @@ extension AgentRuns {
             RunScripts.decide,
             [
                 RedisArgument(run), RedisArgument("\(place)"), RedisArgument(digest), RedisArgument(data),
-                time.map { RedisArgument($0.microseconds) } ?? "",
+                RedisArgument(time.microseconds),
             ])
         switch reply.text {
         case "decided": return

@@ -17,7 +17,10 @@ import HoldfastRedis
 /// | `P:hf:thread:NAME`, `P:hf:line:NAME` | a conversation: its active run and memory, and the runs that wait for it |
 /// | `P:hf:watch:ID` | the channel that announces new entries |
 enum RunScripts {
-    static let all = [create, append, decide, say, cancel, wake, reopen, attach, adopt, remove]
+    static let all = [
+        create, append, decide, say, cancel, wake, reopen, attach, adopt, remove, RunIndexScript.update,
+        AgentRuns.voteScript,
+    ]
 
     /// The function of the jobs that execute runs.
     static let function = "holdfast.agent.run"

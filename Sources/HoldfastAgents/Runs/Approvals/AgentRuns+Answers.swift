@@ -1,0 +1,101 @@
+import HoldfastJobs
+import HoldfastRedis
+package import HoldfastRuntime
+
+/// The rules for who may answer a question, and with what.
+extension AgentRuns {
+    /// Answers a question, like ``decide(_:asked:_:)``.
+    /// - Returns: how many more people must give the same answer. With 0 the run continues.
+    package func answer(_ id: String, asked time: WallTime?, _ decision: RunDecision) async throws(RunError) -> Int {
+        // The store refuses the answer to a question that does not exist, or is not the newest, and says why.
+        guard let approval = try await questions([id]).first else {
+            try await record(decision, about: id, asked: time ?? WallTime(microseconds: 0))
+            return 0
+        }
+        var decision: RunDecision = decision
+        let isCurrent: Bool = time == nil || time == approval.asked
+        if isCurrent, !decision.isDenial {
+            try approval.question.check(decision.verdict)
+            try await checkApprover(decision.by, of: approval)
+            if approval.question.approvers > 1, let votes = try await vote(decision, on: approval) {
+                let names: [String] = votes.filter { $0.verdict == decision.verdict }.map(\.by)
+                if names.count < approval.question.approvers { return approval.question.approvers - names.count }
+                decision.by = names.joined(separator: " and ")
+            }
+        }
+        // The rules were those of this question, so the answer must not count for a later one.
+        try await record(decision, about: id, asked: time ?? approval.asked)
+        return 0
+    }
+
+    private func checkApprover(_ name: String, of approval: RunApproval) async throws(RunError) {
+        let question: RunQuestion = approval.question
+        guard question.excludesStarter || question.approvers > 1 else { return }
+        guard !name.isEmpty else { throw .invalid("the answer to \(approval.id) needs the name of the person") }
+        guard question.excludesStarter else { return }
+        guard case .created(let request)? = try await entries(of: approval.run, limit: 1).first?.event else {
+            throw .damaged("the journal does not begin with a request")
+        }
+        if request.startedBy?.lowercased() == name.lowercased() {
+            throw .wrongState("\(name) has started the run \(approval.run), so another person must approve this call")
+        }
+    }
+
+    /// - Returns: all votes on the question. Nil if it is not open.
+    private func vote(_ decision: RunDecision, on approval: RunApproval) async throws(RunError) -> [RunDecision]? {
+        let reply: RedisReply = try await store.call(
+            Self.voteScript,
+            [
+                RedisArgument(approval.run), RedisArgument("\(approval.place)"), approval.votesField,
+                RedisArgument(decision.by.lowercased()),
+                RedisArgument(RunEvent.decided(approval.place, decision).json.text),
+                RedisArgument(approval.asked.microseconds),
+            ])
+        return reply.text == "closed" ? nil : RunDecision.votes(in: reply)
+    }
+
+    /// Records a person's answer to a question that several people must agree on. It replaces the person's earlier one.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id; the call's place; the field for the votes; the person; data of the answer; when the question
+    ///   was asked (microseconds).
+    /// - Returns: all answers by their persons, in JSON; `closed` if this question takes no answer any more, which then
+    ///   stays so.
+    /// Atomic: of two people who answer at the same time, the second sees the vote of the first.
+    static let voteScript: RedisScript = RedisScript(
+        name: "agent.vote",
+        Lua.prelude + """
+            local run, place = P .. ':hf:run:' .. ARGV[2], ARGV[3]
+            if field(run, 'ask:' .. place) ~= 'open' then return 'closed' end
+            local number = field(run, 'asked:' .. place) .. '-0'
+            local entry = call('XRANGE', P .. ':hf:journal:' .. ARGV[2], number, number)[1]
+            if not entry or entry[2][4] ~= ARGV[7] then return 'closed' end
+            local ends = cjson.decode(entry[2][6]).expires
+            if type(ends) == 'number' and ends <= SEC * 1000000 + USEC then return 'closed' end
+            local votes = cjson.decode(call('HGET', run, ARGV[4]) or '{}')
+            votes[ARGV[5]] = ARGV[6]
+            votes = cjson.encode(votes)
+            call('HSET', run, ARGV[4], votes)
+            return votes
+            """)
+}
+
+extension RunApproval {
+    /// The field of the run's record with the votes. A later question about the same call begins without any.
+    var votesField: RedisArgument { RedisArgument("votes:\(place):\(asked.microseconds)") }
+}
+
+extension RunDecision {
+    fileprivate var isDenial: Bool { if case .deny = verdict { true } else { false } }
+
+    /// - Parameter reply: The value of ``RunApproval/votesField``.
+    static func votes(in reply: RedisReply) -> [RunDecision] {
+        let votes: [String: JSONValue] = reply.bytes.flatMap { try? JSONValue(bytes: $0) }?.object ?? [:]
+        return votes.sorted { $0.key < $1.key }.compactMap { _, data in
+            guard let json = try? JSONValue(text: data.string ?? ""),
+                case .decided(_, let decision)? = try? RunEvent(kind: "decided", json: json)
+            else { return nil }
+            return decision
+        }
+    }
+}

@@ -1,0 +1,125 @@
+import HoldfastJobs
+import HoldfastRedis
+import HoldfastRuntime
+
+/// A question with what a person needs to know beside it.
+package struct OpenApproval: Sendable, Hashable {
+    package let approval: RunApproval
+    package let run: ListedRun
+    /// The answers so far, if several people must agree.
+    package let votes: [RunDecision]
+}
+
+/// A part of the list of open questions.
+package struct ApprovalPage: Sendable, Hashable {
+    /// The oldest come first.
+    package var open: [OpenApproval]
+    /// The matches on all pages.
+    package var count: Int
+    /// Where the next page begins. Nil on the last page.
+    package var next: String?
+
+    package static let empty: ApprovalPage = ApprovalPage(open: [], count: 0, next: nil)
+}
+
+extension AgentRuns {
+    /// The run that a question or a call with this id belongs to. Nil for another text.
+    package static func run(ofCall id: String) -> String? { parts(id)?.run }
+
+    /// A filter looks at so many questions, the oldest.
+    package static let mostFilteredApprovals: Int = 10_000
+
+    /// The open questions of the runs that match a filter.
+    /// - Parameters:
+    ///   - run: Limits the list to the questions of this run and of the runs below it.
+    ///   - after: ``ApprovalPage/next`` of the previous page.
+    ///   - limit: 0 only counts them.
+    package func approvals(
+        matching filter: RunFilter, of run: String? = nil, tool: String? = nil, after: String? = nil, limit: Int
+    ) async throws(RunError) -> ApprovalPage {
+        var cursor: IndexPlace?
+        if let after { cursor = try IndexPlace(after) }
+        let (all, count): ([IndexPlace], Int) =
+            if filter == RunFilter(), run == nil, tool == nil {
+                try await questionPlaces(from: cursor?.score ?? 0, limit: limit + 1)
+            } else { try await questionPlaces(matching: filter, of: run, tool: tool) }
+        let rest: [IndexPlace] = all.filter { place in cursor.map { place > $0 } ?? true }
+        let shown: [IndexPlace] = Array(rest.prefix(limit))
+        return ApprovalPage(
+            open: try await describe(try await questions(shown.map(\.id))), count: count,
+            next: rest.count > limit ? shown.last?.text : nil)
+    }
+
+    /// Adds the run and the votes to each question. One whose run is gone is left out.
+    package func describe(_ approvals: [RunApproval]) async throws(RunError) -> [OpenApproval] {
+        let runs: [String: ListedRun] = Dictionary(
+            try await listed(Array(Set(approvals.map(\.run)))).map { ($0.info.id, $0) }
+        ) { first, _ in first }
+        let votes: [RedisReply] = try await read(
+            all: approvals.map { RedisCommand("HGET", RedisArgument(store.key("run", $0.run)), $0.votesField) })
+        return zip(approvals, votes).compactMap { approval, votes in
+            runs[approval.run].map { OpenApproval(approval: approval, run: $0, votes: RunDecision.votes(in: votes)) }
+        }
+    }
+
+    /// The newest question about each of these calls, open or not.
+    func questions(_ ids: [String]) async throws(RunError) -> [RunApproval] {
+        let calls: [(run: String, place: CallPlace)] = ids.compactMap(Self.parts)
+        let numbers: [RedisReply] = try await read(
+            all: calls.map {
+                RedisCommand("HGET", RedisArgument(store.key("run", $0.run)), RedisArgument("asked:\($0.place)"))
+            })
+        let entries: [RedisReply] = try await read(
+            all: zip(calls, numbers).map { call, number in
+                let id: RedisArgument = RedisArgument("\(number.text ?? "0")-0")
+                return RedisCommand("XRANGE", RedisArgument(store.key("journal", call.run)), id, id)
+            })
+        var found: [RunApproval] = []
+        for (call, reply) in zip(calls, entries) {
+            guard let first = reply.array?.first else { continue }
+            if let approval = RunApproval(try RunEntry(first), of: call.run) { found.append(approval) }
+        }
+        return found
+    }
+
+    private var approvalsKey: RedisArgument { RedisArgument("\(store.keys.prefix):hf:approvals") }
+
+    /// - Returns: all questions of this millisecond and the next ones after it, and the number of all questions.
+    private func questionPlaces(from time: Int64, limit: Int) async throws(RunError) -> ([IndexPlace], Int) {
+        let replies: [RedisReply] = try await read(all: [
+            RedisCommand("ZRANGEBYSCORE", approvalsKey, RedisArgument(time), RedisArgument(time), "WITHSCORES"),
+            RedisCommand(
+                "ZRANGEBYSCORE", approvalsKey, RedisArgument("(\(time)"), "+inf", "WITHSCORES", "LIMIT", 0,
+                RedisArgument(limit)), RedisCommand("ZCARD", approvalsKey),
+        ])
+        return (replies.prefix(2).flatMap(IndexPlace.all), Int(replies[2].integer ?? 0))
+    }
+
+    private func questionPlaces(
+        matching filter: RunFilter, of run: String?, tool: String?
+    ) async throws(RunError) -> ([IndexPlace], Int) {
+        var places: [IndexPlace] = try await questionPlaces(from: 0, limit: Self.mostFilteredApprovals).0
+        func owner(_ place: IndexPlace) -> String { Self.parts(place.id)?.run ?? "" }
+        if let run {
+            let tree: Set<String> = try await store.tree(of: run)
+            places.removeAll { !tree.contains(owner($0)) }
+        }
+        let runs: Set<String> = Set(
+            try await listed(Array(Set(places.map(owner)))).filter(filter.matches).map(\.info.id))
+        places.removeAll { !runs.contains(owner($0)) }
+        if let tool {
+            let ids: Set<String> = Set(
+                try await questions(places.map(\.id)).filter { $0.question.tool == tool }.map(\.id))
+            places.removeAll { !ids.contains($0.id) }
+        }
+        return (places, places.count)
+    }
+}
+
+extension RunApproval {
+    /// The question in an entry. Nil for other entries.
+    package init?(_ entry: RunEntry, of run: String) {
+        guard case .asked(let place, let question) = entry.event else { return nil }
+        self.init(id: "\(run):\(place)", run: run, place: place, asked: entry.at, question: question)
+    }
+}
