@@ -36,9 +36,9 @@ extension MCPServer {
 
 extension MCPServer {
     /// Answers a message, or cancels the call when the signal is given.
-    func answer(_ message: RPCMessage, until cancellation: OneShot<Void>) async -> RPCMessage? {
+    func answer(_ message: RPCMessage, until cancellation: OneShot<Void>, check: Check? = nil) async -> RPCMessage? {
         await withTaskGroup(of: RPCMessage?.self) { group in
-            group.addTask { await self.answer(message) }
+            group.addTask { await self.answer(message, check: check) }
             group.addTask {
                 await cancellation.value { cancellation.resolve(()) }
                 return nil

@@ -36,13 +36,16 @@ public final class MCPServer: Sendable {
         }
     }
 
-    func answer(_ message: RPCMessage) async -> RPCMessage? {
+    /// Throws if a caller may not call a tool with these arguments, which fit the tool's parameters.
+    package typealias Check = @Sendable (_ tool: String, _ arguments: JSONValue) async throws -> Void
+
+    func answer(_ message: RPCMessage, check: Check? = nil) async -> RPCMessage? {
         guard case .request(let id, let method, let parameters) = message else { return nil }
         do throws(RPCError) {
             let result: [String: JSONValue] =
                 switch try rules.plan(method, parameters) {
                 case .answer(let result): result
-                case .call(let tool, let arguments, let key): try await call(tool, arguments, key)
+                case .call(let tool, let arguments, let key): try await call(tool, arguments, key, check)
                 }
             return .response(id: id, .success(rules.complete(result, for: parameters)))
         } catch {
@@ -51,7 +54,7 @@ public final class MCPServer: Sendable {
     }
 
     private func call(
-        _ name: String, _ arguments: JSONValue, _ key: String?
+        _ name: String, _ arguments: JSONValue, _ key: String?, _ check: Check?
     ) async throws(RPCError) -> [String: JSONValue] {
         guard let tool = tools[name] else {
             let names = tools.tools.map(\.name).joined(separator: ", ")
@@ -60,6 +63,7 @@ public final class MCPServer: Sendable {
         let context = context(key)
         do {
             let arguments = try tool.parameters.checked(arguments)
+            try await check?(name, arguments)
             let value = try await runtime.within(tool.timeLimit) { () async throws(MCPError) in
                 await Self.capture { try await tool.call(arguments, context: context) }
             }.get()

@@ -28,9 +28,9 @@ final class MCPSession: Sendable {
     }
 
     /// - Returns: nil for a message that needs no answer.
-    func answer(_ message: RPCMessage) async -> RPCMessage? {
+    func answer(_ message: RPCMessage, check: MCPServer.Check?) async -> RPCMessage? {
         switch message {
-        case .request(let id, _, _): return await call(id, message)
+        case .request(let id, _, _): return await call(id, message, check)
         case .notification("notifications/cancelled", let parameters):
             if let id = parameters["requestId"] { state.withLock { $0.calls[id] }?.resolve(()) }
             return nil
@@ -38,7 +38,7 @@ final class MCPSession: Sendable {
         }
     }
 
-    private func call(_ id: JSONValue, _ message: RPCMessage) async -> RPCMessage {
+    private func call(_ id: JSONValue, _ message: RPCMessage, _ check: MCPServer.Check?) async -> RPCMessage {
         let cancellation = OneShot<Void>()
         let isFree = state.withLock { state in
             guard state.open < MCPServer.openCalls else { return false }
@@ -51,7 +51,7 @@ final class MCPSession: Sendable {
             let text = "\(MCPServer.openCalls) calls are open: wait for one of them"
             return .response(id: id, .failure(RPCError(.internalError, text)))
         }
-        let answer = await server.answer(message, until: cancellation)
+        let answer = await server.answer(message, until: cancellation, check: check)
         state.withLock { state in
             state.open -= 1
             state.used = runtime.now

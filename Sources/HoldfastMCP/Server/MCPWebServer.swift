@@ -23,6 +23,8 @@ public final class MCPWebServer: Sendable {
         public var body: [UInt8]
         /// Finds a header field by its name, in any case.
         public var header: @Sendable (String) -> String?
+        /// Applies the limits of the caller.
+        package var check: MCPServer.Check?
 
         public init(caller: String, body: [UInt8], header: @escaping @Sendable (String) -> String?) {
             self.caller = caller
@@ -49,6 +51,7 @@ public final class MCPWebServer: Sendable {
     private let locks: LockCluster?
     private let store: RedisClient?
     private let keys: RQKeys
+    private let jobs: JobGuard
     private let runtime: any Runtime
     private let state = Mutex(State())
 
@@ -56,10 +59,19 @@ public final class MCPWebServer: Sendable {
     ///   - locks: For the tools of locks; nil leaves them out.
     ///   - store: For the tools of jobs, and with `locks` for those of values. It must know `JobScripts.all`.
     ///   - keys: Those of the jobs.
-    public init(
+    public convenience init(
         version: String, locks: LockCluster?, store: RedisClient?, keys: RQKeys = .standard,
         runtime: any Runtime = LiveRuntime()
     ) {
+        self.init(version: version, locks: locks, store: store, keys: keys, jobs: JobGuard(), runtime: runtime)
+    }
+
+    /// - Parameter jobs: The exceptions to the rule that callers reach no internal jobs.
+    public init(
+        version: String, locks: LockCluster?, store: RedisClient?, keys: RQKeys = .standard, jobs: JobGuard,
+        runtime: any Runtime = LiveRuntime()
+    ) {
+        self.jobs = jobs
         self.version = version
         self.locks = locks
         self.store = store
@@ -137,7 +149,7 @@ public final class MCPWebServer: Sendable {
         }
         do {
             let session = try session("caller \(request.caller)", of: request.caller, isShared: true)
-            let reply = await session.answer(message)
+            let reply = await session.answer(message, check: request.check)
             return Answer(status: reply?.failure.map(Self.status) ?? 200, body: reply?.json)
         } catch { return Self.refusal(error, to: message, status: 503) }
     }
@@ -147,7 +159,8 @@ public final class MCPWebServer: Sendable {
         if case .request(_, "initialize", _) = message, id == nil {
             let id = runtime.randomHex(bytes: 16)
             do {
-                let reply = await (try session(id, of: request.caller, isShared: false)).answer(message)
+                let reply = await (try session(id, of: request.caller, isShared: false)).answer(
+                    message, check: request.check)
                 return Answer(status: 200, session: id, body: reply?.json)
             } catch { return Self.refusal(error, to: message, status: 503) }
         }
@@ -160,7 +173,7 @@ public final class MCPWebServer: Sendable {
                 RPCError(.invalidRequest, "the session has ended: begin a new one with initialize"), to: message,
                 status: 404)
         }
-        guard let reply = await session.answer(message) else { return Answer(status: 202) }
+        guard let reply = await session.answer(message, check: request.check) else { return Answer(status: 202) }
         return Answer(status: 200, body: reply.json)
     }
 
@@ -171,7 +184,7 @@ public final class MCPWebServer: Sendable {
             guard state.sessions.count < Self.mostSessions else {
                 return .failure(RPCError(.internalError, "\(Self.mostSessions) sessions are open: try again later"))
             }
-            let tools = HoldfastTools(locks: locks, store: store, keys: keys, isShared: isShared)
+            let tools = HoldfastTools(locks: locks, store: store, keys: keys, isShared: isShared, jobs: jobs)
             do {
                 let session = try MCPSession(caller: caller, version: version, tools: tools, runtime: runtime)
                 state.sessions[id] = session

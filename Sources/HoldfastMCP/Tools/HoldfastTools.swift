@@ -30,13 +30,23 @@ public final class HoldfastTools: Sendable {
     ///   - keys: Those of the jobs.
     ///   - isShared: Whether clients share these tools that do not know each other. Then whoever has a lock's token is
     ///     its holder, and the tools never tell a token to somebody else.
-    public init(locks cluster: LockCluster?, store: RedisClient?, keys: RQKeys = .standard, isShared: Bool = false) {
+    public convenience init(
+        locks cluster: LockCluster?, store: RedisClient?, keys: RQKeys = .standard, isShared: Bool = false
+    ) {
+        self.init(locks: cluster, store: store, keys: keys, isShared: isShared, jobs: JobGuard())
+    }
+
+    /// - Parameter jobs: The exceptions to the rule that callers reach no internal jobs.
+    public init(
+        locks cluster: LockCluster?, store: RedisClient?, keys: RQKeys = .standard, isShared: Bool = false,
+        jobs: JobGuard
+    ) {
         let locks = cluster.map { HostLocks($0) }
         self.locks = locks
         var all: [AnyTool] = []
         if let locks { all += LockTools(locks: locks, isShared: isShared).all }
         if let locks, let store { all += ValueTools(locks: locks, store: store, isShared: isShared).all }
-        if let store { all += JobTools(store: store, keys: keys).all }
+        if let store { all += JobTools(store: store, keys: keys, jobGuard: jobs).all }
         self.all = all
     }
 

@@ -7,6 +7,7 @@ import HoldfastRuntime
 struct JobTools: Sendable {
     let store: RedisClient
     let keys: RQKeys
+    let jobGuard: JobGuard
 
     var all: [AnyTool] { [start, get] }
 
@@ -47,7 +48,13 @@ struct JobTools: Sendable {
                     ])),
             ]), effect: .idempotent
         ) { arguments, _ in
-            try await perform { () async throws(JobsError) in
+            if let objection = try await jobGuard.objection(
+                function: arguments.text("function"), queue: arguments.text("queue"), id: arguments.text("id"),
+                store: store, keys: keys)
+            {
+                throw ToolError.refused(objection)
+            }
+            return try await perform { () async throws(JobsError) in
                 let id = try JobID(arguments.text("id"))
                 let queue = try Queue(arguments.text("queue"), client: store, keys: keys)
                 let payload = try JobPayload(
@@ -76,6 +83,9 @@ struct JobTools: Sendable {
             try await perform { () async throws(JobsError) in
                 let id = try JobID(existing: arguments.text("id"))
                 let queue = try Queue(arguments.text("queue"), client: store, keys: keys)
+                if let job = try await queue.fetch(id), jobGuard.hides(job.id.text, in: job.queue.text) {
+                    throw JobsError(.invalid, "the job \(id) is Holdfast's own")
+                }
                 let result: JobResult
                 do throws(JobsError) {
                     result = try await queue.wait(for: id, patience: .seconds(arguments.number("wait_seconds")))

@@ -1,0 +1,21 @@
+import HoldfastJobs
+import HoldfastRedis
+
+/// The functions of jobs that a run may only start after an approval.
+extension AgentRuns {
+    /// Records in the store that these functions stand behind an approval. From then on every gateway and MCP server
+    /// refuses to enqueue them for its clients, unless its operator allows them by name.
+    ///
+    /// Workers do this for the job tools of agent files. Call it for job tools that you define in Swift.
+    /// - Throws: ``RunError``
+    public func guardFunctions(_ functions: Set<String>) async throws(RunError) {
+        guard !functions.isEmpty else { return }
+        _ = try await store.send(RedisCommand("SADD", arguments: [guardedKey] + functions.map { RedisArgument($0) }))
+    }
+
+    package func isGuarded(function: String) async throws(RunError) -> Bool {
+        try await store.send(RedisCommand("SISMEMBER", guardedKey, RedisArgument(function))).integer == 1
+    }
+
+    private var guardedKey: RedisArgument { RedisArgument("\(store.keys.prefix):hf:guarded") }
+}
