@@ -36,6 +36,9 @@ public final class AgentCatalogue: Sendable {
         known = Mutex(Known(try AgentFile.all(in: path), trusted))
     }
 
+    /// The functions of jobs that these agents start only after an approval.
+    public var guardedFunctions: Set<String> { known.withLock { Set($0.agents.values.flatMap(\.guardedFunctions)) } }
+
     /// A run that asks for more than the files here do.
     public struct Refusal: Error, Sendable, Hashable, CustomStringConvertible {
         public let description: String

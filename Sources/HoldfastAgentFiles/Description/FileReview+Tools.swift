@@ -47,6 +47,10 @@ extension FileReview {
             for name in tool.lock ?? [] { checkLock(name, tool, node, place) }
             tool.headers = headers.isEmpty ? nil : headers
             tool.approve = asked.contains(operation.id) ? "always" : nil
+            if tool.approve != nil {
+                tool.approvers = json["approvers"]?.integer.map { Int($0) }
+                tool.starterMayApprove = json["starter_may_approve"]?.bool
+            }
             checkArguments(tool.arguments ?? [:], node, place, "openapi")
             if let request = tool.http { checkRequest(request, tool, node, place) }
             return tool
@@ -172,6 +176,10 @@ extension FileReview {
         }
         if tool.approveWithin != nil, tool.approve == nil || tool.approve == "never" {
             note(node, place, ["approve_within"], "no call needs permission; add 'approve'")
+        }
+        if tool.approvers != nil || tool.starterMayApprove != nil, tool.approve == nil || tool.approve == "never" {
+            let field: String = tool.approvers != nil ? "approvers" : "starter_may_approve"
+            note(node, place, [field], "no call needs permission; add 'approve'")
         }
     }
 

@@ -53,6 +53,8 @@ struct ToolDescription: Codable, Sendable, Hashable {
     /// A word, the arguments that need permission, or the names of a set's tools.
     var approve: JSONValue?
     var approveWithin: Span?
+    var approvers: Int?
+    var starterMayApprove: Bool?
     var timeLimit: Span?
 
     enum CodingKeys: String, CodingKey {
@@ -60,7 +62,7 @@ struct ToolDescription: Codable, Sendable, Hashable {
             celery,
             broker, results, expires, agent, described, ledger, values, locks, jobs,
             documents, load, memory, embeddings, library
-        case arguments, effect, lock, approve
+        case arguments, effect, lock, approve, approvers
         case bodyType = "body_type"
         case takesOver = "takes_over"
         case trustsAnnotations = "trust_annotations"
@@ -68,6 +70,7 @@ struct ToolDescription: Codable, Sendable, Hashable {
         case onRepeat = "on_repeat"
         case keyLifetime = "key_lifetime"
         case approveWithin = "approve_within"
+        case starterMayApprove = "starter_may_approve"
         case timeLimit = "time_limit"
     }
 

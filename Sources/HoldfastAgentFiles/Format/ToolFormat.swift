@@ -76,8 +76,14 @@ enum ToolFormat {
     ]
 
     private static func kind(_ mark: String, _ form: Form, _ summary: String, _ fields: [Form.Field]) -> Form.Kind {
-        Form.Kind(mark: mark, record: Form.Record([.required(mark, form, summary)] + fields))
+        Form.Kind(mark: mark, record: Form.Record([.required(mark, form, summary)] + fields + approvers))
     }
+
+    private static let approvers: [Form.Field] = [
+        Form.Field("approvers", .integer(1...10), "How many different people must approve a call; 1 if not given."),
+        Form.Field(
+            "starter_may_approve", .boolean, "Whether the person who started the run may approve; true if not given."),
+    ]
 
     private static let named = [
         Form.Field.required("name", .text, "What the model calls it, 1 to 64 of a-z, A-Z, 0-9, _ and -."),

@@ -45,7 +45,16 @@ public struct AgentWorkshop: Sendable {
     public func agent(_ description: AgentDescription) async throws -> Agent {
         if let missing = description.missing(variable) { throw missing }
         var tools: [any Tool] = []
-        for tool in description.tools ?? [] { tools += try await self.tools(tool, in: description.directory) }
+        let mask: SecretMask = SecretMask(description.variables, variable: variable)
+        for set in description.tools ?? [] {
+            let made: [any Tool]
+            do { made = try await self.tools(set, in: description.directory) } catch { throw mask.masked(error) }
+            tools += made.map { mask.protect(AnyTool($0).approved(as: set)) }
+        }
+        do { try await AgentRuns(store, keys: keys).guardFunctions(description.guardedFunctions) } catch {
+            // Any other error would fail the run.
+            throw RetryLater(after: .seconds(1), maximum: .max, error.description)
+        }
         var agent = Agent(
             model: try model(description.model), tools: try ToolSet(tools), instructions: description.instructions,
             limits: description.limits?.limits ?? AgentLimits(), runtime: runtime)
@@ -159,6 +168,13 @@ extension AnyTool {
         var tool: AnyTool = self
         tool.keyLifetime = description.keyLifetime?.duration ?? keyLifetime
         tool.onRepeat = description.repeatPolicy
+        return tool
+    }
+
+    fileprivate func approved(as description: ToolDescription) -> AnyTool {
+        var tool: AnyTool = self
+        tool.approval.approvers = description.approvers ?? 1
+        tool.approval.excludesStarter = description.starterMayApprove == false
         return tool
     }
 

@@ -1,0 +1,84 @@
+import Foundation
+import HoldfastAgents
+
+/// Replaces the values of an agent's variables by `${NAME}` in what its tools answer. A server that repeats a request's
+/// headers would otherwise put a secret into the journal, and with it into pages, webhooks and the model's requests.
+struct SecretMask: Sendable {
+    /// A shorter value is no secret, and would be found within ordinary words and numbers.
+    private static let shortest: Int = 8
+
+    /// The longest come first, because one value may contain another.
+    private let forms: [(text: String, mask: String)]
+
+    init(_ names: [String], variable: (String) -> String?) {
+        forms = names.flatMap { name in
+            Self.forms(of: variable(name) ?? "").map { (text: $0, mask: "${\(name)}") }
+        }.sorted { ($0.text.utf8.count, $0.mask) > ($1.text.utf8.count, $1.mask) }
+    }
+
+    /// The value as it is, and as URLs, JSON and Base64 write it. Servers also repeat the part after a scheme such as
+    /// `Bearer`, and the password of a URL.
+    private static func forms(of value: String) -> Set<String> {
+        let afterScheme: String? = value.wholeMatch(of: /\w+ (\S+)/).map { String($0.output.1) }
+        let password: String? = value.firstMatch(of: /:\/\/[^:\/@]*:([^\/@]+)@/).map { String($0.output.1) }
+        let secrets: [String] = [value, afterScheme, password].compactMap(\.self).filter { $0.utf8.count >= shortest }
+        return Set(
+            secrets.flatMap { secret -> [String] in
+                let plain: CharacterSet = CharacterSet.alphanumerics.union(CharacterSet(charactersIn: "-._~"))
+                let json: String = String(JSONValue.string(secret).text.dropFirst().dropLast())
+                return [
+                    secret, json, json.replacing("/", with: "\\/"), Data(secret.utf8).base64EncodedString(),
+                    secret.addingPercentEncoding(withAllowedCharacters: plain) ?? secret,
+                ]
+            })
+    }
+
+    func masked(_ text: String) -> String {
+        let whole: String = forms.reduce(text) {
+            $0.replacingOccurrences(of: $1.text, with: $1.mask, options: .literal)
+        }
+        // A long answer is cut, perhaps within a secret.
+        for (secret, mask) in forms where whole.utf8.count > 1000 {
+            let lengths: StrideThrough<Int> = stride(from: secret.utf8.count - 1, through: Self.shortest, by: -1)
+            guard let length = lengths.first(where: { whole.utf8.suffix($0).elementsEqual(secret.utf8.prefix($0)) })
+            else {
+                continue
+            }
+            return String(decoding: whole.utf8.dropLast(length), as: UTF8.self) + mask
+        }
+        return whole
+    }
+
+    func masked(_ value: JSONValue) -> JSONValue {
+        switch value {
+        case .string(let text): return .string(masked(text))
+        case .array(let elements): return .array(elements.map(masked))
+        case .object(let members):
+            return .object(Dictionary(members.map { (masked($0.key), masked($0.value)) }) { first, _ in first })
+        case .integer(let number):
+            return forms.first { $0.text == String(number) }.map { .string($0.mask) } ?? value
+        default: return value
+        }
+    }
+
+    /// An error without secrets. It still tells whether the call took effect.
+    func masked(_ error: any Error) -> any Error {
+        if var error = error as? ToolError {
+            (error.message, error.body) = (masked(error.message), error.body.map(masked))
+            return error
+        }
+        if case .until(let time, let reason?)? = error as? ToolWait {
+            return ToolWait.until(time, because: masked(reason))
+        }
+        let text: String = "\(error)"
+        return error is ToolWait || masked(text) == text ? error : ToolError.outcomeUnknown(masked(text))
+    }
+
+    func protect(_ tool: any Tool) -> any Tool {
+        guard !forms.isEmpty else { return tool }
+        let tool: AnyTool = AnyTool(tool)
+        return tool.with { arguments, context in
+            do { return masked(try await tool.call(arguments, context: context)) } catch { throw masked(error) }
+        }
+    }
+}
