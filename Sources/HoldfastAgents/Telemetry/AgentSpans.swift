@@ -45,12 +45,12 @@ struct AgentSpans: Sendable {
     func chat(
         _ body: () async throws(ModelError) -> ModelResponse
     ) async throws(ModelError) -> ModelResponse {
-        guard let tracer else { return try await body() }
+        guard let tracer else { return try await ModelMeters.count(body) }
         let span: any Span = tracer.startAnySpan("chat", context: .current ?? .topLevel, ofKind: .client)
         defer { span.end() }
         span.attributes["gen_ai.operation.name"] = "chat"
         do {
-            let response = try await body()
+            let response = try await ModelMeters.count(body)
             span.attributes["gen_ai.usage.input_tokens"] = response.usage.input
             span.attributes["gen_ai.usage.output_tokens"] = response.usage.output
             return response
