@@ -7,6 +7,17 @@ import Testing
 @testable import HoldfastGateway
 
 @Suite struct AccessTests {
+    @Test func aLineKeepsATokensLimits() throws {
+        let limits = TokenLimits([.agent: ["a b", "é=%"], .lock: ["shop/*"]], ownRuns: true)
+        let token = try AccessToken.create("app", [.run], limits: limits).token
+        #expect(token.line.hasSuffix(" lock=shop/* own-runs"))
+        let proxy = try AccessToken.create("nginx", [.read], limits: TokenLimits(), isProxy: true).token
+        for token in [token, proxy, try .person("ann", [.approve], limits: limits)] {
+            #expect(try AccessToken(line: token.line) == token)
+        }
+        #expect(throws: GatewayError.self) { try AccessToken(line: token.line + " agnet=clerk") }
+    }
+
     @Test func onlyPagesOfTheGatewayItselfMayChangeThings() {
         #expect(OriginRule.allows(nil, authority: "gw:1"))
         #expect(OriginRule.allows("http://GW:1", authority: "gw:1"))
@@ -76,7 +87,7 @@ import Testing
     }
 
     @Test func scriptsCannotReadTheCookieAndOtherSitesCannotSendIt() {
-        let cookie = Credentials.setCookie("s", isSecure: true)
+        let cookie = Credentials.setCookie("s", isSecure: true, under: BasePath(""))
         for word in ["HttpOnly", "SameSite=Strict", "Secure", "Path=/"] { #expect(cookie.contains(word)) }
         #expect(Credentials.secret(in: [.cookie: "a=b; holdfast=s"]) == "s")
         #expect(Credentials.secret(in: [.cookie: "xholdfast=s"]) == nil)

@@ -12,7 +12,8 @@ import Testing
 /// Each route, and each command over a socket, needs a scope of the token.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct GatewayScopeTests {
     private static let open = [
-        "GET /health", "GET /openapi.json", "POST /v1/session", "DELETE /v1/session", "POST /sign-in",
+        "GET /health", "GET /health/live", "GET /health/ready", "GET /openapi.json", "POST /v1/session",
+        "DELETE /v1/session", "POST /sign-in",
         "POST /sign-out", "GET /dashboard.css", "GET /dashboard.js", "GET /dashboard.svg",
     ]
 
@@ -22,21 +23,40 @@ import Testing
             "GET /v1/runs/{run}/events", "GET /v1/runs/{run}/socket", "GET /v1/approvals", "GET /v1/jobs/{job}",
             "GET /v1/queues", "GET /v1/locks/{name}", "GET /v1/values/{name}", "GET /", "GET /runs", "GET /runs/{run}",
             "GET /runs/{run}/entries/{entry}", "GET /jobs", "GET /find-job", "GET /jobs/{job}", "GET /queues/{queue}",
-            "GET /locks",
+            "GET /locks", "GET /v1/failures", "GET /costs", "GET /threads/{thread}", "GET /approvals/{approval}",
+            "GET /v1/collections", "GET /v1/collections/{collection}/documents",
+            "GET /v1/collections/{collection}/documents/{document}", "GET /v1/collections/{collection}/search",
+            "GET /v1/memory/{namespace}", "GET /v1/memory/{namespace}/{fact}",
         ],
         .run: [
             "POST /v1/runs", "POST /v1/runs/{run}/messages", "POST /v1/runs/{run}/cancel", "POST /v1/runs/{run}/fork",
             "POST /v1/jobs", "POST /v1/locks/{name}", "PUT /v1/locks/{name}", "DELETE /v1/locks/{name}",
             "POST /v1/values/{name}/fence", "PUT /v1/values/{name}", "POST /mcp", "DELETE /mcp", "POST /runs",
             "POST /runs/{run}/messages", "POST /runs/{run}/cancel", "POST /runs/{run}/continue",
+            "POST /v1/runs/{run}/continue", "PUT /v1/collections/{collection}/documents/{document}",
+            "DELETE /v1/collections/{collection}/documents/{document}", "PUT /v1/memory/{namespace}/{fact}",
+            "DELETE /v1/memory/{namespace}/{fact}",
         ],
         .approve: ["POST /v1/approvals/{approval}", "POST /approvals/{approval}"],
         .operate: [
             "POST /v1/jobs/{job}/cancel", "POST /v1/jobs/{job}/stop", "POST /v1/jobs/{job}/requeue",
             "POST /jobs/{job}/cancel", "POST /jobs/{job}/stop", "POST /jobs/{job}/requeue",
             "POST /queues/{queue}/pause", "POST /queues/{queue}/resume", "POST /queues/{queue}/requeue",
+            "DELETE /v1/runs/{run}", "POST /v1/run-batches", "POST /run-batches",
         ],
     ]
+
+    /// The scope `run` is enough for these lists, which then have only the token's own runs.
+    private static let ownLists = ["GET /v1/runs", "GET /v1/approvals"]
+
+    /// These keep to a token's limits themselves, see `GatewayReachTests`. All others refuse a token
+    /// whose limits name nothing in the request.
+    private static let filtered =
+        ownLists + [
+            "GET /v1/agents", "GET /v1/queues", "GET /v1/collections", "GET /", "GET /runs", "GET /threads/{thread}",
+            "POST /v1/runs", "POST /v1/jobs", "POST /mcp", "DELETE /mcp", "POST /runs", "POST /v1/run-batches",
+            "POST /run-batches",
+        ]
 
     private static func status(_ client: GatewayClient, _ route: String) async throws -> Int {
         let parts = route.replacing("{", with: "").replacing("}", with: "").split(separator: " ").map(String.init)
@@ -66,9 +86,24 @@ import Testing
                         for (scope, secret) in clients {
                             let status = try await Self.status(
                                 client.with("Authorization", "Bearer \(secret)"), route)
-                            #expect((status == 403) == (scope != needed) && status != 401, "\(route) with \(scope)")
+                            let isAllowed = scope == needed || scope == .run && Self.ownLists.contains(route)
+                            #expect((status == 403) != isAllowed && status != 401, "\(route) with \(scope)")
                         }
                     }
+                }
+            }
+        }
+    }
+
+    @Test func everyRouteKeepsToATokensLimits() async throws {
+        let limits = TokenLimits([.agent: ["another"]])
+        try await GatewayFixture.with { fixture in
+            try await AgentRuns(fixture.store).start("clerk", "Pay.", id: "run")
+            try await Queue("default", client: fixture.store).enqueue([NewJob("add", 1, options: [.id(JobID("job"))])])
+            try await fixture.serving(to: ["app": (Set(AccessScope.allCases), limits)]) { (callers) async throws in
+                for route in Self.needed.values.joined() where !Self.filtered.contains(route) {
+                    let isAboutRun = route.contains("{run}") || route.contains("{approval}")
+                    #expect(try await Self.status(callers["app"], route) == (isAboutRun ? 404 : 403), "\(route)")
                 }
             }
         }
@@ -101,6 +136,7 @@ import Testing
                     "message": ["text": "Now."], "approve": ["approval": "r:1:0"], "deny": ["approval": "r:1:0"],
                     "settle": ["approval": "r:1:0"], "cancel": [:],
                 ]
+                #expect(commands.keys.sorted() == SocketCommand.allCases.map(\.rawValue).sorted())
                 for (secret, allowed) in [(runner, ["message", "cancel"]), (judge, ["approve", "deny", "settle"])] {
                     let owner = client.with("Authorization", "Bearer \(secret)")
                     try await SocketClient.with(owner, "/v1/runs/r/socket") { (socket) async throws in

@@ -7,6 +7,20 @@ import Testing
 
 /// A run's events over WebSocket, and commands back.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct GatewaySocketTests {
+    @Test func aTextThatIsNotUTF8ClosesTheSocket() async throws {
+        try await GatewayFixture.with { fixture in
+            let runs = AgentRuns(fixture.store)
+            try await runs.start("clerk", "Pay.", id: "r")
+            try await fixture.serving { client in
+                try await SocketClient.with(client, "/v1/runs/r/socket") { (socket) async throws in
+                    try await socket.send(text: Array(#"{"command":"message","text":"caf"#.utf8) + [0xE9, 0x22, 0x7D])
+                    #expect(try await socket.next { $0["event"] == "reply" } == nil)
+                }
+            }
+            #expect(try await runs.entries(of: "r").count == 1)
+        }
+    }
+
     @Test func aPersonWatchesApprovesAndSeesTheEnd() async throws {
         try await GatewayFixture.with { fixture in
             try await fixture.working(try .clerk()) {

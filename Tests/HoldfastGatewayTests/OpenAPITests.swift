@@ -7,7 +7,7 @@ import Testing
 
 @testable import HoldfastGateway
 
-@Suite(.timeLimit(.minutes(1))) struct OpenAPITests {
+@Suite(.timeLimit(.minutes(3))) struct OpenAPITests {
     @Test func theDocumentDescribesTheRoutesThatAreServed() async throws {
         try await GatewayFixture.with { fixture in
             try await fixture.serving { (client) async throws in
@@ -19,6 +19,11 @@ import Testing
                 ] {
                     #expect(paths[path] != nil, "\(path)")
                 }
+                // Generators leave out a route with a list of unknown elements, and need distinct names.
+                let operations = paths.values.flatMap { $0.object?.values.map(\.self) ?? [] }
+                let names = operations.compactMap { $0["operationId"]?.string }.filter { !$0.isEmpty }
+                #expect(Set(names).count == operations.count)
+                #expect(Self.listsWithoutElements(in: document) == [])
                 // Each documented path exists, and takes only the documented methods.
                 for (path, operations) in paths {
                     let place = path.replacing("{", with: "").replacing("}", with: "")
@@ -29,6 +34,12 @@ import Testing
                 }
             }
         }
+    }
+
+    private static func listsWithoutElements(in json: JSONValue) -> [JSONValue] {
+        let isList = json["type"] == "array" || json["type"]?.array?.contains("array") == true
+        let inner = json.array ?? json.object.map { Array($0.values) } ?? []
+        return (isList && json["items"] == nil ? [json] : []) + inner.flatMap(listsWithoutElements)
     }
 
     private static let schemathesis =

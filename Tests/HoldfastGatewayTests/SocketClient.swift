@@ -71,6 +71,12 @@ final class SocketClient {
         }
     }
 
+    func send(text bytes: [UInt8]) async throws {
+        try await outbound.write(
+            WebSocketFrame(
+                fin: true, opcode: .text, maskKey: WebSocketMaskingKey([1, 2, 3, 4]), data: ByteBuffer(bytes: bytes)))
+    }
+
     /// The next text. Nil when the server has closed the socket in order.
     func next() async throws -> JSONValue? {
         while let frame = try await frames.next() {

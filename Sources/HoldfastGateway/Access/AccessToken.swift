@@ -3,10 +3,21 @@ public import HoldfastRuntime
 
 /// A named right to use the gateway. It has the digest of the secret, and not the secret.
 public struct AccessToken: Sendable, Hashable {
-    /// Who uses it, for the record: 1 to 64 letters, digits and `_.@-`.
+    /// How the gateway recognises the holder.
+    enum Proof: Sendable, Hashable {
+        /// The holder sends the secret with this digest.
+        case secret(String)
+        /// A proxy sends the secret with this digest, and the name of a person who has signed in there.
+        case proxy(String)
+        /// A proxy sends the token's name.
+        case person
+    }
+
+    /// Who uses it, for the record: 1 to 64 letters, digits and `_.@+-`.
     public let name: String
     public let scopes: Set<AccessScope>
-    let digest: String
+    public let limits: TokenLimits
+    let proof: Proof
 
     /// Creates a token with a new secret of 256 random bits.
     /// - Returns: the secret, which is not stored anywhere, and the token.
@@ -14,35 +25,62 @@ public struct AccessToken: Sendable, Hashable {
     public static func create(
         _ name: String, _ scopes: Set<AccessScope>, runtime: any Runtime = LiveRuntime()
     ) throws(GatewayError) -> (secret: String, token: AccessToken) {
-        let secret = "hf_" + runtime.randomHex(bytes: 32)
-        return (secret, try AccessToken(name: name, scopes: scopes, digest: digest(of: secret)))
+        try create(name, scopes, limits: TokenLimits(), runtime: runtime)
     }
 
-    private init(name: String, scopes: Set<AccessScope>, digest: String) throws(GatewayError) {
+    /// Creates a token that reaches only what its limits name.
+    /// - Parameter isProxy: Whether the token is for a proxy with single sign-on. Then the scopes and limits are those
+    ///   of the people who sign in there, unless they have their own: see ``person(_:_:limits:)``.
+    public static func create(
+        _ name: String, _ scopes: Set<AccessScope>, limits: TokenLimits, isProxy: Bool = false,
+        runtime: any Runtime = LiveRuntime()
+    ) throws(GatewayError) -> (secret: String, token: AccessToken) {
+        let secret: String = "hf_" + runtime.randomHex(bytes: 32)
+        let proof: Proof = isProxy ? .proxy(digest(of: secret)) : .secret(digest(of: secret))
+        return (secret, try AccessToken(name: name, scopes: scopes, limits: limits, proof: proof))
+    }
+
+    /// The rights of a person who signs in at a proxy. The person has no secret.
+    public static func person(
+        _ name: String, _ scopes: Set<AccessScope>, limits: TokenLimits = TokenLimits()
+    ) throws(GatewayError) -> AccessToken {
+        try AccessToken(name: name.lowercased(), scopes: scopes, limits: limits, proof: .person)
+    }
+
+    private init(name: String, scopes: Set<AccessScope>, limits: TokenLimits, proof: Proof) throws(GatewayError) {
         guard Self.isName(name) else {
-            throw .badToken("\"\(name.prefix(64))\" is not a name: use 1 to 64 letters, digits and _ . @ -")
+            throw .badToken("\"\(name.prefix(64))\" is not a name: use 1 to 64 letters, digits and _ . @ + -")
         }
         guard !scopes.isEmpty else { throw .badToken("the token \(name) has no scopes") }
+        guard !limits.names.values.joined().contains("") else {
+            throw .badToken("a limit of the token \(name) is empty: write * for all names")
+        }
         self.name = name
         self.scopes = scopes
-        self.digest = digest
+        self.limits = limits
+        self.proof = proof
     }
 
-    /// The token's line in a token file: name, scopes, digest.
+    /// The word that stands for the proof in a token file. No two tokens of a gateway have the same.
+    var key: String {
+        switch proof {
+        case .secret(let digest): "sha256:\(digest)"
+        case .proxy(let digest): "proxy:\(digest)"
+        case .person: "person:\(name)"
+        }
+    }
+
+    /// The token's line in a token file: name, scopes, digest, limits.
     public var line: String {
         let scopes = AccessScope.allCases.filter(scopes.contains).map(\.rawValue).joined(separator: ",")
-        return "\(name) \(scopes) sha256:\(digest)"
+        return ([name, scopes, proof == .person ? "person" : key] + limits.words).joined(separator: " ")
     }
 
     /// - Throws: ``GatewayError/badToken(_:)`` with a sentence that does not repeat the line, which may hold a secret.
     init(line: some StringProtocol) throws(GatewayError) {
-        let words = line.split(whereSeparator: \.isWhitespace)
-        guard words.count == 3, words[2].hasPrefix("sha256:") else {
+        let words: [String] = line.split(whereSeparator: \.isWhitespace).map { String($0) }
+        guard words.count >= 3, words[2] == "person" || ["sha256:", "proxy:"].contains(where: words[2].hasPrefix) else {
             throw .badToken("a line has a name, scopes and sha256:DIGEST; 'holdfast serve token' writes it")
-        }
-        let digest = words[2].dropFirst(7)
-        guard digest.utf8.count == 64, digest.allSatisfy(\.isHexDigit) else {
-            throw .badToken("the digest of \(words[0].prefix(64)) does not have 64 hexadecimal digits")
         }
         var scopes: Set<AccessScope> = []
         for word in words[1].split(separator: ",") {
@@ -52,16 +90,26 @@ public struct AccessToken: Sendable, Hashable {
             }
             scopes.insert(scope)
         }
-        try self.init(name: String(words[0]), scopes: scopes, digest: digest.lowercased())
+        let limits: TokenLimits = try TokenLimits(words: words.dropFirst(3))
+        if words[2] == "person" {
+            self = try .person(words[0], scopes, limits: limits)
+            return
+        }
+        let digest: String = words[2].drop { $0 != ":" }.dropFirst().lowercased()
+        guard digest.utf8.count == 64, digest.allSatisfy(\.isHexDigit) else {
+            throw .badToken("the digest of \(words[0].prefix(64)) does not have 64 hexadecimal digits")
+        }
+        let proof: Proof = words[2].hasPrefix("proxy:") ? .proxy(digest) : .secret(digest)
+        try self.init(name: words[0], scopes: scopes, limits: limits, proof: proof)
     }
 
     static func digest(of secret: String) -> String { SHA256.hex(of: secret.utf8) }
 
-    private static func isName(_ name: String) -> Bool {
+    static func isName(_ name: String) -> Bool {
         (1...64).contains(name.utf8.count)
             && name.unicodeScalars.allSatisfy { scalar in
                 scalar.isASCII && (scalar.properties.isAlphabetic || ("0"..."9").contains(scalar))
-                    || "_.@-".unicodeScalars.contains(scalar)
+                    || "_.@+-".unicodeScalars.contains(scalar)
             }
     }
 }

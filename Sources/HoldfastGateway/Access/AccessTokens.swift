@@ -42,20 +42,25 @@ public final class AccessTokens: Sendable {
     }
 
     /// The token with this secret. The search compares digests, so its duration tells nothing about a secret.
-    func token(for secret: String) -> AccessToken? {
-        let digest = AccessToken.digest(of: secret)
-        return tokens.withLock { $0[digest] }
-    }
+    func token(for secret: String) -> AccessToken? { self["sha256:\(AccessToken.digest(of: secret))"] }
 
-    func contains(_ token: AccessToken) -> Bool { tokens.withLock { $0[token.digest] == token } }
+    func proxy(for secret: String) -> AccessToken? { self["proxy:\(AccessToken.digest(of: secret))"] }
 
-    /// Whether somebody with this name may still do this.
-    func allow(_ name: String, _ scope: AccessScope) -> Bool {
-        tokens.withLock { $0.values.contains { $0.name == name && $0.scopes.contains(scope) } }
+    func person(_ name: String) -> AccessToken? { self["person:\(name)"] }
+
+    private subscript(key: String) -> AccessToken? { tokens.withLock { $0[key] } }
+
+    func contains(_ token: AccessToken) -> Bool { self[token.key] == token }
+
+    /// Whether the tokens that ``Caller/sessionOwner`` names still have this scope.
+    func allow(_ owner: String, _ scope: AccessScope) -> Bool {
+        let found: [AccessToken?] = owner.split(separator: " ").dropFirst().map { self[String($0)] }
+        return !found.contains(nil) && found.last??.scopes.contains(scope) == true
     }
 
     private static func byDigest(_ tokens: [AccessToken]) -> [String: AccessToken] {
-        Dictionary(tokens.map { ($0.digest, $0) }) { first, _ in first }
+        // A person's newest line counts, because 'holdfast serve token' appends.
+        Dictionary(tokens.map { ($0.key, $0) }) { first, last in first.proof == .person ? last : first }
     }
 
     private static func read(_ path: String) throws(GatewayError) -> [AccessToken] {

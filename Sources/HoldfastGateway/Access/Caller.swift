@@ -1,25 +1,51 @@
+import HTTPTypes
+
 /// Who sends a request, and what they may do.
 struct Caller: Sendable, Hashable {
-    /// The token's name, for the record.
+    /// The name of the token or of the person, for the record.
     let name: String
     let scopes: Set<AccessScope>
-    /// Nil on a gateway without tokens.
-    let token: AccessToken?
-
-    init(_ token: AccessToken) {
-        name = token.name
-        scopes = token.scopes
-        self.token = token
-    }
-
-    private init(name: String, scopes: Set<AccessScope>) {
-        self.name = name
-        self.scopes = scopes
-        token = nil
-    }
+    let limits: TokenLimits
+    /// The tokens that these rights rest on. Empty on a gateway without tokens.
+    let tokens: [AccessToken]
 
     /// Everyone on this machine, where the gateway has no tokens.
-    static let local = Caller(name: "local", scopes: Set(AccessScope.allCases))
+    static let local = Caller(name: "local", scopes: Set(AccessScope.allCases), limits: TokenLimits(), tokens: [])
     /// Someone without a token, at a route that is open to all.
-    static let anyone = Caller(name: "anyone", scopes: [])
+    static let anyone = Caller(name: "anyone", scopes: [], limits: TokenLimits(), tokens: [])
+
+    /// Whether the caller sent a token of its own, and did not come through a proxy's single sign-on.
+    var hasSecret: Bool { if case .secret? = tokens.first?.proof { true } else { false } }
+
+    /// Names the owner of an MCP session, which ends when one of these tokens is revoked.
+    var sessionOwner: String { ([name] + tokens.map(\.key)).joined(separator: " ") }
+
+    /// Whether the caller sees only the runs that it has started.
+    var seesOwnRunsOnly: Bool { limits.ownRuns || !scopes.contains(.read) }
+
+    /// - Throws: a refusal unless the caller's limits allow this name.
+    func check(_ kind: TokenLimits.Kind, _ name: String) throws(Refusal) {
+        guard !limits.allows(kind, name) else { return }
+        throw Refusal(
+            .forbidden, "limit", "the limits of the token \(self.name) do not include the \(kind) \(name.prefix(200))")
+    }
+
+    /// A thread remembers what was said in it. So a token with limits has threads of its own, which begin with its
+    /// name, and cannot continue or interrupt those of others.
+    func thread(_ thread: String) -> String {
+        limits.isEmpty || thread.utf8.starts(with: "\(name)/".utf8) ? thread : "\(name)/\(thread)"
+    }
+}
+
+extension Caller {
+    init(_ token: AccessToken) {
+        self.init(name: token.name, scopes: token.scopes, limits: token.limits, tokens: [token])
+    }
+
+    /// A person who has signed in at a proxy.
+    /// - Parameter own: The person's line in the token file. Without one, the person has the rights of the proxy.
+    init(person name: String, own: AccessToken?, proxy: AccessToken) {
+        let rights: AccessToken = own ?? proxy
+        self.init(name: name, scopes: rights.scopes, limits: rights.limits, tokens: [proxy, rights])
+    }
 }

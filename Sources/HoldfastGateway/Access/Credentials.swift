@@ -21,8 +21,8 @@ enum Credentials {
 
     /// The value of `Set-Cookie` that begins a session of a browser, or ends it.
     /// - Parameter isSecure: Whether the browser uses HTTPS.
-    static func setCookie(_ secret: String?, isSecure: Bool) -> String {
-        "\(cookie)=\(secret ?? ""); Path=/; HttpOnly; SameSite=Strict; Max-Age=\(secret == nil ? 0 : 12 * 3600)"
-            + (isSecure ? "; Secure" : "")
+    static func setCookie(_ secret: String?, isSecure: Bool, under base: BasePath) -> String {
+        "\(cookie)=\(secret ?? ""); Path=\(base.text.isEmpty ? "/" : base.text); HttpOnly; SameSite=Strict; "
+            + "Max-Age=\(secret == nil ? 0 : 12 * 3600)" + (isSecure ? "; Secure" : "")
     }
 }

@@ -41,7 +41,7 @@ final class RequestRate: Sendable {
     /// Those who send a wrong token share one allowance.
     func checkStranger() throws(Refusal) { try check("unknown") }
 
-    /// - Parameter name: The name of a token. There are only as many as the token file had.
+    /// - Parameter name: The name of a token, or of a person whom a proxy has let in.
     func check(_ name: String) throws(Refusal) {
         let now = runtime.now
         let pause = allowances.withLock {

@@ -27,12 +27,12 @@ extension Dashboard {
 
 extension Refusal {
     /// A page for a browser, JSON for a program.
-    func response(to request: Request) -> Response {
+    func response(to request: Request, under base: BasePath) -> Response {
         guard request.headers[.accept]?.contains("text/html") ?? false else { return response }
         // After signing in, a browser can show this page again, but not repeat a form.
         let next = request.method == .get ? request.uri.description : "/"
         let isRetry = request.uri.path == "/sign-in"
-        var response = Response(page: page(next: next, isRetry: isRetry).markup, status: status)
+        var response = Response(page: page(next: next, isRetry: isRetry).markup, under: base, status: status)
         response.headers.append(contentsOf: headers)
         return response
     }

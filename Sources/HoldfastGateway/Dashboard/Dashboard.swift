@@ -17,7 +17,7 @@ struct Dashboard: Sendable {
     }
 
     var endpoints: [Endpoint] {
-        questionEndpoints + runEndpoints + jobEndpoints + lockEndpoints + sessionEndpoints + [
+        [questionEndpoints, runEndpoints, jobEndpoints, lockEndpoints, sessionEndpoints].flatMap(\.self) + [
             asset("dashboard.css", "text/css", PackageResources.dashboard_css),
             asset("dashboard.svg", "image/svg+xml", PackageResources.dashboard_svg),
             asset("dashboard.js", "text/javascript", PackageResources.dashboard_js),
@@ -37,11 +37,24 @@ struct Dashboard: Sendable {
         _ path: String, _ summary: String, parameters: [Endpoint.Parameter] = [],
         _ page: @escaping @Sendable (Call) async throws -> Page
     ) -> Endpoint {
-        Endpoint(.get, path, .read, group: nil, summary, parameters: parameters, answers: []) { call in
+        self.page(.get, path, .read, summary, parameters: parameters, page)
+    }
+
+    /// Answers a request, also that of a form, with a page.
+    func page(
+        _ method: HTTPRequest.Method, _ path: String, _ scope: AccessScope, _ summary: String,
+        parameters: [Endpoint.Parameter] = [], _ page: @escaping @Sendable (Call) async throws -> Page
+    ) -> Endpoint {
+        Endpoint(
+            method, path, scope, group: nil, summary, parameters: parameters, body: method == .get ? .none : .bytes,
+            answers: []
+        ) { call in
             var page = try await page(call)
-            page.questions = try await services.runs.approvals(limit: Page.mostCounted).count
-            page.hasSession = call.caller.token != nil
-            return Response(page: page.markup)
+            if let filter = try await services.narrowed(RunFilter(), for: call.caller) {
+                page.questions = try await services.runs.approvals(matching: filter, limit: 0).count
+            }
+            page.caller = call.caller
+            return Response(page: page.markup, under: services.base)
         }
     }
 
@@ -52,7 +65,7 @@ struct Dashboard: Sendable {
     ) -> Endpoint {
         Endpoint(.post, path, scope, group: nil, summary, body: .bytes, answers: []) { call in
             try await action(call, Form(call))
-            return Response(backFrom: call, or: back)
+            return Response(backFrom: call, under: services.base, or: back)
         }
     }
 }

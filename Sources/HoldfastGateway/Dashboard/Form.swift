@@ -21,6 +21,8 @@ struct Form: Sendable {
         }
     }
 
+    var names: [String] { fields.keys.sorted() }
+
     /// Empty for a field that was not sent.
     subscript(name: String) -> String { fields[name] ?? "" }
 }

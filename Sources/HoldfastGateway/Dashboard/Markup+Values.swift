@@ -11,14 +11,18 @@ extension Markup {
         return "\(String(text.unicodeScalars[..<end]))… \(rest)"
     }
 
-    /// The members of an object, or any other value.
-    static func values(_ value: JSONValue) -> Markup {
-        guard let members = value.object else { return "<pre>\(cut(value.pretty))</pre>" }
-        return """
-            <dl class="values">\(Markup(members.sorted { $0.key < $1.key }) { name, value in
-                "<dt>\(cut(name, to: 100))</dt><dd>\(cut(value.plain, to: 600))</dd>"
-            })</dl>
-            """
+    /// The labels of a run. Each leads to the runs that have it.
+    static func labels(_ labels: [String: String]) -> Markup {
+        Markup(labels.sorted { $0.key < $1.key }) { name, value in
+            "<a class=\"tag\" href=\"/runs?q=\("\(name)=\(value)".inPath)\">\(name)=\(value)</a> "
+        }
+    }
+
+    /// `2026-01-31 09:30 UTC`. Unlike an age it never changes, so nothing beside it moves.
+    static func date(_ time: WallTime) -> Markup {
+        let exact: String = time.exact
+        let shown: String = "\(exact.prefix(10)) \(exact.dropFirst(11).prefix(5)) UTC"
+        return "<time datetime=\"\(exact)\" title=\"\(exact)\">\(shown)</time>"
     }
 
     /// A text that is written in an interpolation would be escaped; here it is markup.
@@ -45,6 +49,10 @@ extension Markup {
         "<td class=\"number\(value == 0 ? " none" : "")\" data-name=\"\(name)\">\(value.grouped)</td>"
     }
 
+    static func cell(_ name: String, cost: Double) -> Markup {
+        "<td class=\"number\(cost == 0 ? " none" : "")\" data-name=\"\(name)\">\(cost == 0 ? "" : cost.money)</td>"
+    }
+
     enum Column: Sendable {
         case text(String)
         case number(String)
@@ -61,6 +69,18 @@ extension Markup {
             }
         }
         return "<table class=\"table\"><thead><tr>\(names)</tr></thead><tbody>\(rows)</tbody></table>"
+    }
+
+    /// Links to the pages of a list before and after this one.
+    /// - Parameter address: The link without the page's number, which comes last.
+    static func pages(_ address: String, _ number: Int, hasNext: Bool) -> Markup {
+        guard number > 1 || hasNext else { return "" }
+        return """
+            <nav class="pages" aria-label="Pages of this list">
+            <span>\(.when(number > 1, "<a href=\"\(address)\(number - 1)\">Back</a>"))</span>
+            \(.when(hasNext, "<a href=\"\(address)\(number + 1)\">More</a>"))
+            </nav>
+            """
     }
 
     /// Stands in the place of a list without elements.
@@ -103,6 +123,11 @@ extension Duration {
         if seconds < 172_800 { return "\(Int(seconds / 3600)) h" }
         return "\(Int(min(seconds / 86_400, 1e9))) days"
     }
+}
+
+extension Double {
+    /// `12.30`, and `0.0042` for less than one, because a single run often costs less than a cent.
+    var money: String { String(format: self > 0 && self < 1 ? "%.4f" : "%.2f", self) }
 }
 
 extension Int {

@@ -33,7 +33,9 @@ struct Markup: Sendable, ExpressibleByStringInterpolation {
     /// JSON that a form sends back. Invisible characters are written as JSON's escapes, so that they return unchanged.
     static func editable(json: String) -> Markup {
         let parts = json.unicodeScalars.map { scalar in
-            guard scalar != "\n", isInvisible(scalar) else { return String(scalar) }
+            guard scalar != "\n", isInvisible(scalar) || scalar.properties.isDefaultIgnorableCodePoint else {
+                return String(scalar)
+            }
             return scalar.utf16.map { "\\u" + String(0x10000 + Int($0), radix: 16).dropFirst() }.joined()
         }
         return "\(parts.joined())"

@@ -3,6 +3,7 @@ struct Page: Sendable {
     enum Tab: String, Sendable, CaseIterable {
         case questions = "/"
         case runs = "/runs"
+        case costs = "/costs"
         case jobs = "/jobs"
         case locks = "/locks"
 
@@ -10,14 +11,12 @@ struct Page: Sendable {
             switch self {
             case .questions: "Needs you"
             case .runs: "Runs"
+            case .costs: "Costs"
             case .jobs: "Jobs"
             case .locks: "Locks"
             }
         }
     }
-
-    /// The number of open questions up to which the head of every page counts them.
-    static let mostCounted = 10
 
     /// Nil for pages that say why something is not done.
     var tab: Tab?
@@ -27,8 +26,8 @@ struct Page: Sendable {
     var refresh = 0
     /// The open questions, which the dashboard counts for every page.
     var questions = 0
-    /// Whether a person has signed in, and can sign out.
-    var hasSession = false
+    /// Who reads the page.
+    var caller: Caller = .anyone
     var content: Markup
 
     init(_ tab: Tab?, _ tone: Tone, _ headline: String, refresh: Int = 0, _ content: Markup) {
@@ -55,9 +54,10 @@ struct Page: Sendable {
         <a class="skip" href="#main">Skip to the content</a>
         <header class="top">
         <a class="brand" href="/">Holdfast</a>
-        <nav aria-label="Pages">\(Markup(tab == nil ? [] : Tab.allCases, link))</nav>
+        <nav aria-label="Pages">\(Markup(tabs, link))</nav>
         <button id="live" type="button" aria-pressed="true" title="This page updates itself" hidden>Live</button>
-        \(hasSession ? Self.signOut : "")
+        \(.when(!caller.tokens.isEmpty, "<span class=\"who\">\(caller.name)</span>"))
+        \(.when(caller.hasSecret, Self.signOut))
         </header>
         <main id="main" tabindex="-1">
         <h1 class="\(tone.rawValue)">\(headline)</h1>
@@ -69,12 +69,15 @@ struct Page: Sendable {
         """
     }
 
-    private var count: String { questions < Self.mostCounted ? "\(questions)" : "\(Self.mostCounted - 1)+" }
+    private var count: String { questions < 100 ? "\(questions)" : "99+" }
+
+    /// The other pages are about everything, and so closed to a token with limits.
+    private var tabs: [Tab] { tab == nil ? [] : caller.limits.isEmpty ? Tab.allCases : [.questions, .runs] }
 
     private func link(_ other: Tab) -> Markup {
         let current: Markup = other == tab ? " aria-current=\"page\"" : ""
-        let badge: Markup =
-            other == .questions && questions > 0 ? " <span class=\"count\">\(count)</span>" : ""
+        // It keeps its room while it is empty, so that the links after it do not move.
+        let badge: Markup = .when(other == .questions, " <span class=\"count\">\(questions > 0 ? count : "")</span>")
         return "<a href=\"\(other.rawValue)\"\(current)>\(other.name)\(badge)</a>"
     }
 

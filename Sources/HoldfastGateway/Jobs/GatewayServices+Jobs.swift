@@ -1,6 +1,7 @@
 import HTTPTypes
 import HoldfastAgents
 import HoldfastJobs
+import HoldfastMCP
 import HoldfastRuntime
 import Hummingbird
 
@@ -9,53 +10,52 @@ extension GatewayServices {
     var jobEndpoints: [Endpoint] {
         [
             Endpoint(
-                .post, "/v1/jobs", .run, group: "jobs",
+                .post, "/v1/jobs", .run, group: "jobs", name: "enqueue_job",
                 "Enqueues a job. A repeat with the same Idempotency-Key finds the first one while its record is kept.",
                 parameters: [.idempotencyKey], body: .json(Self.newJob),
                 answers: [
                     .json(Self.enqueuedSchema, "The job was enqueued.", status: .created),
                     .json(Self.enqueuedSchema, "The same request had enqueued the job before."),
-                ], handle: enqueue),
+                ], handle: enqueue
+            ).applyingLimits,
             Endpoint(
-                .get, "/v1/jobs/{job}", .read, group: "jobs",
+                .get, "/v1/jobs/{job}", .read, group: "jobs", name: "get_job",
                 "Shows a job. With `wait` it answers when the job has ended, or when that time has passed.",
                 parameters: [.wait], answers: [.json(JobDetails.schema, "The job."), .notModified], handle: showJob),
             Endpoint(
-                .post, "/v1/jobs/{job}/cancel", .operate, group: "jobs", "Cancels a job that waits.",
+                .post, "/v1/jobs/{job}/cancel", .operate, group: "jobs", name: "cancel_job",
+                "Cancels a job that waits.",
                 answers: [.init(status: .noContent, description: "The job is canceled.")]
             ) { call in
                 try await jobs.cancel(JobID(existing: call["job"]))
                 return Response(status: .noContent)
             },
             Endpoint(
-                .post, "/v1/jobs/{job}/stop", .operate, group: "jobs", "Stops a job that runs.",
+                .post, "/v1/jobs/{job}/stop", .operate, group: "jobs", name: "stop_job", "Stops a job that runs.",
                 answers: [.init(status: .noContent, description: "The worker has been told to stop it.")]
             ) { call in
                 try await jobs.stop(JobID(existing: call["job"]))
                 return Response(status: .noContent)
             },
             Endpoint(
-                .post, "/v1/jobs/{job}/requeue", .operate, group: "jobs", "Enqueues a failed job again.",
+                .post, "/v1/jobs/{job}/requeue", .operate, group: "jobs", name: "requeue_job",
+                "Enqueues a failed job again.",
                 answers: [.init(status: .noContent, description: "The job waits in its queue.")]
             ) { call in
                 try await jobs.requeue(JobID(existing: call["job"]))
                 return Response(status: .noContent)
             },
             Endpoint(
-                .get, "/v1/queues", .read, group: "jobs", "Lists the queues.",
+                .get, "/v1/queues", .read, group: "jobs", name: "list_queues", "Lists the queues.",
                 answers: [
                     .json(
-                        [
-                            "type": "object", "required": ["queues"],
-                            "properties": [
-                                "queues": ["type": "array", "items": JobsOverview.QueueInfo.schema]
-                            ],
-                        ], "The queues, by name.")
+                        .list("QueueList", "queues", of: JobsOverview.QueueInfo.schema), "The queues, by name.")
                 ]
-            ) { _ in
-                let overview = try await JobsOverview.read(store, keys: keys)
-                return Response(json: ["queues": .array(overview.queues.map(\.json))])
-            },
+            ) { call in
+                let queues: [JobsOverview.QueueInfo] = try await JobsOverview.read(store, keys: keys).queues
+                    .filter { call.caller.limits.allows(.queue, $0.name) }
+                return Response(json: ["queues": .array(queues.map(\.json))])
+            }.applyingLimits,
         ]
     }
 
@@ -76,7 +76,7 @@ extension GatewayServices {
         ])
 
     private static let enqueuedSchema: JSONValue = [
-        "type": "object", "required": ["id"], "properties": ["id": ["type": "string"]],
+        "title": "EnqueuedJob", "type": "object", "required": ["id"], "properties": ["id": ["type": "string"]],
     ]
 
     @Sendable private func enqueue(_ call: Call) async throws -> Response {
@@ -93,6 +93,13 @@ extension GatewayServices {
             options.webhooks = [Webhook(url, on: .finished), Webhook(url, on: .failed)]
         }
         let queue = try Queue(body["queue"]?.string ?? "default", client: store, keys: keys)
+        try await check(job: body["id"]?.string, body["function"]?.string ?? "", in: queue.name.text, call.caller)
+        if let objection = try await jobGuard.objection(
+            function: body["function"]?.string ?? "", queue: queue.name.text, id: body["id"]?.string, store: store,
+            keys: keys)
+        {
+            throw Refusal(.forbidden, "internal", objection)
+        }
         let job = NewJob(payload, options: options)
         // An id that the client chose may be used again after the job has ended, as everywhere.
         guard body["id"] == nil, let id = options.id else {
@@ -103,6 +110,18 @@ extension GatewayServices {
             throw Refusal(.unprocessableContent, "keyReused", "the idempotency key was used for another job")
         }
         return enqueued(id, isNew: false)
+    }
+
+    /// Applies a token's limits to a job that it enqueues or asks for.
+    /// - Parameter id: Ids are shared by all queues, so it may be that of a job beyond the limits.
+    func check(job id: String?, _ function: String?, in queue: String, _ caller: Caller) async throws {
+        if caller.limits.isEmpty { return }
+        try caller.check(.queue, queue)
+        if let function { try caller.check(.function, function) }
+        guard let id, let known = try await Queue(queue, client: store, keys: keys).fetch(JobID(existing: id)) else {
+            return
+        }
+        try caller.check(.queue, known.queue.text)
     }
 
     private func enqueued(_ id: JobID, isNew: Bool) -> Response {

@@ -15,7 +15,7 @@ extension JobDetails {
     }
 
     static let schema: JSONValue = [
-        "type": "object", "required": ["id", "queue", "status", "call", "executions"],
+        "title": "Job", "type": "object", "required": ["id", "queue", "status", "call", "executions"],
         "properties": [
             "id": ["type": "string"], "queue": ["type": "string"],
             "status": ["type": "string", "enum": .array(JobStatus.allCases.map { .string($0.rawValue) })],
@@ -45,7 +45,7 @@ extension JobsOverview.QueueInfo {
     }
 
     static let schema: JSONValue = [
-        "type": "object",
+        "title": "Queue", "type": "object",
         "required": ["name", "queued", "started", "finished", "failed", "deferred", "scheduled", "paused"],
         "properties": [
             "name": ["type": "string"], "queued": ["type": "integer"], "started": ["type": "integer"],

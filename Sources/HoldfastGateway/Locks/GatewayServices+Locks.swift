@@ -9,7 +9,7 @@ extension GatewayServices {
     var lockEndpoints: [Endpoint] {
         [
             Endpoint(
-                .post, "/v1/locks/{name}", .run, group: "locks",
+                .post, "/v1/locks/{name}", .run, group: "locks", name: "acquire_lock",
                 "Acquires a lock. With `waitSeconds` it waits for a lock that another client holds.",
                 body: .json(
                     BodySchema(properties: [
@@ -17,20 +17,20 @@ extension GatewayServices {
                         .optional("waitSeconds", .number(0...60, description: "How long to wait.", default: 0)),
                     ])), answers: [.json(Self.heldSchema, "The lock is held.", status: .created)], handle: acquire),
             Endpoint(
-                .put, "/v1/locks/{name}", .run, group: "locks", "Renews a lock.", parameters: [Self.handle],
+                .put, "/v1/locks/{name}", .run, group: "locks", name: "renew_lock", "Renews a lock.",
+                parameters: [Self.handle],
                 body: .json(BodySchema(properties: [Self.ttl])),
                 answers: [.json(Self.heldSchema, "The lock is held for another TTL.")], handle: renew),
             Endpoint(
-                .delete, "/v1/locks/{name}", .run, group: "locks", "Releases a lock.", parameters: [Self.handle],
+                .delete, "/v1/locks/{name}", .run, group: "locks", name: "release_lock", "Releases a lock.",
+                parameters: [Self.handle],
                 answers: [.init(status: .noContent, description: "The lock is free.")], handle: release),
             Endpoint(
-                .get, "/v1/locks/{name}", .read, group: "locks", "Shows who holds a lock.",
+                .get, "/v1/locks/{name}", .read, group: "locks", name: "get_lock", "Shows who holds a lock.",
                 answers: [
                     .json(
-                        [
-                            "type": "object", "required": ["holders"],
-                            "properties": ["holders": ["type": "array", "items": Self.holderSchema]],
-                        ], "The holders: none, one, or several readers.")
+                        .list("HolderList", "holders", of: Self.holderSchema),
+                        "The holders: none, one, or several readers.")
                 ]
             ) { call in
                 let held = try await lockCluster.cluster.holders(of: LockName(call["name"]))
@@ -46,7 +46,7 @@ extension GatewayServices {
         isRequired: true)
 
     private static let heldSchema: JSONValue = [
-        "type": "object", "required": ["token", "handle", "validSeconds"],
+        "title": "HeldLock", "type": "object", "required": ["token", "handle", "validSeconds"],
         "properties": [
             "token": ["type": "integer", "description": "Send it as Fencing-Token with every write."],
             "handle": ["type": "string", "description": "Keep it to renew and release the lock."],
@@ -55,7 +55,7 @@ extension GatewayServices {
     ]
 
     private static let holderSchema: JSONValue = [
-        "type": "object", "required": ["mode"],
+        "title": "Holder", "type": "object", "required": ["mode"],
         "properties": [
             "label": ["type": "string", "description": "The client's machine and process."],
             "mode": ["type": "string"], "token": ["type": "integer"], "remainingSeconds": ["type": "number"],

@@ -4,20 +4,23 @@ import HoldfastAgents
 /// Describes endpoints as an OpenAPI 3.1 document (https://spec.openapis.org/oas/v3.1.1.html).
 enum OpenAPIDocument {
     /// - Parameter needsToken: Whether clients must have a token.
-    static func json(_ endpoints: [Endpoint], needsToken: Bool) -> JSONValue {
+    static func json(_ endpoints: [Endpoint], needsToken: Bool, under base: BasePath) -> JSONValue {
         var paths: [String: [String: JSONValue]] = [:]
         for endpoint in endpoints where endpoint.group != nil {
             paths[endpoint.path, default: [:]][endpoint.method.rawValue.lowercased()] = operation(endpoint, needsToken)
         }
+        var schemas: [String: JSONValue] = ["Problem": Refusal.schema]
+        let described: JSONValue = JSONValue.object(paths.mapValues { .object($0) }).referring(to: &schemas)
         return [
             "openapi": "3.1.0",
             "info": [
                 "title": "Holdfast", "version": "1",
-                "description": "Runs of agents, approvals, jobs, locks and fenced values.",
+                "description": "Runs of agents, approvals, jobs, locks, fenced values, documents and memory.",
             ],
-            "paths": .object(paths.mapValues { .object($0) }),
+            "servers": [["url": .string(base.text.isEmpty ? "/" : base.text)]],
+            "paths": described,
             "components": [
-                "schemas": ["Problem": Refusal.schema],
+                "schemas": .object(schemas),
                 "securitySchemes": ["token": ["type": "http", "scheme": "bearer"]],
             ],
         ]
@@ -48,12 +51,14 @@ enum OpenAPIDocument {
             responses[String(answer.status.code)] = .object(members)
         }
         var operation: [String: JSONValue] = [
-            "summary": .string(endpoint.summary), "tags": .array([.string(endpoint.group ?? "")]),
+            "operationId": .string(endpoint.name ?? ""), "summary": .string(endpoint.summary),
+            "tags": .array([.string(endpoint.group ?? "")]),
             "parameters": .array(parts), "responses": .object(responses),
         ]
         if let scope = endpoint.scope, needsToken {
             operation["security"] = [["token": []]]
-            operation["description"] = .string("Needs the scope `\(scope.rawValue)`.")
+            operation["description"] = .string(
+                "Needs the scope `\(scope.rawValue)`" + (endpoint.showsOwnRuns ? ", or `run` for own runs." : "."))
         }
         switch endpoint.body {
         case .none: break
@@ -61,9 +66,10 @@ enum OpenAPIDocument {
             operation["requestBody"] = [
                 "required": .bool(!schema.isOptional), "content": ["application/json": ["schema": schema.json]],
             ]
-        case .bytes:
+        case .bytes, .document:
             operation["requestBody"] = [
-                "required": false, "content": ["application/octet-stream": ["schema": ["type": "string"]]],
+                "required": false,
+                "content": ["application/octet-stream": ["schema": ["type": "string", "format": "binary"]]],
             ]
         }
         return .object(operation)

@@ -55,6 +55,7 @@ struct BodySchema: Sendable {
         for member in free {
             var schema: [String: JSONValue] = ["description": .string(member.description)]
             if member.kind != .any { schema["type"] = .array([.string(member.kind.rawValue), "null"]) }
+            if member.kind == .array { schema["items"] = [:] }
             described[member.name] = .object(schema)
         }
         members["properties"] = .object(described)

@@ -23,6 +23,8 @@ extension Call {
         switch endpoint.body {
         case .none: break
         case .bytes: bytes = try await Self.collect(&request, upTo: limits.bodyBytes)
+        case .document:
+            bytes = try await Self.collect(&request, upTo: limits.documentBytes)
         case .json(let schema):
             let sent = try await Self.collect(&request, upTo: limits.bodyBytes)
             json = try Self.json(sent, request, schema)
@@ -63,7 +65,8 @@ extension Call {
                 if let header = parameter.header { request.headers[header] } else {
                     sent.removeValue(forKey: parameter.name)
                 }
-            guard let text else {
+            // The form of a page also sends the fields that were left empty.
+            guard let text, !text.isEmpty || endpoint.group != nil else {
                 if parameter.isRequired {
                     throw Refusal(.badRequest, "invalid", "\(parameter.name) is required and missing")
                 }

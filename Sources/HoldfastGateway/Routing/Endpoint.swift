@@ -11,6 +11,8 @@ struct Endpoint: Sendable {
         case none
         case json(BodySchema)
         case bytes
+        /// Bytes up to ``GatewayLimits/documentBytes``.
+        case document
     }
 
     /// A value in the query or in the header.
@@ -48,22 +50,30 @@ struct Endpoint: Sendable {
     var scope: AccessScope?
     /// The part of the documentation that it belongs to. Nil for pages, which are not in the OpenAPI document.
     var group: String?
+    /// What generated clients call it. Nil for routes that are not in the OpenAPI document.
+    var name: String?
     var summary: String
     var parameters: [Parameter] = []
     var body = Body.none
     var answers: [Answer]
     let handle: Handler
+    /// Whether the handler keeps to the limits of a token. See ``GatewayServices/checkReach(of:_:_:)``.
+    private(set) var appliesLimits: Bool = false
+    /// Whether a token with the scope `run` may use it for the runs that it has started.
+    private(set) var showsOwnRuns: Bool = false
     /// For a route that opens a WebSocket: checks the request, and returns what to do with the socket.
     var visit: (@Sendable (Call) async throws -> WebChannel.Visit)?
 
     init(
-        _ method: HTTPRequest.Method, _ path: String, _ scope: AccessScope?, group: String?, _ summary: String,
+        _ method: HTTPRequest.Method, _ path: String, _ scope: AccessScope?, group: String?, name: String? = nil,
+        _ summary: String,
         parameters: [Parameter] = [], body: Body = .none, answers: [Answer], handle: @escaping Handler
     ) {
         self.method = method
         self.path = path
         self.scope = scope
         self.group = group
+        self.name = name
         self.summary = summary
         self.parameters = parameters
         self.body = body
@@ -71,10 +81,22 @@ struct Endpoint: Sendable {
         self.handle = handle
     }
 
+    var applyingLimits: Endpoint {
+        var endpoint: Endpoint = self
+        endpoint.appliesLimits = true
+        return endpoint
+    }
+
+    var showingOwnRuns: Endpoint {
+        var endpoint: Endpoint = self
+        endpoint.showsOwnRuns = true
+        return endpoint
+    }
+
     /// Whether a browser may send such a request from any page, because it changes nothing.
     var isSafe: Bool { method == .get || method == .head }
 
     /// Whether the event loop can handle it. Pages and documents take longer to compute, and would hold up the loop's
     /// other connections.
-    var isQuick: Bool { group != nil && group != "server" }
+    var isQuick: Bool { ![nil, "server", "documents", "memory"].contains(group) }
 }

@@ -11,5 +11,8 @@ extension HTTPField.Name {
     static let lastEventID = HTTPField.Name("Last-Event-ID")!
     static let mcpMethod = HTTPField.Name("Mcp-Method")!
     static let mcpSession = HTTPField.Name("Mcp-Session-Id")!
+    static let proxyToken: HTTPField.Name = HTTPField.Name("Holdfast-Proxy-Token")!
+    static let forwardedUser: HTTPField.Name = HTTPField.Name("X-Forwarded-User")!
+    static let proxyBuffering: HTTPField.Name = HTTPField.Name("X-Accel-Buffering")!
     static let referrerPolicy = HTTPField.Name("Referrer-Policy")!
 }

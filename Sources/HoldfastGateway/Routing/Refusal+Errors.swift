@@ -1,5 +1,6 @@
 import HTTPTypes
 import HoldfastAgents
+import HoldfastDocuments
 import HoldfastJobs
 import HoldfastLocks
 import HoldfastRedis
@@ -16,6 +17,7 @@ extension Refusal {
         case let error as LockError: self.init(error)
         case let error as ResourceError: self.init(error)
         case let error as RedisError: self.init(error)
+        case let error as DocumentError: self.init(error, logger)
         case is CancellationError:
             self.init(.serviceUnavailable, "closing", "this gateway is closing: ask again", retryAfter: .seconds(1))
         default:
@@ -76,6 +78,19 @@ extension Refusal {
         case .refused(let text): self.init(.forbidden, "refused", text)
         case .unavailable(let cause):
             self.init(.serviceUnavailable, "unavailable", cause.message, retryAfter: .seconds(1))
+        }
+    }
+
+    private init(_ error: DocumentError, _ logger: Logger) {
+        switch error.code {
+        case .invalid: self.init(.badRequest, "invalid", error.message)
+        case .notFound: self.init(.notFound, "not-found", error.message)
+        case .unreadable, .missingProgram: self.init(.unprocessableContent, "unreadable", error.message)
+        case .superseded, .changed: self.init(.conflict, "changed", error.message)
+        default:
+            // It names paths and servers, which are not for clients.
+            logger.error("The library failed: \(error)")
+            self.init(.serviceUnavailable, "library", "the library failed: see the gateway's log")
         }
     }
 

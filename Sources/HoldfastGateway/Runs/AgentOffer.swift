@@ -12,6 +12,8 @@ public struct OfferedAgent: Sendable, Hashable {
     public var threadPolicy: AgentRuns.ThreadPolicy
     /// Why its runs would not begin now, and what to do. Nil if nothing is known to be in the way.
     public var obstacle: String?
+    /// The functions of jobs that its tools call only after an approval. Clients cannot enqueue them.
+    public var guardedFunctions: Set<String> = []
 
     public init(
         name: String, summary: String = "", settings: JSONValue = .null,
@@ -44,12 +46,13 @@ extension GatewayServices {
     /// Clients choose only the name. Settings can name a program, the environment variable with a key, and the server
     /// that gets it, so they come from the gateway's own files.
     func request(
-        _ name: String, _ input: String, thread: String? = nil
+        _ name: String, _ input: String, thread: String? = nil, for caller: Caller
     ) async throws(Refusal) -> (request: RunRequest, policy: AgentRuns.ThreadPolicy) {
-        var request = RunRequest(agent: name, input: input, thread: thread)
+        try caller.check(.agent, name)
+        var request = RunRequest(agent: name, input: input, thread: thread.map(caller.thread))
         guard let offer = await agents() else { return (request, .reject) }
         guard let agent = offer.agents.first(where: { $0.name == name }) else {
-            let names = offer.agents.map(\.name).joined(separator: ", ")
+            let names = offer.agents.map(\.name).filter { caller.limits.allows(.agent, $0) }.joined(separator: ", ")
             throw Refusal(
                 .unprocessableContent, "agent", "there is no agent \(name.prefix(200)) here; there are \(names)")
         }
@@ -63,12 +66,12 @@ extension GatewayServices {
     var agentEndpoints: [Endpoint] {
         [
             Endpoint(
-                .get, "/v1/agents", .read, group: "runs",
+                .get, "/v1/agents", .read, group: "runs", name: "list_agents",
                 "Lists the agents that clients can start. Empty for a gateway that starts runs of every name.",
                 answers: [
                     .json(
                         [
-                            "type": "object", "required": ["agents"],
+                            "title": "AgentList", "type": "object", "required": ["agents"],
                             "properties": [
                                 "agents": ["type": "array", "items": OfferedAgent.schema],
                                 "problem": [
@@ -78,13 +81,15 @@ extension GatewayServices {
                             ],
                         ], "The agents, by name.")
                 ]
-            ) { _ in
+            ) { call in
                 let offer = await agents() ?? AgentOffer(agents: [])
+                let limits: TokenLimits = call.caller.limits
                 return Response(
                     json: .members([
-                        "agents": .array(offer.agents.map(\.json)), "problem": JSONValue(offer.problem),
+                        "agents": .array(offer.agents.filter { limits.allows(.agent, $0.name) }.map(\.json)),
+                        "problem": JSONValue(limits.isEmpty ? offer.problem : String?.none),
                     ]))
-            }
+            }.applyingLimits
         ]
     }
 }
@@ -95,7 +100,7 @@ extension OfferedAgent {
     }
 
     fileprivate static let schema: JSONValue = [
-        "type": "object", "required": ["name", "summary"],
+        "title": "Agent", "type": "object", "required": ["name", "summary"],
         "properties": [
             "name": ["type": "string"], "summary": ["type": "string"],
             "obstacle": ["type": "string", "description": "Why a run cannot begin now, and what to do."],

@@ -1,6 +1,6 @@
 import HTTPTypes
 import HoldfastAgents
-import HoldfastJobs
+import HoldfastRuntime
 import Hummingbird
 
 /// The routes for people who answer the questions of runs.
@@ -8,24 +8,28 @@ extension GatewayServices {
     var approvalEndpoints: [Endpoint] {
         [
             Endpoint(
-                .get, "/v1/approvals", .read, group: "approvals", "Lists the open questions, the oldest first.",
-                parameters: [
-                    .init(name: "run", schema: .string(length: 1...200)),
-                    .init(name: "limit", schema: .integer(1...1000, default: 100)),
-                ],
+                .get, "/v1/approvals", .read, group: "approvals", name: "list_approvals",
+                "Lists the open questions, the oldest first.",
+                parameters: Self.approvalParameters + [.init(name: "limit", schema: .integer(1...1000, default: 100))],
                 answers: [
                     .json(
-                        [
-                            "type": "object", "required": ["approvals"],
-                            "properties": ["approvals": ["type": "array", "items": RunApproval.schema]],
-                        ], "The questions.")
+                        .list(
+                            "ApprovalList", "approvals", of: OpenApproval.schema,
+                            others: [
+                                "count": ["type": "integer", "description": "The matches on all pages."],
+                                "next": ["type": "string", "description": "Missing on the last page."],
+                            ]), "The questions.")
                 ]
             ) { call in
-                let open = try await runs.approvals(of: call.text("run"), limit: call.integer("limit") ?? 100)
-                return Response(json: ["approvals": .array(open.map(\.json))])
-            },
+                let page: ApprovalPage = try await approvals(call, limit: call.integer("limit") ?? 100)
+                return Response(
+                    json: .members([
+                        "approvals": .array(page.open.map { $0.json(isBrief: call.isBrief) }),
+                        "count": JSONValue(page.count), "next": JSONValue(page.next),
+                    ]))
+            }.applyingLimits.showingOwnRuns,
             Endpoint(
-                .post, "/v1/approvals/{approval}", .approve, group: "approvals",
+                .post, "/v1/approvals/{approval}", .approve, group: "approvals", name: "answer_approval",
                 "Answers a question. Only the first answer counts; the same answer again is no error.",
                 body: .json(
                     BodySchema(
@@ -41,14 +45,35 @@ extension GatewayServices {
                         free: [
                             .init(name: "arguments", kind: .object, description: "What to call the tool with instead."),
                             .init(name: "result", kind: .any, description: "The result of the settled call."),
-                        ])), answers: [.init(status: .noContent, description: "The run continues with this answer.")]
+                        ])),
+                answers: [
+                    .init(status: .noContent, description: "The run continues with this answer."),
+                    .init(
+                        status: .accepted, description: "The answer is recorded, and another person must give it too."),
+                ]
             ) { call in
-                try await decide(
+                let isDecided: Bool = try await decide(
                     call["approval"], asked: call.body["asked"]?.string,
                     RunDecision(verdict(call.body), by: call.caller.name))
-                return Response(status: .noContent)
+                return Response(status: isDecided ? .noContent : .accepted)
             },
         ]
+    }
+
+    static let approvalParameters: [Endpoint.Parameter] =
+        RunFilter.parameters.filter { ["q", "agent", "thread", "startedBy", "label"].contains($0.name) } + [
+            .init(name: "run", schema: .string(length: 1...200)), .init(name: "tool", schema: .string(length: 1...200)),
+            .init(name: "after", schema: .string(description: "`next` of the previous page.")),
+        ]
+
+    /// The open questions that the parameters of a request select, as far as the caller may see them.
+    func approvals(_ call: Call, limit: Int) async throws -> ApprovalPage {
+        guard let filter = try await narrowed(try RunFilter(reading: call.text), for: call.caller) else {
+            return .empty
+        }
+        return try await runs.approvals(
+            matching: filter, of: call.text("run"), tool: call.text("tool"), after: call.text("after"),
+            limit: limit)
     }
 
     static let asked = JSONSchema.Property.optional(
@@ -58,12 +83,16 @@ extension GatewayServices {
             description: "`asked` of the question. The answer then does not count for a later one about this call."))
 
     /// - Parameter time: When the question was asked, as clients get it. Nil answers the newest one about the call.
-    func decide(_ approval: String, asked time: String?, _ decision: RunDecision) async throws {
-        guard let time else { return try await runs.decide(approval, decision) }
-        guard let time = RQTime.parse(time) else {
+    /// - Returns: false if another person must give the same answer.
+    func decide(_ approval: String, asked time: String?, _ decision: RunDecision) async throws -> Bool {
+        try await runs.answer(approval, asked: try time.map(Self.time), decision) == 0
+    }
+
+    static func time(asked text: String) throws(Refusal) -> WallTime {
+        guard let time = WallTime(rfc3339: text) else {
             throw Refusal(.unprocessableContent, "invalid", "asked: must be the time that came with the question")
         }
-        try await runs.decide(approval, asked: time, decision)
+        return time
     }
 
     private func verdict(_ body: JSONValue) -> RunDecision.Verdict {

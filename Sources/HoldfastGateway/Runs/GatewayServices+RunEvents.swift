@@ -10,32 +10,34 @@ extension GatewayServices {
     var runEventEndpoints: [Endpoint] {
         [
             Endpoint(
-                .get, "/v1/runs/{run}/journal", .read, group: "runs",
+                .get, "/v1/runs/{run}/journal", .read, group: "runs", name: "read_journal",
                 "Reads the entries of a run's journal after a number. With `wait` it answers when there is one.",
-                parameters: [.after, .init(name: "limit", schema: .integer(1...500, default: 100)), .wait],
+                parameters: [.after, .init(name: "limit", schema: .integer(1...500, default: 100)), .wait, .view],
                 answers: [
                     .json(
                         [
-                            "type": "object", "required": ["entries", "next", "over"],
+                            "title": "JournalPage", "type": "object", "required": ["entries", "next", "over"],
                             "properties": [
                                 "entries": ["type": "array", "items": RunEntry.schema],
                                 "next": ["type": "integer", "description": "`after` of the next request."],
                                 "over": ["type": "boolean", "description": "Whether no more entries will come."],
                             ],
                         ], "The entries, oldest first. Fewer than `limit` if they are long.")
-                ], handle: journal),
+                ], handle: journal
+            ).showingOwnRuns,
             Endpoint(
-                .get, "/v1/runs/{run}/events", .read, group: "runs",
+                .get, "/v1/runs/{run}/events", .read, group: "runs", name: "stream_events",
                 "Sends the entries of a run's journal as server-sent events until the run is over.",
                 parameters: [
-                    .after, .text, .init(name: "Last-Event-ID", schema: .integer(0...Int64.max), isHeader: true),
+                    .after, .text, .view, .init(name: "Last-Event-ID", schema: .integer(0...Int64.max), isHeader: true),
                 ],
                 answers: [
                     .init(
                         status: .ok, description: "Events. The id of each is the number of its entry.",
                         content: ("text/event-stream", ["type": "string"])),
                     .init(status: .noContent, description: "The run is over, and the client has all entries."),
-                ], handle: events),
+                ], handle: events
+            ).showingOwnRuns,
         ]
     }
 
@@ -58,7 +60,7 @@ extension GatewayServices {
         var body = ByteBuffer(string: "{\"entries\":[")
         for (index, entry) in entries.enumerated() {
             if index > 0 { body.writeString(",") }
-            body.writeImmutableBuffer(entry.json)
+            body.writeImmutableBuffer(call.isBrief ? entry.brief.json : entry.json)
         }
         body.writeString("],\"next\":\(next),\"over\":\(isOver)}")
         return Response(status: .ok, headers: [.contentType: "application/json"], body: ResponseBody(byteBuffer: body))
@@ -78,12 +80,11 @@ extension GatewayServices {
         // A browser connects again after the end of a stream, until it gets this answer.
         if try await isOver(run, after: after) { return Response(status: .noContent) }
         let place = try streams.open(for: call)
-        let wantsText = call.flag("text")
         return Response(
-            status: .ok, headers: [.contentType: "text/event-stream"],
+            status: .ok, headers: [.contentType: "text/event-stream", .proxyBuffering: "no"],
             body: ResponseBody { writer in
                 try await place.writing { try await writer.write(ByteBuffer(string: "retry: 1000\n\n")) }
-                try await follow(run, after: after, wantsText: wantsText) { news in
+                try await follow(call, after: after) { news in
                     let bytes = news.events
                     try await place.writing { try await writer.write(bytes) }
                 }
@@ -115,9 +116,9 @@ extension GatewayServices {
 
     /// Passes on entries and pieces of text as they come, until the run is over.
     func follow(
-        _ run: String, after: Int, wantsText: Bool, _ tell: (RunNews) async throws -> Void
+        _ call: Call, after: Int, _ tell: (RunNews) async throws -> Void
     ) async throws {
-        let reader = feed.reader(of: run, wantsText: wantsText)
+        let reader = feed.reader(of: call["run"], wantsText: call.flag("text"))
         var last = after
         while true {
             let text = await reader.next()
@@ -127,7 +128,7 @@ extension GatewayServices {
             while true {
                 let entries = try await reader.entries(after: last)
                 guard let newest = entries.last else { break }
-                try await tell(.entries(entries))
+                try await tell(.entries(call.isBrief ? entries.map(\.brief) : entries))
                 last = newest.number
                 isSilent = false
             }

@@ -1,88 +1,134 @@
 import HTTPTypes
 import HoldfastAgents
-import HoldfastJobs
-import HoldfastRedis
 import Hummingbird
 
-/// The place of a run in the list of all runs, which is sorted by the time of the last change.
-struct RunCursor: Sendable, Hashable, Comparable {
-    /// Unix time in ms.
-    var updated: Int64
-    var run: String
+/// The routes that find runs, and those that change many at once.
+extension GatewayServices {
+    private static let status: JSONSchema = .choice(RunStatus.allCases.map(\.rawValue))
 
-    var text: String { "\(updated).\(run)" }
-
-    init(updated: Int64, run: String) {
-        self.updated = updated
-        self.run = run
+    var runListEndpoints: [Endpoint] {
+        let next: JSONValue = ["type": "string", "description": "Missing on the last page."]
+        return [
+            Endpoint(
+                .get, "/v1/runs", .read, group: "runs", name: "list_runs",
+                "Lists the runs that match all parameters. Those that changed last come first.",
+                parameters: RunFilter.parameters + [
+                    .init(name: "status", schema: Self.status),
+                    .init(name: "limit", schema: .integer(1...200, default: 50)),
+                    .init(name: "before", schema: .string(description: "`next` of the previous page.")),
+                ],
+                answers: [
+                    .json(
+                        .list(
+                            "RunList", "runs", of: ListedRun.schema,
+                            others: [
+                                "next": next,
+                                "count": ["type": "integer", "description": "All matches, if an index tells it."],
+                            ]), "The runs.")
+                ]
+            ) { call in
+                let page: RunPage = try await list(
+                    try Self.filter(call.text), for: call.caller, before: call.text("before"),
+                    limit: call.integer("limit") ?? 50)
+                return Response(
+                    json: .members([
+                        "runs": .array(page.runs.map { $0.json(isBrief: call.isBrief) }), "next": JSONValue(page.next),
+                        "count": JSONValue(page.count),
+                    ]))
+            }.applyingLimits.showingOwnRuns,
+            Endpoint(
+                .get, "/v1/failures", .read, group: "runs", name: "list_failures",
+                "Groups the failed and stopped runs by their reason. Numbers in a reason may differ.",
+                answers: [.json(.list("FailureList", "failures", of: RunFailure.schema), "The largest come first.")]
+            ) { _ in Response(json: ["failures": .array(try await runs.failures().map(\.json))]) },
+            Endpoint(
+                .post, "/v1/run-batches", .operate, group: "runs", name: "change_runs",
+                "Continues, cancels or deletes the runs in `ids`, or up to \(RunBatch.mostRuns) that match `filter`.",
+                body: .json(
+                    BodySchema(properties: [
+                        .required("action", .choice(RunBatch.Action.allCases.map(\.rawValue))),
+                        .optional("ids", .array(of: .string(length: 1...200), count: 0...RunBatch.mostRuns)),
+                        .optional("filter", .object(RunFilter.properties + [.optional("status", Self.status)])),
+                        .optional("before", .string(description: "`next` of the previous answer.")),
+                    ])), answers: [.json(RunBatch.schema, "What was done.")], handle: change
+            ).applyingLimits,
+        ]
     }
 
-    init?(_ text: String) {
-        guard let dot = text.firstIndex(of: "."), let updated = Int64(text[..<dot]), updated >= 0 else { return nil }
-        self.init(updated: updated, run: String(text[text.index(after: dot)...]))
+    private static func filter(_ member: (String) -> String?) throws -> RunFilter {
+        try RunFilter(statuses: member("status").flatMap(RunStatus.init(rawValue:)).map { [$0] } ?? [], reading: member)
     }
 
-    /// As Redis sorts members with equal scores: by their bytes.
-    static func < (left: RunCursor, right: RunCursor) -> Bool {
-        left.updated != right.updated
-            ? left.updated < right.updated : left.run.utf8.lexicographicallyPrecedes(right.run.utf8)
+    func list(_ filter: RunFilter, for caller: Caller, before: String?, limit: Int) async throws -> RunPage {
+        guard let filter = try await narrowed(filter, for: caller) else { return .empty }
+        return try await runs.find(filter, before: before, limit: limit)
+    }
+
+    @Sendable private func change(_ call: Call) async throws -> Response {
+        let action: RunBatch.Action = call.body["action"]?.string.flatMap(RunBatch.Action.init(rawValue:)) ?? .continue
+        switch (call.body["ids"]?.array, call.body["filter"]) {
+        case (let ids?, nil):
+            return Response(json: try await change(action, ids: ids.compactMap(\.string), by: call.caller).json)
+        case (nil, let members?):
+            let filter: RunFilter = try Self.filter { members[$0]?.string }
+            guard filter != RunFilter() else {
+                throw Refusal(.unprocessableContent, "invalid", "body.filter: is empty, and would match all runs")
+            }
+            let before: String? = call.body["before"]?.string
+            return Response(json: try await change(action, matching: filter, before: before, by: call.caller).json)
+        default: throw Refusal(.unprocessableContent, "invalid", "body: needs either ids or filter")
+        }
+    }
+
+    func change(_ action: RunBatch.Action, ids: [String], by caller: Caller) async throws -> RunBatch {
+        for id in ids { try await check(run: id, caller) }
+        return try await runs.apply(action, to: ids, by: caller.name)
+    }
+
+    func change(
+        _ action: RunBatch.Action, matching filter: RunFilter, before: String?, by caller: Caller
+    ) async throws -> RunBatch {
+        // To repair runs takes no right to read them.
+        let reader: Caller = Caller(name: caller.name, scopes: [.read], limits: caller.limits, tokens: caller.tokens)
+        guard let filter = try await narrowed(filter, for: reader) else { return RunBatch() }
+        return try await runs.apply(action, matching: filter, before: before, by: caller.name)
     }
 }
 
-extension GatewayServices {
-    /// How many runs one request looks at. Those of other agents count too.
-    private static let mostSeen = 2000
-
-    @Sendable func list(_ call: Call) async throws -> Response {
-        var cursor: RunCursor?
-        if let text = call.text("before") {
-            cursor = RunCursor(text)
-            if cursor == nil { throw Refusal(.badRequest, "invalid", "before: must be `next` of another page") }
-        }
-        let statuses = call.text("status").flatMap(RunStatus.init(rawValue:)).map { [$0] } ?? RunStatus.allCases
-        let (limit, agent) = (call.integer("limit") ?? 50, call.text("agent"))
-        var found: [JSONValue] = []
-        var seen = 0
-        while found.count < limit, seen < Self.mostSeen {
-            let page = try await runs(statuses, before: cursor, limit: limit)
-            for place in page where found.count < limit {
-                cursor = place
-                seen += 1
-                // The index keeps a run for a while after its record has expired.
-                guard let info = try await runs.info(place.run), agent == nil || info.agent == agent else { continue }
-                found.append(info.json())
-            }
-            if page.count < limit {
-                if found.count < limit { cursor = nil }
-                break
-            }
-        }
-        return Response(json: .members(["runs": .array(found), "next": JSONValue(cursor?.text)]))
+extension RunFailure {
+    fileprivate var json: JSONValue {
+        .members(["key": .string(key), "reason": .string(reason), "count": JSONValue(count), "last": JSONValue(last)])
     }
 
-    /// The next runs in the lists of these statuses, sorted.
-    private func runs(_ statuses: [RunStatus], before cursor: RunCursor?, limit: Int) async throws -> [RunCursor] {
-        var places: [RunCursor] = []
-        for status in statuses {
-            var (count, offset) = (0, 0)
-            while count < limit {
-                let reply = try await store.send(
-                    RedisCommand(
-                        "ZREVRANGEBYSCORE", RedisArgument("\(keys.prefix):hf:runs:\(status.rawValue)"),
-                        cursor.map { RedisArgument($0.updated) } ?? "+inf", "-inf", "WITHSCORES", "LIMIT",
-                        RedisArgument(offset), RedisArgument(limit)
-                    ).idempotent)
-                let fields = (reply.array ?? []).compactMap(\.text)
-                for index in stride(from: 0, to: fields.count - 1, by: 2) {
-                    let place = RunCursor(updated: Int64(Double(fields[index + 1]) ?? 0), run: fields[index])
-                    if let cursor, place >= cursor { continue }
-                    places.append(place)
-                    count += 1
-                }
-                offset += limit
-                if fields.count < 2 * limit { break }
-            }
-        }
-        return Array(places.sorted(by: >).prefix(limit))
+    fileprivate static let schema: JSONValue = [
+        "title": "Failure", "type": "object", "required": ["key", "reason", "count", "last"],
+        "properties": [
+            "key": ["type": "string", "description": "`failure` of a filter."], "reason": ["type": "string"],
+            "count": ["type": "integer"], "last": ["type": "string", "format": "date-time"],
+        ],
+    ]
+}
+
+extension RunBatch {
+    fileprivate var json: JSONValue {
+        .members([
+            "done": .array(done.map { .string($0) }), "next": JSONValue(next),
+            "refused": .array(refused.map { ["id": .string($0.run), "reason": .string($0.reason)] }),
+        ])
     }
+
+    fileprivate static let schema: JSONValue = [
+        "title": "RunBatch", "type": "object", "required": ["done", "refused"],
+        "properties": [
+            "done": ["type": "array", "items": ["type": "string"]],
+            "refused": [
+                "type": "array",
+                "items": [
+                    "title": "RefusedRun", "type": "object", "required": ["id", "reason"],
+                    "properties": ["id": ["type": "string"], "reason": ["type": "string"]],
+                ],
+            ],
+            "next": ["type": "string", "description": "More runs may match: repeat the request with it as `before`."],
+        ],
+    ]
 }

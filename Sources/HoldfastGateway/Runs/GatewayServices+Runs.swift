@@ -2,6 +2,7 @@ import Foundation
 import HTTPTypes
 import HoldfastAgents
 import HoldfastJobs
+import HoldfastMCP
 import HoldfastRedis
 import HoldfastRuntime
 import Hummingbird
@@ -11,57 +12,62 @@ extension GatewayServices {
     var runEndpoints: [Endpoint] {
         [
             Endpoint(
-                .post, "/v1/runs", .run, group: "runs",
+                .post, "/v1/runs", .run, group: "runs", name: "start_run",
                 "Starts a run of an agent. The same request with the same Idempotency-Key or id starts it only once.",
                 parameters: [.idempotencyKey],
                 body: .json(
-                    BodySchema(properties: [
-                        .required(
-                            "agent",
-                            .string(length: 1...200, description: "One of /v1/agents, or a name that workers know.")),
-                        .required("input", .string()),
-                        .optional("id", .string(length: 1...200, description: "Chosen by the gateway if missing.")),
-                        .optional("thread", .string(length: 1...200, description: "The conversation to continue.")),
-                        .optional(
-                            "policy",
-                            .choice(
-                                AgentRuns.ThreadPolicy.allCases.map(\.rawValue),
-                                description: "What happens if the thread has an active run. Default: what the agent "
-                                    + "says, or reject.")),
-                        .optional(
-                            "webhook",
-                            .string(
-                                length: 1...2048,
-                                description: "A URL that is told when the run ends, and when it needs a person.")),
-                    ])),
+                    BodySchema(
+                        properties: [
+                            .required(
+                                "agent",
+                                .string(length: 1...200, description: "One of /v1/agents, or a name that workers know.")
+                            ),
+                            .required("input", .string()),
+                            .optional("id", .string(length: 1...200, description: "Chosen by the gateway if missing.")),
+                            .optional("thread", .string(length: 1...200, description: "The conversation to continue.")),
+                            .optional(
+                                "policy",
+                                .choice(
+                                    AgentRuns.ThreadPolicy.allCases.map(\.rawValue),
+                                    description:
+                                        "What happens if the thread has an active run. Default: what the agent "
+                                        + "says, or reject.")),
+                            .optional(
+                                "webhook",
+                                .string(
+                                    length: 1...2048,
+                                    description: "A URL that is told when the run ends, and when it needs a person.")),
+                        ], free: [.init(name: "labels", kind: .object, description: "Texts by name, to find the run.")])
+                ),
                 answers: [
                     .json(Self.startedSchema, "The run was started.", status: .created),
                     .json(Self.startedSchema, "The same request had started the run before."),
-                ], handle: start),
+                ], handle: start
+            ).applyingLimits,
             Endpoint(
-                .get, "/v1/runs", .read, group: "runs", "Lists runs. Those that changed last come first.",
-                parameters: [
-                    .init(name: "status", schema: .choice(RunStatus.allCases.map(\.rawValue))),
-                    .init(name: "agent", schema: .string(length: 1...200)),
-                    .init(name: "limit", schema: .integer(1...200, default: 50)),
-                    .init(name: "before", schema: .string(description: "`next` of the previous page.")),
-                ],
-                answers: [
-                    .json(
-                        [
-                            "type": "object", "required": ["runs"],
-                            "properties": [
-                                "runs": ["type": "array", "items": RunInfo.schema],
-                                "next": ["type": "string", "description": "Missing on the last page."],
-                            ],
-                        ], "The runs.")
-                ], handle: list),
-            Endpoint(
-                .get, "/v1/runs/{run}", .read, group: "runs",
+                .get, "/v1/runs/{run}", .read, group: "runs", name: "get_run",
                 "Shows a run. With `wait` it answers when the run is over, or when that time has passed.",
-                parameters: [.wait], answers: [.json(RunInfo.schema, "The run."), .notModified], handle: show),
+                parameters: [.wait], answers: [.json(ListedRun.schema, "The run."), .notModified], handle: show
+            ).showingOwnRuns,
             Endpoint(
-                .post, "/v1/runs/{run}/messages", .run, group: "runs", "Sends a message to a run that is not over.",
+                .delete, "/v1/runs/{run}", .operate, group: "runs", name: "delete_run",
+                "Deletes a run that is over, and its journal.",
+                answers: [.init(status: .noContent, description: "The run is gone.")]
+            ) { call in
+                try await runs.delete(call["run"])
+                return Response(status: .noContent)
+            },
+            Endpoint(
+                .post, "/v1/runs/{run}/continue", .run, group: "runs", name: "continue_run",
+                "Continues a run that failed, was cancelled or reached a limit. No ended call is repeated.",
+                answers: [.init(status: .noContent, description: "The run waits for a worker.")]
+            ) { call in
+                try await runs.reopen(call["run"], by: call.caller.name)
+                return Response(status: .noContent)
+            },
+            Endpoint(
+                .post, "/v1/runs/{run}/messages", .run, group: "runs", name: "send_message",
+                "Sends a message to a run that is not over.",
                 body: .json(BodySchema(properties: [.required("text", .string(length: 1...1_000_000))])),
                 answers: [.init(status: .noContent, description: "The model gets it with its next request.")]
             ) { call in
@@ -69,11 +75,14 @@ extension GatewayServices {
                 return Response(status: .noContent)
             },
             Endpoint(
-                .post, "/v1/runs/{run}/cancel", .run, group: "runs", "Asks a run to end.",
+                .post, "/v1/runs/{run}/cancel", .run, group: "runs", name: "cancel_run", "Asks a run to end.",
                 body: .json(BodySchema(properties: [.optional("reason", .string(length: 0...1000, default: ""))])),
                 answers: [
                     .json(
-                        ["type": "object", "required": ["active"], "properties": ["active": ["type": "boolean"]]],
+                        [
+                            "title": "Cancellation", "type": "object", "required": ["active"],
+                            "properties": ["active": ["type": "boolean"]],
+                        ],
                         "`active` is false if the run had already ended.")
                 ]
             ) { call in
@@ -82,7 +91,7 @@ extension GatewayServices {
                 return Response(json: ["active": .bool(isActive)])
             },
             Endpoint(
-                .post, "/v1/runs/{run}/fork", .run, group: "runs",
+                .post, "/v1/runs/{run}/fork", .run, group: "runs", name: "fork_run",
                 "Starts a new run from the first turns of this one. Effects of these turns are not repeated.",
                 parameters: [.idempotencyKey],
                 body: .json(
@@ -99,6 +108,9 @@ extension GatewayServices {
             ) { call in
                 let turns = Int(call.body["turns"]?.integer ?? 0)
                 let fork = try await runs.fork(call["run"], at: turns, saying: call.body["text"]?.string)
+                // A copy is a new run, so the gateway must offer its agent.
+                _ = try await request(fork.request.agent, "", for: call.caller)
+                try await check(runID: call.body["id"]?.string)
                 return started(
                     try await runs.start(fork.request, id: try call.chosenID, by: call.caller.name))
             },
@@ -106,17 +118,37 @@ extension GatewayServices {
     }
 
     private static let startedSchema: JSONValue = [
-        "type": "object", "required": ["id"], "properties": ["id": ["type": "string"]],
+        "title": "StartedRun", "type": "object", "required": ["id"], "properties": ["id": ["type": "string"]],
     ]
 
     @Sendable private func start(_ call: Call) async throws -> Response {
-        let (request, policy) = try await request(
-            call.body["agent"]?.string ?? "", call.body["input"]?.string ?? "", thread: call.body["thread"]?.string)
+        var (request, policy) = try await request(
+            call.body["agent"]?.string ?? "", call.body["input"]?.string ?? "", thread: call.body["thread"]?.string,
+            for: call.caller)
+        for (name, value) in call.body["labels"]?.object ?? [:] {
+            guard let text = value.string ?? value.integer?.description else {
+                throw Refusal(.unprocessableContent, "invalid", "body.labels.\(name.prefix(64)): must be a string")
+            }
+            request.labels[name] = text
+        }
+        try RunLabels.check(request.labels)
+        try await check(runID: call.body["id"]?.string)
         let wanted = call.body["policy"]?.string.flatMap(AgentRuns.ThreadPolicy.init(rawValue:))
         return started(
             try await runs.start(
                 request, id: try call.chosenID, policy: wanted ?? policy, by: call.caller.name,
                 webhook: call.body["webhook"]?.string))
+    }
+
+    /// A run that has taken the id of another run's child, or that of another token's idempotency key, would keep
+    /// that run from starting.
+    func check(runID id: String?) async throws {
+        guard let id else { return }
+        var isReserved: Bool = JobGuard.isDerived(id: id)
+        if !isReserved, let parent = AgentRuns.run(ofCall: id) { isReserved = try await runs.info(parent) != nil }
+        if isReserved {
+            throw Refusal(.forbidden, "internal", "Holdfast gives ids like \(id) to its own runs: choose another id")
+        }
     }
 
     private func started(_ run: AgentRuns.Started) -> Response {
@@ -127,22 +159,24 @@ extension GatewayServices {
 
     @Sendable private func show(_ call: Call) async throws -> Response {
         let run = call["run"]
-        guard var info = try await runs.info(run) else { throw noRun(run) }
-        if let wait = call.wait, !info.status.isOver {
+        guard var found = try await runs.listed([run]).first else { throw noRun(run) }
+        if let wait = call.wait, !found.info.status.isOver {
             let reader = feed.reader(of: run)
             let deadline = runtime.now.advanced(by: min(wait, limits.longestWait))
             repeat {
                 _ = await reader.next(atMost: runtime.now.duration(to: deadline))
                 try Task.checkCancellation()
             } while !reader.isOver(after: .max) && runtime.now < deadline
-            guard let news = try await runs.info(run) else { throw noRun(run) }
-            info = news
+            guard let news = try await runs.listed([run]).first else { throw noRun(run) }
+            found = news
         }
         var end: RunEnd?
-        if info.status.isOver, case .finished(let last)? = try await runs.newest(of: run, limit: 1).last?.event {
+        if found.info.status.isOver, case .finished(let last)? = try await runs.newest(of: run, limit: 1).last?.event {
             end = last
         }
-        return Response(json: info.json(end: end), polledBy: call.request, isFinal: info.status.isOver)
+        return Response(
+            json: found.json(end: end, isBrief: call.isBrief), polledBy: call.request, isFinal: found.info.status.isOver
+        )
     }
 
     func noRun(_ run: String) -> Refusal {

@@ -1,3 +1,4 @@
+import HoldfastAgents
 public import HoldfastJobs
 public import HoldfastLocks
 import HoldfastMCP
@@ -59,6 +60,7 @@ public struct Gateway: Sendable {
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { await watchStreams(services) }
                 group.addTask { await beat(services) }
+                group.addTask { await updateIndex(services) }
                 group.addTask {
                     // The server takes no cancellation: it would log each as an error. It is told to end instead.
                     do { try await services.runtime.shielded { try await server.run() } } catch is CancellationError {}
@@ -86,13 +88,20 @@ public struct Gateway: Sendable {
 
     private func services() -> GatewayServices {
         let (limits, runtime) = (configuration.limits, store.runtime)
+        var jobGuard: JobGuard = configuration.jobs
+        jobGuard.guardedFunctions = { [agents] in
+            await withTaskExecutorPreference(globalConcurrentExecutor) {
+                Set(agents?().agents.flatMap(\.guardedFunctions) ?? [])
+            }
+        }
         return GatewayServices(
             store: store, keys: keys, locks: locks,
             leases: locks.map(DetachedLeases.init), transport: transport, tokens: configuration.tokens, limits: limits,
             streams: OpenStreams(limit: limits.streams, runtime: runtime), feed: RunFeed(store, keys: keys),
             rate: RequestRate(perSecond: limits.requestsPerSecond, burst: limits.burst, runtime: runtime),
-            mcp: MCPWebServer(version: "1", locks: locks, store: store, keys: keys, runtime: runtime),
-            metrics: metrics, offer: agents, logger: logger)
+            mcp: MCPWebServer(version: "1", locks: locks, store: store, keys: keys, jobs: jobGuard, runtime: runtime),
+            metrics: metrics, offer: agents, logger: logger, jobGuard: jobGuard, library: configuration.library,
+            base: BasePath(configuration.basePath))
     }
 
     private func server(
@@ -121,6 +130,14 @@ public struct Gateway: Sendable {
         }
     }
 
+    /// Keeps the index of runs fresh, so that no request has much to catch up on.
+    private func updateIndex(_ services: GatewayServices) async {
+        // A failure shows in the next request that needs the index.
+        repeat {
+            try? await services.runs.updateIndex()
+        } while (try? await services.runtime.sleep(for: .seconds(5))) != nil
+    }
+
     /// Ends streams whose token was revoked, within a second.
     private func watchStreams(_ services: GatewayServices) async {
         var lastFailure: GatewayError?
@@ -133,7 +150,7 @@ public struct Gateway: Sendable {
                 lastFailure = error
             }
             services.streams.sweep(configuration.tokens, slowestRead: configuration.limits.slowestRead)
-            await services.mcp.sweep { name in configuration.tokens?.allow(name, .run) ?? true }
+            await services.mcp.sweep { owner in configuration.tokens?.allow(owner, .run) ?? true }
         }
     }
 }

@@ -1,3 +1,6 @@
+public import HoldfastDocuments
+public import HoldfastMCP
+
 /// Where a gateway listens, who may use it, and its bounds.
 public struct GatewayConfiguration: Sendable {
     /// The address to listen on. Beyond the loopback address the gateway needs ``tokens``.
@@ -9,6 +12,16 @@ public struct GatewayConfiguration: Sendable {
     /// Nil lets everyone in who reaches the address.
     public var tokens: AccessTokens?
     public var limits = GatewayLimits()
+    /// Keeps clients from internal jobs, and from functions that stand behind an approval.
+    public var jobs: JobGuard = JobGuard()
+    /// The documents and the memory that clients can use. Nil serves none.
+    public var library: DocumentLibrary?
+    /// The path under which a proxy offers the gateway, such as `/holdfast`.
+    public var basePath: String = ""
+    /// The sites whose pages may use the routes for programs, such as `https://shop.example`.
+    public var allowedOrigins: [String] = []
+    /// The header field in which a proxy names the person who has signed in. It counts only beside a proxy's token.
+    public var userHeader: String = "X-Forwarded-User"
 
     public init() {}
 
@@ -23,6 +36,8 @@ public struct GatewayConfiguration: Sendable {
 public struct GatewayLimits: Sendable {
     /// Bytes of a request's body.
     public var bodyBytes = 1 << 20
+    /// Bytes of a document that a client adds.
+    public var documentBytes: Int = 32 << 20
     /// Bytes of a request's header fields together.
     public var headerBytes = 32 << 10
     /// Bytes of a page of a run's journal. A page with one entry may be longer.

@@ -1,3 +1,4 @@
+import CoreMetrics
 import HTTPTypes
 import Hummingbird
 import Logging
@@ -19,11 +20,9 @@ struct GatewayResponder: HTTPResponder {
     /// For connections whose event loop has a client of the store.
     private let tables: [ObjectIdentifier: EndpointTable]
     private let hosts: HostRule
-    private let tokens: AccessTokens?
-    private let limits: GatewayLimits
-    private let rate: RequestRate
-    private let streams: OpenStreams
-    private let logger: Logger
+    private let sites: CrossOrigin
+    private let authenticator: Authenticator
+    private let services: GatewayServices
 
     init(_ configuration: GatewayConfiguration, _ services: GatewayServices, _ stores: StoreClients) {
         let pages = services.dashboardEndpoints
@@ -34,20 +33,33 @@ struct GatewayResponder: HTTPResponder {
             return EndpointTable(services.endpoints + pages)
         }
         hosts = HostRule(names: configuration.names)
-        tokens = configuration.tokens
-        limits = configuration.limits
-        rate = services.rate
-        streams = services.streams
-        logger = services.logger
+        sites = CrossOrigin(configuration.allowedOrigins)
+        authenticator = Authenticator(
+            tokens: configuration.tokens, userHeader: HTTPField.Name(configuration.userHeader) ?? .forwardedUser,
+            rate: services.rate)
+        self.services = services
     }
 
     func respond(to request: Request, context: Context) async throws -> Response {
+        let request: Request = services.base.removed(from: request)
+        let site: String? = sites.origin(of: request)
+        var route: String = "none"
         var response: Response
         do {
-            response = try await answer(request, context.channel)
+            if site != nil, request.method == .options {
+                response = CrossOrigin.preflight(request)
+            } else {
+                let (endpoint, path) = try find(request, context.channel)
+                route = "\(endpoint.method.rawValue) \(endpoint.path)"
+                response = try await answer(try await check(request, endpoint, path, context.channel), endpoint)
+            }
         } catch {
-            response = Refusal(error, logger).response(to: request)
+            response = Refusal(error, services.logger).response(to: request, under: services.base)
         }
+        Counter(label: "holdfast_http_requests", dimensions: [("route", route), ("status", "\(response.status.code)")])
+            .increment()
+        if let site { CrossOrigin.allow(site, in: &response) }
+        if let location = response.headers[.location] { response.headers[.location] = services.base.text + location }
         for (name, value) in Self.protection where !response.headers.contains(name) { response.headers[name] = value }
         return request.method == .head ? response.createHeadResponse() : response
     }
@@ -61,15 +73,16 @@ struct GatewayResponder: HTTPResponder {
     /// Decides whether a request may open a socket.
     /// - Returns: nil if not. Then the same request gets an ordinary answer, which says why.
     func admit(_ head: HTTPRequest, _ channel: any Channel) async -> WebChannel.Visit? {
-        let request = Request(head: head, body: RequestBody(buffer: ByteBuffer()))
-        guard let (endpoint, call) = try? await check(request, channel) else { return nil }
+        let request = services.base.removed(from: Request(head: head, body: RequestBody(buffer: ByteBuffer())))
+        guard let (endpoint, path) = try? find(request, channel),
+            let call = try? await check(request, endpoint, path, channel)
+        else { return nil }
         return try? await endpoint.visit?(call)
     }
 
-    private func answer(_ request: Request, _ channel: any Channel) async throws -> Response {
-        let (endpoint, call) = try await check(request, channel)
+    private func answer(_ call: Call, _ endpoint: Endpoint) async throws -> Response {
         // A waiting request counts as a stream, and ends with its token.
-        let place = call.mayWait ? try streams.open(for: call) : nil
+        let place = call.mayWait ? try services.streams.open(for: call) : nil
         defer { withExtendedLifetime(place) {} }
         let response =
             if endpoint.isQuick { try await endpoint.handle(call) } else {
@@ -77,23 +90,22 @@ struct GatewayResponder: HTTPResponder {
             }
         // Names of tokens and routes have no line breaks, unlike what a request says.
         if !endpoint.isSafe {
-            logger.info("\(call.caller.name): \(endpoint.method.rawValue) \(endpoint.path): \(response.status.code)")
+            services.logger.info(
+                "\(call.caller.name): \(endpoint.method.rawValue) \(endpoint.path): \(response.status.code)")
         }
         return response
     }
 
-    private func check(_ request: Request, _ channel: any Channel) async throws -> (Endpoint, Call) {
-        let authority = request.head.authority ?? ""
-        guard hosts.allows(authority) else {
+    /// - Returns: the endpoint, and the variable parts of the path.
+    private func find(_ request: Request, _ channel: any Channel) throws(Refusal) -> (Endpoint, [String: String]) {
+        guard hosts.allows(request.head.authority ?? "") else {
             throw Refusal(
                 .misdirectedRequest, "host",
                 "this server does not know the name in Host: add it with --name, or use the server's address")
         }
-        let endpoint: Endpoint
-        let path: [String: String]
         let table = tables[ObjectIdentifier(channel.eventLoop)] ?? table
         switch table.find(request.method, request.uri.path) {
-        case .found(let found, let variables): (endpoint, path) = (found, variables)
+        case .found(let endpoint, let variables): return (endpoint, variables)
         case .none: throw Refusal(.notFound, "no-route", "there is no such path: see /openapi.json")
         case .otherMethods(let methods):
             var refusal = Refusal(
@@ -101,31 +113,24 @@ struct GatewayResponder: HTTPResponder {
             refusal.headers[.allow] = methods.joined(separator: ", ")
             throw refusal
         }
-        // A browser reads the events of a socket across sites, unlike other answers.
-        if !endpoint.isSafe || endpoint.visit != nil {
-            guard OriginRule.allows(request.headers[.origin], authority: authority) else {
-                throw Refusal(.forbidden, "origin", "a page of another site may not do this")
-            }
-        }
-        let caller = try caller(of: request, endpoint)
-        return (
-            endpoint, try await Call(request, endpoint, caller: caller, channel: channel, path: path, limits: limits)
-        )
     }
 
-    private func caller(of request: Request, _ endpoint: Endpoint) throws(Refusal) -> Caller {
-        guard let scope = endpoint.scope else { return .anyone }
-        guard let tokens else { return .local }
-        guard let token = Credentials.secret(in: request.headers).flatMap(tokens.token) else {
-            try rate.checkStranger()
-            var refusal = Refusal(.unauthorized, "token", "send a valid token: Authorization: Bearer TOKEN")
-            refusal.headers[.wwwAuthenticate] = "Bearer"
-            throw refusal
+    private func check(
+        _ request: Request, _ endpoint: Endpoint, _ path: [String: String], _ channel: any Channel
+    ) async throws -> Call {
+        let isCrossOrigin: Bool = !OriginRule.allows(request.headers[.origin], authority: request.head.authority ?? "")
+        // A browser reads the events of a socket across sites, unlike other answers.
+        if isCrossOrigin, !endpoint.isSafe || endpoint.visit != nil, sites.origin(of: request) == nil {
+            throw Refusal(.forbidden, "origin", "a page of another site may not do this")
         }
-        try rate.check(token.name)
-        guard token.scopes.contains(scope) else {
-            throw Refusal(.forbidden, "scope", "the token \(token.name) does not have the scope \(scope.rawValue)")
+        var caller: Caller = .anyone
+        if let scope = endpoint.scope {
+            caller = try authenticator.caller(request.headers, isCrossOrigin: isCrossOrigin)
+            guard caller.scopes.contains(scope) || endpoint.showsOwnRuns && caller.scopes.contains(.run) else {
+                throw Refusal(missing: scope, of: caller)
+            }
         }
-        return Caller(token)
+        try await services.checkReach(of: caller, endpoint, path)
+        return try await Call(request, endpoint, caller: caller, channel: channel, path: path, limits: services.limits)
     }
 }

@@ -1,6 +1,7 @@
 import HTTPTypes
 import HoldfastAgents
 import HoldfastRedis
+import HoldfastRuntime
 import Hummingbird
 import NIOCore
 
@@ -9,30 +10,38 @@ extension GatewayServices {
     var serverEndpoints: [Endpoint] {
         [
             Endpoint(
-                .get, "/health", nil, group: "server", "Tells whether the gateway and its store answer.",
-                answers: [.json(Self.healthSchema, "The gateway works.")]
-            ) { _ in
-                do { try await store.send(RedisCommand("PING").idempotent) } catch {
-                    throw Refusal(.serviceUnavailable, "store", "the store does not answer", retryAfter: .seconds(1))
-                }
-                return Response(json: ["status": "ok"])
-            },
+                .get, "/health", nil, group: "server", name: "get_health", "The same as /health/ready.",
+                answers: [.json(Self.healthSchema, "The gateway works.")], handle: readiness),
             Endpoint(
-                .get, "/openapi.json", nil, group: "server", "This document.",
+                .get, "/health/ready", nil, group: "server", name: "get_readiness",
+                "Tells whether the gateway and its store answer. If not, send requests to another gateway.",
+                answers: [.json(Self.healthSchema, "The gateway works.")], handle: readiness),
+            Endpoint(
+                .get, "/health/live", nil, group: "server", name: "get_liveness",
+                "Tells whether the gateway answers, even while its store does not. If not, restart it.",
+                answers: [.json(Self.healthSchema, "The gateway answers.")]
+            ) { _ in Response(json: ["status": "ok"]) },
+            Endpoint(
+                .get, "/openapi.json", nil, group: "server", name: "get_openapi", "This document.",
                 answers: [.json(["type": "object"], "An OpenAPI 3.1 document.")]
-            ) { _ in Response(json: OpenAPIDocument.json(endpoints, needsToken: tokens != nil)) },
+            ) { _ in Response(json: OpenAPIDocument.json(endpoints, needsToken: tokens != nil, under: base)) },
             Endpoint(
-                .get, "/metrics", .read, group: "server", "The gateway's metrics, for Prometheus.",
+                .get, "/metrics", .read, group: "server", name: "get_metrics", "The gateway's metrics, for Prometheus.",
                 answers: [
                     .init(status: .ok, description: "Metrics.", content: ("text/plain", ["type": "string"]))
                 ]
             ) { _ in
-                Response(
+                // The metrics of this process are wanted most while the store is down.
+                let stored: String? = try? await RunMetrics(runs, now: runtime.wallTime).text
+                let store: String =
+                    "# HELP holdfast_store_up Whether the store answered.\n"
+                    + "# TYPE holdfast_store_up gauge\nholdfast_store_up \(stored == nil ? 0 : 1)\n"
+                return Response(
                     status: .ok, headers: [.contentType: "text/plain; version=0.0.4; charset=utf-8"],
-                    body: ResponseBody(byteBuffer: ByteBuffer(string: await metrics())))
+                    body: ResponseBody(byteBuffer: ByteBuffer(string: await metrics() + store + (stored ?? ""))))
             },
             Endpoint(
-                .post, "/v1/session", nil, group: "server",
+                .post, "/v1/session", nil, group: "server", name: "begin_session",
                 "Begins the session of a browser: its later requests have the token in a cookie.",
                 body: .json(BodySchema(properties: [.required("token", .string(length: 1...200))])),
                 answers: [.init(status: .noContent, description: "The cookie is in Set-Cookie.")]
@@ -42,10 +51,17 @@ extension GatewayServices {
                     headers: [.setCookie: try beginSession(call.body["token"]?.string ?? "", call)])
             },
             Endpoint(
-                .delete, "/v1/session", nil, group: "server", "Ends the session of a browser.",
+                .delete, "/v1/session", nil, group: "server", name: "end_session", "Ends the session of a browser.",
                 answers: [.init(status: .noContent, description: "The cookie is gone.")]
             ) { call in Response(status: .noContent, headers: [.setCookie: endSession(call)]) },
         ]
+    }
+
+    @Sendable private func readiness(_ call: Call) async throws -> Response {
+        do { try await store.send(RedisCommand("PING").idempotent) } catch {
+            throw Refusal(.serviceUnavailable, "store", "the store does not answer", retryAfter: .seconds(1))
+        }
+        return Response(json: ["status": "ok"])
     }
 
     /// - Returns: the cookie for the browser that sent this token.
@@ -54,14 +70,14 @@ extension GatewayServices {
             try rate.checkStranger()
             throw Refusal(.unauthorized, "token", "this token is not valid")
         }
-        return Credentials.setCookie(secret, isSecure: call.isFromHTTPS)
+        return Credentials.setCookie(secret, isSecure: call.isFromHTTPS, under: base)
     }
 
     /// - Returns: what deletes the cookie of the browser.
-    func endSession(_ call: Call) -> String { Credentials.setCookie(nil, isSecure: call.isFromHTTPS) }
+    func endSession(_ call: Call) -> String { Credentials.setCookie(nil, isSecure: call.isFromHTTPS, under: base) }
 
     private static let healthSchema: JSONValue = [
-        "type": "object", "required": ["status"], "properties": ["status": ["type": "string"]],
+        "title": "Health", "type": "object", "required": ["status"], "properties": ["status": ["type": "string"]],
     ]
 }
 

@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastDocuments
 import HoldfastJobs
 import HoldfastLocks
 import HoldfastMCP
@@ -25,6 +26,9 @@ struct GatewayServices: Sendable {
     /// See ``agents()``.
     let offer: (@Sendable () -> AgentOffer)?
     let logger: Logger
+    var jobGuard: JobGuard = JobGuard()
+    var library: DocumentLibrary?
+    var base: BasePath = BasePath("")
 
     var runtime: any Runtime { store.runtime }
     var runs: AgentRuns { AgentRuns(store, keys: keys) }
@@ -32,8 +36,12 @@ struct GatewayServices: Sendable {
 
     /// All routes but those of pages.
     var endpoints: [Endpoint] {
-        serverEndpoints + agentEndpoints + runEndpoints + runEventEndpoints + socketEndpoints
-            + approvalEndpoints + jobEndpoints + lockEndpoints + valueEndpoints + mcpEndpoints
+        let groups: [[Endpoint]] = [
+            serverEndpoints, agentEndpoints, runEndpoints, runListEndpoints, runEventEndpoints, socketEndpoints,
+            approvalEndpoints, jobEndpoints, lockEndpoints, valueEndpoints, documentEndpoints, memoryEndpoints,
+            mcpEndpoints,
+        ]
+        return groups.flatMap(\.self)
     }
 
     /// The agents that clients can start. Nil for every name.

@@ -8,7 +8,7 @@ import Synchronization
 /// It ends those whose token is no longer valid, and those whose client does not read.
 final class OpenStreams: Sendable {
     private struct Entry {
-        var token: AccessToken?
+        var tokens: [AccessToken]
         var channel: any Channel
         /// Writes that the client has not read yet.
         var writes = 0
@@ -75,7 +75,7 @@ final class OpenStreams: Sendable {
         let id = state.withLock { state -> Int? in
             guard state.entries.count < limit else { return nil }
             state.opened += 1
-            state.entries[state.opened] = Entry(token: call.caller.token, channel: call.channel)
+            state.entries[state.opened] = Entry(tokens: call.caller.tokens, channel: call.channel)
             return state.opened
         }
         guard let id else {
@@ -91,7 +91,7 @@ final class OpenStreams: Sendable {
         let now = runtime.now
         let ended = state.withLock { state in
             state.entries.values.filter { entry in
-                if let token = entry.token, let tokens, !tokens.contains(token) { return true }
+                if let tokens, !entry.tokens.allSatisfy(tokens.contains) { return true }
                 return entry.writingSince.map { $0.duration(to: now) > slowestRead } ?? false
             }
         }

@@ -8,10 +8,10 @@ import NIOWebSocket
 extension GatewayServices {
     var socketEndpoints: [Endpoint] {
         var endpoint = Endpoint(
-            .get, "/v1/runs/{run}/socket", .read, group: "runs",
+            .get, "/v1/runs/{run}/socket", .read, group: "runs", name: "open_socket",
             "Opens a WebSocket. It sends the entries of the run's journal as they come, and takes commands: "
                 + SocketCommand.allCases.map(\.rawValue).joined(separator: ", ") + ".",
-            parameters: [.after, .text],
+            parameters: [.after, .text, .view],
             answers: [.init(status: .switchingProtocols, description: "The socket is open.")]
         ) { call in
             // This makes the same checks as for a socket.
@@ -23,7 +23,7 @@ extension GatewayServices {
             throw refusal
         }
         endpoint.visit = visit
-        return [endpoint]
+        return [endpoint.showingOwnRuns]
     }
 
     @Sendable private func visit(_ call: Call) async throws -> WebChannel.Visit {
@@ -33,7 +33,7 @@ extension GatewayServices {
         return { socket in
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {
-                    try await follow(run, after: call.integer("after") ?? 0, wantsText: call.flag("text")) { news in
+                    try await follow(call, after: call.integer("after") ?? 0) { news in
                         try await place.writing {
                             switch news {
                             case .entries(let entries): try await socket.send(entries.map(\.json))
@@ -64,9 +64,13 @@ extension GatewayServices {
         do {
             let (command, members) = try SocketCommand.read(text)
             let caller = call.caller
-            if caller.token != nil { try rate.check(caller.name) }
+            if !caller.tokens.isEmpty { try rate.check(caller.name) }
             guard caller.scopes.contains(command.scope) else {
                 throw Refusal(.forbidden, "scope", "your token does not have the scope \(command.scope.rawValue)")
+            }
+            if let approval = members["approval"]?.string {
+                // The question may be one of another run than the socket's.
+                try await check(run: Self.run(ofApproval: approval), caller)
             }
             try await perform(command, members, call["run"], by: caller.name)
             logger.info("\(caller.name): socket \(command.rawValue)")
@@ -83,7 +87,7 @@ extension GatewayServices {
     ) async throws {
         let reason = members["reason"]?.string ?? ""
         func decide(_ verdict: RunDecision.Verdict) async throws {
-            try await self.decide(
+            _ = try await self.decide(
                 members["approval"]?.string ?? "", asked: members["asked"]?.string, RunDecision(verdict, by: name))
         }
         switch command {

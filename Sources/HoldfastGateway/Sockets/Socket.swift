@@ -31,7 +31,11 @@ struct Socket: Sendable {
     func receive(_ body: (String) async throws -> Void) async throws {
         for try await frame in inbound {
             switch frame.opcode {
-            case .text: try await body(String(buffer: frame.unmaskedData))
+            case .text:
+                guard let text = String(validating: frame.unmaskedData.readableBytesView, as: UTF8.self) else {
+                    return try await close(.dataInconsistentWithMessage, "a text must be UTF-8")
+                }
+                try await body(text)
             case .ping:
                 try await outbound.write(WebSocketFrame(fin: true, opcode: .pong, data: frame.unmaskedData))
             case .connectionClose:

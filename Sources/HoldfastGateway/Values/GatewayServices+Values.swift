@@ -9,11 +9,12 @@ import NIOCore
 extension GatewayServices {
     var valueEndpoints: [Endpoint] {
         let value = Endpoint.Answer(
-            status: .ok, description: "The value.", content: ("application/octet-stream", ["type": "string"]))
+            status: .ok, description: "The value.",
+            content: ("application/octet-stream", ["type": "string", "format": "binary"]))
         let none = Endpoint.Answer(status: .noContent, description: "Nothing has been written yet.")
         return [
             Endpoint(
-                .get, "/v1/values/{name}", .read, group: "values",
+                .get, "/v1/values/{name}", .read, group: "values", name: "read_value",
                 "Reads a value. With a Fencing-Token it is refused after a later holder of the lock has been here.",
                 parameters: [.fencingToken(isRequired: false)], answers: [value, none]
             ) { call in
@@ -21,14 +22,14 @@ extension GatewayServices {
                 answer(try await resource(call).read(call.fencingToken ?? .maximum))
             },
             Endpoint(
-                .post, "/v1/values/{name}/fence", .run, group: "values",
+                .post, "/v1/values/{name}/fence", .run, group: "values", name: "fence_value",
                 "Reads a value as the new holder of its lock. From then on writes with smaller tokens are refused.",
                 parameters: [.fencingToken(isRequired: true)], answers: [value, none]
             ) { call in
                 answer(try await resource(call).raise(to: call.fencingToken ?? .maximum))
             },
             Endpoint(
-                .put, "/v1/values/{name}", .run, group: "values",
+                .put, "/v1/values/{name}", .run, group: "values", name: "write_value",
                 "Writes a value once. 412 says that a later holder of the lock has been here.",
                 parameters: [.fencingToken(isRequired: true), .requiredIdempotencyKey], body: .bytes,
                 answers: [

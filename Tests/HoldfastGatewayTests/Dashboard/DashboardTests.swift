@@ -7,17 +7,12 @@ import Testing
 
 /// The pages as a browser gets them.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct DashboardTests {
-    private static func form(_ client: GatewayClient, _ path: String, _ fields: String) async throws -> Answer {
-        try await client.http.send(
-            HTTPRequest(
-                .post, client.url + path, headers: client.headers, body: Array(fields.utf8)))
-    }
 
     @Test func everyPageIsServedUnderAStrictPolicy() async throws {
         try await GatewayFixture.with { fixture in
             try await fixture.serving { client in
                 let browser = client.with("Accept", "text/html")
-                for path in ["/", "/runs", "/jobs", "/locks", "/queues/default"] {
+                for path in ["/", "/runs", "/costs", "/jobs", "/locks", "/queues/default"] {
                     let page = try await browser.get(path)
                     let text = String(decoding: page.body, as: UTF8.self)
                     #expect(page.status == 200 && text.contains("<h1"), "\(path)")
@@ -54,16 +49,18 @@ import Testing
 
                     let path = "/approvals/order%2F7%3A1%3A0"
                     let stranger = client.with("Origin", "http://evil.example")
-                    #expect(try await Self.form(stranger, path, "decision=deny").status == 403)
+                    #expect(try await stranger.form(path, "decision=deny").status == 403)
                     let asked = try #require(page.firstMatch(of: /name="asked" value="([^"]+)"/)?.output.1)
                     let own = client.with("Origin", client.url)
                     let stale = asked.replacing("20", with: "19", maxReplacements: 1)
-                    #expect(try await Self.form(own, path, "decision=deny&asked=\(stale)").status == 409)
-                    let answer = try await Self.form(
-                        own, path,
+                    #expect(try await own.form(path, "decision=deny&asked=\(stale)").status == 409)
+                    let answer = try await own.form(
+                        path,
                         "decision=approve&original=%7B%22cents%22%3A5%7D&arguments=%7B%22cents%22%3A4%7D&asked=\(asked)"
                     )
-                    #expect(answer.status == 303 && answer.headers["Location"] == "/")
+                    #expect(answer.status == 303)
+                    let receipt = try await client.get(try #require(answer.headers["Location"])).text
+                    #expect(receipt.contains("Approved with other arguments") && !receipt.contains("<form"))
 
                     #expect(try await runs.wait(for: "order/7", patience: .seconds(30)).status == .completed)
                     let run = String(decoding: try await client.get("/runs/order%2F7").body, as: UTF8.self)
@@ -83,17 +80,17 @@ import Testing
                 let refused = try await browser.get("/runs?show=active")
                 #expect(refused.status == 401)
                 #expect(String(decoding: refused.body, as: UTF8.self).contains("value=\"/runs?show=active\""))
-                #expect(try await Self.form(browser, "/sign-in", "token=wrong").status == 401)
-                let begun = try await Self.form(browser, "/sign-in", "token=\(secret)&next=//evil.example")
+                #expect(try await browser.form("/sign-in", "token=wrong").status == 401)
+                let begun = try await browser.form("/sign-in", "token=\(secret)&next=//evil.example")
                 #expect(begun.status == 303 && begun.headers["Location"] == "/")
-                let other = try await Self.form(browser, "/sign-in", "token=\(secret)&next=/%5Cevil.example")
+                let other = try await browser.form("/sign-in", "token=\(secret)&next=/%5Cevil.example")
                 #expect(other.headers["Location"] == "/", "browsers take a backslash for a slash")
-                let divided = try await Self.form(browser, "/sign-in", "token=\(secret)&next=/%0D%0AX-Evil:%201")
+                let divided = try await browser.form("/sign-in", "token=\(secret)&next=/%0D%0AX-Evil:%201")
                 #expect(divided.headers["Location"] == "/" && divided.headers["X-Evil"] == nil)
                 let cookie = try #require(begun.headers["Set-Cookie"]?.split(separator: ";").first.map(String.init))
                 let member = browser.with("Cookie", cookie)
                 #expect(try await member.get("/runs").status == 200)
-                #expect(try await Self.form(member, "/runs/x/cancel", "").status == 403)
+                #expect(try await member.form("/runs/x/cancel", "").status == 403)
             }
         }
     }
@@ -107,8 +104,7 @@ import Testing
                 let page = try await client.get("/jobs").text
                 #expect(page.contains("1,000 of 1,101 failures") && page.contains("Requeue all with this reason"))
                 let reason = try #require(page.firstMatch(of: /name="reason" value="([^"]+)"/)?.output.1)
-                _ = try await Self.form(
-                    client.with("Origin", client.url), "/queues/default/requeue", "reason=\(reason)")
+                _ = try await client.with("Origin", client.url).form("/queues/default/requeue", "reason=\(reason)")
                 #expect(try await queue.counts().queued == 1100)
             }
         }

@@ -1,60 +1,87 @@
+import HTTPTypes
 import HoldfastAgents
 import HoldfastRuntime
+import Hummingbird
 
 /// What needs me? The calls that agents may not make without a person.
 extension Dashboard {
-    /// The questions on one page. Others appear when these are answered.
-    private static let mostShown = 20
+    private static let questionsOnPage: Int = 20
 
     var questionEndpoints: [Endpoint] {
         [
-            page("/", "The open questions.", questions),
-            form("/approvals/{approval}", .approve, "Answers a question.", back: "/") { call, form in
+            page("/", "The open questions.", parameters: GatewayServices.approvalParameters, questions).applyingLimits,
+            page(
+                "/approvals/{approval}", "A question, and what was decided.",
+                parameters: [.init(name: "asked", schema: .string(length: 1...40))], question),
+            Endpoint(
+                .post, "/approvals/{approval}", .approve, group: nil, "Answers a question.", body: .bytes, answers: []
+            ) { call in
+                let form: Form = try Form(call)
                 // A page that was not updated shows the last question about a call, and not a later one.
-                try await services.decide(
+                _ = try await services.decide(
                     call["approval"], asked: form["asked"].isEmpty ? nil : form["asked"],
                     RunDecision(try form.verdict, by: call.caller.name))
+                // Not back to the list: there the next question would be under the pointer.
+                return Response(local: QuestionCard.address(call["approval"], asked: form["asked"]))
             },
         ]
     }
 
+    /// The page has the same parts with and without questions, so that answered cards stay where they are.
     @Sendable private func questions(_ call: Call) async throws -> Page {
-        let open = try await services.runs.approvals(limit: Self.mostShown + 1)
-        guard !open.isEmpty else {
-            return Page(
-                .questions, .good, "Nothing needs you", refresh: 2,
-                """
-                <p class="lead">When an agent may not go on without you, its question appears here.</p>
-                \(.when(services.offer != nil, "<p class=\"lead\"><a href=\"/runs\">Start a run</a> of an agent.</p>"))
-                <p class="lead">See what the <a href="/runs">runs</a>, the <a href="/jobs">jobs</a> and the
-                <a href="/locks">locks</a> do.</p>
-                """)
-        }
-        var cards: [Markup] = []
-        for approval in open.prefix(Self.mostShown) { cards.append(try await card(approval, call.caller)) }
-        let count =
-            open.count > Self.mostShown ? "More than \(Self.mostShown) calls wait" : "\(open.count.of("call")) wait"
+        let page: ApprovalPage = try await services.approvals(call, limit: Self.questionsOnPage)
+        let query: PageQuery = PageQuery(call, without: "after")
+        let headline: String =
+            page.count > 0
+            ? "\(page.count.of("call")) \(page.count == 1 ? "waits" : "wait") for your decision"
+            : query.isEmpty ? "Nothing needs you" : "No question matches"
         return Page(
-            .questions, .wait, "\(count)\(open.count == 1 ? "s" : "") for your decision", refresh: 2,
+            .questions, page.count > 0 ? .wait : .good, headline, refresh: 2,
             """
-            <p class="lead">The runs continue as soon as you have decided.</p>
-            \(Markup(cards))
-            <p class="lead">\(open.count > Self.mostShown ? "Others appear when you have answered these." : "")</p>
+            <p class="lead">When an agent may not go on without you, its question appears here.
+            <a href="/runs">See the runs</a></p>
+            <form class="search" id="search" method="get" action="/" role="search">
+            \(query.field("q", "Run, label or person", hint: "order=4711", isWide: true))
+            \(query.field("agent", "Agent"))\(query.field("tool", "Tool"))<button>Find</button></form>
+            \(try await cards(page.open, call.caller))
+            \(query.pages("/", cursor: "after", isFirst: call.text("after") == nil, next: page.next))
             """)
     }
 
-    /// A question with what a person needs to answer it.
-    func card(_ approval: RunApproval, _ caller: Caller) async throws -> Markup {
-        // The run may have been deleted since.
-        let entries = (try? await services.runs.entries(of: approval.run)) ?? []
-        return QuestionCard(
-            approval: approval, reasons: RunTalk(entries, before: approval.place).last(6),
-            agent: entries.agent, now: services.runtime.wallTime, mayDecide: caller.scopes.contains(.approve)
-        ).markup
+    @Sendable private func question(_ call: Call) async throws -> Page {
+        let id: String = call["approval"]
+        let time: WallTime? = try call.text("asked").map(GatewayServices.time)
+        let run: String = GatewayServices.run(ofApproval: id)
+        let entries: [RunEntry] = try await services.runs.entries(of: run)
+        let asked: RunApproval? = entries.compactMap { RunApproval($0, of: run) }
+            .last { $0.id == id && (time == nil || $0.asked == time) }
+        guard let asked, let open = try await services.runs.describe([asked]).first else {
+            throw Refusal(.notFound, "not-found", "the run has no such question")
+        }
+        let card: QuestionCard = card(open, entries, call.caller)
+        return Page(
+            .questions, card.outcome == nil ? .wait : .good,
+            card.outcome == nil ? "This call waits for a decision" : "This question is closed",
+            refresh: card.outcome == nil ? 2 : 0,
+            "<p class=\"lead\"><a href=\"/\">All open questions</a></p><div id=\"cards\">\(card.markup)</div>")
     }
-}
 
-extension [RunEntry] {
-    /// The name of the run's agent.
-    var agent: String { if case .created(let request)? = first?.event { request.agent } else { "" } }
+    /// The questions with what a person needs to answer them.
+    func cards(_ questions: [OpenApproval], _ caller: Caller) async throws -> Markup {
+        var journals: [String: [RunEntry]] = [:]
+        for run in Set(questions.map(\.approval.run)) {
+            // The run may have been deleted since.
+            journals[run] = try? await services.runs.entries(of: run)
+        }
+        let cards: Markup = Markup(questions) { card($0, journals[$0.approval.run] ?? [], caller).markup }
+        return "<div id=\"cards\">\(cards)</div>"
+    }
+
+    private func card(_ open: OpenApproval, _ entries: [RunEntry], _ caller: Caller) -> QuestionCard {
+        let approval: RunApproval = open.approval
+        let later: ArraySlice<RunEntry> = entries.drop { RunApproval($0, of: approval.run) != approval }.dropFirst()
+        return QuestionCard(
+            open: open, reasons: RunTalk(entries, before: approval.place).last(6),
+            outcome: QuestionOutcome(of: approval.place, in: later), caller: caller)
+    }
 }

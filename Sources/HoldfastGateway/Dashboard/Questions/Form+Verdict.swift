@@ -19,7 +19,7 @@ extension Form {
 
     private func json(_ field: String) throws(Refusal) -> JSONValue {
         do { return try JSONValue(exactly: self[field]) } catch {
-            throw Refusal(.badRequest, "invalid", "the arguments are \(error): go back and correct them")
+            throw Refusal(.badRequest, "invalid", "the arguments are \(error): correct them, and answer again")
         }
     }
 }

@@ -2,34 +2,45 @@ import HoldfastAgents
 import HoldfastJobs
 import HoldfastRuntime
 
-/// What an agent wants to do, why, and the answers that a person can give.
+/// What an agent wants to do and why. Below that are the answers that a person can give, or what was decided.
 struct QuestionCard: Sendable {
-    let approval: RunApproval
+    let open: OpenApproval
     let reasons: [RunTalk.Line]
-    let agent: String
-    let now: WallTime
-    let mayDecide: Bool
+    /// Nil while the question is open.
+    let outcome: QuestionOutcome?
+    let caller: Caller
 
+    private var approval: RunApproval { open.approval }
     private var question: RunQuestion { approval.question }
-
     private var time: String { RQTime.format(approval.asked) }
-
     private var isRepeat: Bool { if case .unknownOutcome = question.reason { true } else { false } }
+    private var isStarter: Bool {
+        question.excludesStarter && open.run.startedBy?.lowercased() == caller.name.lowercased()
+    }
+
+    /// The page of a question, which stays after its answer.
+    static func address(_ id: String, asked time: String) -> String {
+        "/approvals/\(id.inPath)" + (time.isEmpty ? "" : "?asked=\(time.inPath)")
+    }
 
     var markup: Markup {
-        """
-        <article class="sheet ask" id="ask-\(approval.id)-\(time)">
-        <div>
-        <h2>\(isRepeat ? "Repeat" : "Call") <code>\(question.tool)</code>?</h2>
-        <p class="quiet">\(agent) in <a href="/runs/\(approval.run.inPath)">\(approval.run)</a>, asked
-        \(.ago(approval.asked, now))\(expiry)</p>
-        \(.values(question.arguments))
-        \(risk)
-        </div>
-        <section><h3>Why</h3><ol class="talk">\(talk)</ol></section>
-        \(mayDecide ? form : "<p class=\"quiet\">Your token may not answer this.</p>")
-        </article>
-        """
+        let starter: Markup = open.run.startedBy.map { ", started by <strong>\(.exact(text: $0))</strong>" } ?? ""
+        return """
+            <article class="sheet ask" id="ask-\(approval.id)-\(time)"
+            data-href="\(Self.address(approval.id, asked: time))">
+            <div>
+            <h2>\(isRepeat ? "Repeat" : "Call") <code>\(question.tool)</code>?</h2>
+            <p>\(question.description ?? "")</p>
+            <p class="quiet">\(open.run.info.agent) in <a href="/runs/\(approval.run.inPath)">\(approval.run)</a>\
+            \(starter)<br>
+            \(.date(approval.asked))\(expiry) \(.labels(open.run.labels))</p>
+            <div class="arguments">\(.exact(question.arguments))</div>
+            \(question.note.map { "<p class=\"risk\">\($0.sentence)</p>" as Markup } ?? "")\(risk)
+            </div>
+            <section><h3>Why</h3><ol class="talk">\(talk)</ol></section>
+            <div class="answers" tabindex="-1">\(outcome?.markup ?? answers)</div>
+            </article>
+            """
     }
 
     private var talk: Markup {
@@ -38,13 +49,12 @@ struct QuestionCard: Sendable {
 
     private var expiry: Markup {
         guard let expires = question.expires else { return "" }
-        let left = Duration.microseconds(max(0, expires.microseconds - now.microseconds))
-        return ", <strong class=\"wait\">denied in \(left.short)</strong> without an answer"
+        return ", <strong class=\"wait\">open until \(.date(expires))</strong>"
     }
 
     private var risk: Markup {
         switch question.reason {
-        case .permission: "<p class=\"quiet\">Nothing has happened yet. The call begins when you approve it.</p>"
+        case .permission: "<p class=\"quiet\">The call begins only with \(rule).</p>"
         case .unknownOutcome(let why):
             """
             <p class="risk"><strong>The call has begun, and may have taken effect.</strong> \(.cut(why, to: 600)).
@@ -53,27 +63,61 @@ struct QuestionCard: Sendable {
         }
     }
 
-    /// Two forms, because the key Enter presses the first button of a form: in the field for a reason it must not
+    private var rule: String {
+        let people: String = question.approvers > 1 ? "the approval of \(question.approvers) people" : "an approval"
+        return people + (question.excludesStarter ? ", which the run's starter cannot give" : "")
+    }
+
+    /// Separate forms, because the key Enter presses the first button of a form: in the field for a reason it must not
     /// approve.
-    private var form: Markup {
-        let action: Markup = "method=\"post\" action=\"/approvals/\(approval.id.inPath)\""
-        let asked: Markup = "<input type=\"hidden\" name=\"asked\" value=\"\(time)\">"
+    private var answers: Markup {
+        guard caller.scopes.contains(.approve) else {
+            return "<p class=\"quiet\">Your token may not answer this.</p>\(votes)"
+        }
+        let settle: Markup = "<button name=\"decision\" value=\"settle\">It has taken effect</button>"
         return """
-            <div class="answers">
-            <form class="approval" \(action)>\(asked)
-            <input type="hidden" name="original" value="\(.editable(json: question.arguments.text))">
-            <button class="main" name="decision" value="approve">\(isRepeat ? "Repeat it" : "Approve")</button>
-            <details><summary>Change the arguments</summary>
-            <textarea name="arguments" rows="6" aria-label="Arguments of \(question.tool)" spellcheck="false">
-            \(.editable(json: question.arguments.pretty))</textarea></details>
-            </form>
-            <form class="row grow" \(action)>\(asked)
+            \(approve)
+            <form class="row grow" id="deny-\(approval.id)" \(action)>\(asked)
             <button name="decision" value="deny">\(isRepeat ? "Do not repeat it" : "Deny")</button>
-            \(.when(isRepeat, "<button name=\"decision\" value=\"settle\">It has taken effect</button>"))
+            \(.when(isRepeat && !isStarter, settle))
             <input class="grow" name="reason" maxlength="10000" aria-label="A sentence for the agent"
             placeholder="\(isRepeat ? "What happened? The agent reads this." : "Why not? The agent reads this.")">
-            </form>
-            </div>
+            </form>\(votes)
             """
+    }
+
+    private var action: Markup { "method=\"post\" action=\"/approvals/\(approval.id.inPath)\"" }
+    private var asked: Markup { "<input type=\"hidden\" name=\"asked\" value=\"\(time)\">" }
+    private var original: Markup {
+        "<input type=\"hidden\" name=\"original\" value=\"\(.editable(json: question.arguments.text))\">"
+    }
+
+    private var approve: Markup {
+        if isStarter { return "<p class=\"approval quiet\">You started this run, so you cannot approve.</p>" }
+        return """
+            <form class="approval" id="approve-\(approval.id)" \(action)>\(asked)\(original)
+            <button class="main" name="decision" value="approve">\(isRepeat ? "Repeat it" : "Approve")</button>
+            <details><summary>Change the arguments</summary>
+            <textarea class="exact" name="arguments" rows="6" aria-label="Arguments of \(question.tool)"
+            spellcheck="false">\(.editable(json: question.arguments.pretty))</textarea></details>
+            </form>
+            """
+    }
+
+    /// The answers of those who wait for another person to agree.
+    private var votes: Markup {
+        Markup(open.votes) { vote in
+            var agreement: Markup = ""
+            if case .approve(let arguments?) = vote.verdict, caller.scopes.contains(.approve), !isStarter,
+                vote.by != caller.name
+            {
+                agreement = """
+                    <form \(action)>\(asked)\(original)
+                    <input type="hidden" name="arguments" value="\(.editable(json: arguments.text))">
+                    <button name="decision" value="approve">Approve with these arguments</button></form>
+                    """
+            }
+            return "<div class=\"verdict\">\(QuestionOutcome.markup(vote, isFinal: false))\(agreement)</div>"
+        }
     }
 }

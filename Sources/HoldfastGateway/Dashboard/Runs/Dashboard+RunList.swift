@@ -1,89 +1,158 @@
 import HoldfastAgents
+import HoldfastJobs
 import HoldfastRuntime
 
-/// What do the runs do?
+/// What do the runs do, and where is the one that I look for?
 extension Dashboard {
-    /// The lists of runs that a person can choose.
-    enum RunFilter: String, CaseIterable, Sendable {
-        case all, active, waiting, failed, completed
+    /// The states that a person can choose.
+    enum RunView: String, CaseIterable, Sendable {
+        case all, active, waiting, failed, cancelled, completed
 
         var statuses: Set<RunStatus> {
             switch self {
             case .all: []
             case .active: [.pending, .queued, .running, .waiting]
             case .waiting: [.waiting]
-            case .failed: [.failed, .stopped, .cancelled]
+            case .failed: [.failed, .stopped]
+            case .cancelled: [.cancelled]
             case .completed: [.completed]
             }
         }
 
-        var name: String { self == .failed ? "Not completed" : rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
+        var name: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
     }
 
-    private static let runsOnPage = 25
-    private static let columns: [Markup.Column] = [
-        .text("Task"), .text("State"), .text("Agent"), .number("Turns"), .number("Tokens"), .text("Changed"),
-    ]
+    static let runsOnPage: Int = 25
+    static let runListParameters: [Endpoint.Parameter] =
+        RunFilter.parameters + [
+            .init(name: "show", schema: .choice(RunView.allCases.map(\.rawValue))),
+            .init(name: "before", schema: .string()),
+            // Bookmarks may have it. They lead to the first page.
+            .init(name: "page", schema: .integer(1...400)),
+        ]
 
     @Sendable func runList(_ call: Call) async throws -> Page {
-        let filter = call.text("show").flatMap(RunFilter.init) ?? .all
-        let (number, now) = (call.integer("page") ?? 1, services.runtime.wallTime)
-        let first = (number - 1) * Self.runsOnPage
-        let found = try await services.runs.list(filter.statuses, limit: first + Self.runsOnPage + 1).dropFirst(first)
-        let active = try await services.runs.list(RunFilter.active.statuses, limit: 100)
-        let waiting = active.count { $0.status == .waiting }
-        let pause =
-            waiting == 0
-            ? ""
-            : (active.count < 100 ? "" : "At least ")
-                + "\(waiting) \(waiting == 1 ? "waits" : "wait") for a person, a job, another run or a time."
-        var rows: [Markup] = []
-        for run in found.prefix(Self.runsOnPage) { rows.append(row(run, task: try await task(of: run), now)) }
-        let filters = Markup(RunFilter.allCases) { other in
-            """
-            <a href="/runs?show=\(other.rawValue)"\(.when(other == filter, " aria-current=\"true\""))>\(other.name)</a>
-            """
-        }
-        let count = active.count < 100 ? active.count.of("run") : "100 or more runs"
+        let query: PageQuery = PageQuery(call, without: "before")
+        let (caller, before): (Caller, String?) = (call.caller, call.text("before"))
+        let page: RunPage = try await services.list(
+            try query.runFilter, for: caller, before: before, limit: Self.runsOnPage)
+        let isOverview: Bool = query.setting("show", nil).isEmpty
+        let showsFailures: Bool =
+            isOverview && before == nil && caller.limits.isEmpty
+            && [nil, "all", "failed"].contains(query["show"])
+        let (tone, headline): (Tone, String) = isOverview ? try await activity(caller) : (.none, Self.matches(page))
+        let table: RunTable = RunTable(runs: page.runs, isSelectable: caller.scopes.contains(.operate))
         return Page(
-            .runs, active.isEmpty ? .none : active.count == waiting ? .wait : .busy,
-            active.isEmpty ? "No run is active" : "\(count) \(active.count == 1 ? "is" : "are") active", refresh: 2,
+            .runs, tone, headline, refresh: 2,
             """
-            <p class="lead">\(pause)</p>
-            \(call.caller.scopes.contains(.run) ? startForm() : "")
-            <nav class="filters" aria-label="Which runs">\(filters)</nav>
-            \(rows.isEmpty ? .empty("There are no such runs.") : .table(Self.columns, Markup(rows)))
-            \(.pages("/runs?show=\(filter.rawValue)&page=", number, hasNext: found.count > Self.runsOnPage))
+            \(Self.search(query))
+            \(showsFailures ? try await failures(caller, most: query["show"] == "failed" ? 50 : 3) : "")
+            <nav class="filters" id="states" aria-label="Which runs">\(Self.states(query))</nav>
+            \(page.runs.isEmpty ? Self.nothing(page, query) : selection(table, query, page))
+            \(query.pages("/runs", cursor: "before", isFirst: before == nil, next: page.next))
+            \(caller.scopes.contains(.run) && isOverview ? startForm(for: caller) : "")
             """)
     }
 
-    /// What the run was asked to do.
-    private func task(of run: RunInfo) async throws -> String {
-        let first = try? await services.runs.entries(of: run.id, limit: 1).first
-        if case .created(let request)? = first?.event, !request.input.isEmpty { return request.input }
-        return run.id
+    private static func matches(_ page: RunPage) -> String {
+        guard let count = page.count else { return "These runs match" }
+        return count == 0 ? "No run matches" : "\(count.of("run")) \(count == 1 ? "matches" : "match")"
     }
 
-    private func row(_ run: RunInfo, task: String, _ now: WallTime) -> Markup {
-        """
-        <tr id="run-\(run.id)"><th scope="row"><a href="/runs/\(run.id.inPath)">\(.cut(task, to: 120))</a></th>
-        \(.cell("State", run.status.tone.mark(run.status.rawValue)))\(.cell("Agent", "\(run.agent)"))
-        \(.cell("Turns", run.turns))\(.cell("Tokens", run.usage.input + run.usage.output))
-        \(.cell("Changed", .ago(run.updated, now)))</tr>
-        """
+    private func activity(_ caller: Caller) async throws -> (Tone, String) {
+        var filter: RunFilter = RunFilter()
+        filter.statuses = RunView.active.statuses
+        let page: RunPage = try await services.list(filter, for: caller, before: nil, limit: 1)
+        guard let count = page.count else { return (.busy, "Runs are active") }
+        return count == 0
+            ? (.none, "No run is active") : (.busy, "\(count.of("run")) \(count == 1 ? "is" : "are") active")
+    }
+
+    private static func nothing(_ page: RunPage, _ query: PageQuery) -> Markup {
+        if page.next != nil { return .empty("None of these runs matches. The next page looks at older ones.") }
+        let advice: String = " The search takes whole ids, labels and names, and does not look into tasks."
+        return .empty("There are no such runs." + (query["q"] == nil ? "" : advice))
+    }
+
+    private static func search(_ query: PageQuery) -> Markup {
+        let shown: Set<String> = ["q", "agent", "since", "until"]
+        let others: Markup = Markup(query.values.sorted { $0.key < $1.key }) { name, value in
+            guard !shown.contains(name), name != "show" else { return "" }
+            let text: String = name == "failure" ? "one reason" : "\(name): \(value)"
+            return "<a class=\"tag\" href=\"\(query.setting(name, nil).address("/runs"))\">\(text) ✕</a> "
+        }
+        let isOpen: Bool = ["agent", "since", "until"].contains { query[$0] != nil }
+        return """
+            <form class="search" id="search" method="get" action="/runs" role="search">
+            \(query.hiddenFields(except: shown))
+            \(query.field("q", "Find by id, label, thread or starter", hint: "order=4711, or 4711", isWide: true))
+            <button class="main">Find</button>
+            <details\(.when(isOpen, " open"))><summary>Agent and time</summary><div class="search">
+            \(query.field("agent", "Agent"))\(query.field("since", "Changed from (UTC)", type: "datetime-local"))
+            \(query.field("until", "Changed before (UTC)", type: "datetime-local"))</div></details></form>
+            <p>\(others)</p>
+            """
+    }
+
+    private static func states(_ query: PageQuery) -> Markup {
+        Markup(RunView.allCases) { view in
+            let current: Markup = .when(view.rawValue == query["show"] ?? "all", " aria-current=\"true\"")
+            return "<a href=\"\(query.setting("show", view.rawValue).address("/runs"))\"\(current)>\(view.name)</a>"
+        }
+    }
+
+    private func failures(_ caller: Caller, most: Int) async throws -> Markup {
+        // The list below does not need the index, which a store without free memory cannot update.
+        let failures: [RunFailure] = (try? await services.runs.failures()) ?? []
+        let groups: Markup = Markup(failures.prefix(most)) { failure in
+            // Runs that fail after the person has read the number are not meant.
+            let until: String = RQTime.format(WallTime(microseconds: failure.last.microseconds + 1000))
+            let button: Markup = .button(
+                "/run-batches", "Continue \(failure.count.of("run"))",
+                [("all", "continue"), ("failure", failure.key), ("until", until)])
+            return """
+                <section class="group" id="failure-\(failure.key)"><div class="row">
+                <span class="number bad">\(failure.count.grouped)</span>
+                <div class="grow"><h3 class="reason">\(.cut(failure.reason, to: 300))</h3>
+                <span class="quiet">The last at \(.date(failure.last)).</span>
+                <a href="/runs?failure=\(failure.key)">Show them</a></div>
+                \(.when(caller.scopes.contains(.operate), button))</div></section>
+                """
+        }
+        let rest: Markup = .when(
+            failures.count > most && most < 50, "<p><a href=\"/runs?show=failed\">More reasons</a></p>")
+        return .when(!failures.isEmpty, "<div id=\"failures\"><h2>Failed runs by reason</h2>\(groups)\(rest)</div>")
+    }
+
+    /// The table, in a form that changes the chosen runs or all that match.
+    private func selection(_ table: RunTable, _ query: PageQuery, _ page: RunPage) -> Markup {
+        guard table.isSelectable else { return table.markup }
+        func buttons(_ name: String, _ actions: [RunBatch.Action]) -> Markup {
+            Markup(actions) { "<button class=\"small\" name=\"\(name)\" value=\"\($0.rawValue)\">\($0.verb)</button>" }
+        }
+        let filter: RunFilter = (try? query.runFilter) ?? RunFilter()
+        let possible: [RunBatch.Action] = RunBatch.Action.allCases.filter { filter.narrowed(to: $0) != nil }
+        let all: Markup = """
+            <span class="row"><span class="quiet">All \(page.count.map { "\($0.grouped) " } ?? "")that match:</span>
+            \(buttons("review", possible))</span>
+            """
+        return """
+            <form id="selection" method="post" action="/run-batches">\(query.hiddenFields())
+            <div class="batch"><span class="row"><span class="quiet">Selected:</span>
+            \(buttons("chosen", possible))</span>
+            \(.when(filter != RunFilter(), all))</div>\(table.markup)</form>
+            """
     }
 }
 
-extension Markup {
-    /// Links to the pages of a list before and after this one.
-    /// - Parameter address: The link without the page's number, which comes last.
-    static func pages(_ address: String, _ number: Int, hasNext: Bool) -> Markup {
-        guard number > 1 || hasNext else { return "" }
-        return """
-            <nav class="pages" aria-label="Pages of this list">
-            <span>\(.when(number > 1, "<a href=\"\(address)\(number - 1)\">Back</a>"))</span>
-            \(.when(hasNext, "<a href=\"\(address)\(number + 1)\">More</a>"))
-            </nav>
-            """
+extension PageQuery {
+    var runFilter: RunFilter {
+        get throws {
+            let view: Dashboard.RunView = self["show"].flatMap(Dashboard.RunView.init) ?? .all
+            var filter: RunFilter = try RunFilter(statuses: view.statuses) { self[$0] }
+            // People copy an id with the space after it.
+            filter.text = filter.text.map { $0.replacing(/^\s+|\s+$/, with: "") }
+            return filter
+        }
     }
 }

@@ -11,11 +11,9 @@ extension Dashboard {
     var runEndpoints: [Endpoint] {
         let number = Endpoint.Parameter(name: "page", schema: .integer(1...400))
         return [
-            page(
-                "/runs", "The runs.",
-                parameters: [.init(name: "show", schema: .choice(RunFilter.allCases.map(\.rawValue))), number],
-                runList),
-            startEndpoint, page("/runs/{run}", "A run.", parameters: [number], run),
+            page("/runs", "The runs.", parameters: Self.runListParameters, runList).applyingLimits,
+            startEndpoint, batchEndpoint, threadEndpoint, costEndpoint,
+            page("/runs/{run}", "A run.", parameters: [number], run),
             page("/runs/{run}/entries/{entry}", "An entry of a run's journal.", entry),
             form("/runs/{run}/messages", .run, "Says something to a run.", back: "/runs") { call, form in
                 guard !form["text"].isEmpty else { throw Refusal(.badRequest, "invalid", "the message is empty") }
@@ -33,11 +31,9 @@ extension Dashboard {
     @Sendable private func run(_ call: Call) async throws -> Page {
         let id = call["run"]
         let entries = try await services.runs.entries(of: id, limit: Self.mostEntries)
-        guard let run = try await services.runs.info(id) else { throw RunError.notFound("there is no run \(id)") }
-        let open = run.status == .waiting ? try await services.runs.approvals(of: id, limit: 10) : []
-        var cards: [Markup] = []
-        for approval in open { cards.append(try await card(approval, call.caller)) }
-
+        guard let listed = try await services.runs.listed([id]).first else { throw services.noRun(id) }
+        let run: RunInfo = listed.info
+        let open: [OpenApproval] = try await questions(of: run, call.caller)
         let timeline = RunTimeline(entries)
         let newest: RunEntry? =
             entries.count < Self.mostEntries ? entries.last : try await services.runs.newestEntry(of: id)
@@ -51,6 +47,9 @@ extension Dashboard {
         let end: RunEnd? = isCut ? try await services.runs.end(of: id) : timeline.end
         let last = run.status.isOver ? newest?.at ?? run.updated : max(now, newest?.at ?? now)
         let view = StepView(run: id, start: run.created, end: last)
+        let outline: GraphOutline? =
+            timeline.isWorkflow && !isCut ? try await services.runs.outline(of: run.agent) : nil
+        let graph: GraphView? = outline.flatMap { GraphView($0, entries, status: run.status) }
         let answer = end?.text.map { text -> Markup in
             let whole = view.link(newest?.number ?? 1)
             return "<h2>Answer</h2><p class=\"sheet said\">\(.cut(text, rest: whole))</p>"
@@ -60,15 +59,33 @@ extension Dashboard {
             Self.headline(run, steps.last { $0.ended == nil }, questions: open.count, end),
             refresh: run.status.isOver ? 10 : 1,
             """
-            \(Self.facts(run, view, task: entries))
+            \(Self.facts(listed, view, task: entries))
+            \(try await cards(open, call.caller))
             \(answer ?? "")
-            \(Markup(cards))
+            \(Markup(end?.unused ?? []) { "<p class=\"risk\">Not used: \(.cut($0, to: 600))</p>" })
+            \(graph?.markup ?? "")
+            \(try await children(of: id, call.caller))
             <h2>Steps</h2>
             <ol class="steps" start="\((number - 1) * Self.stepsOnPage + 1)">\(Markup(shown, view.markup))</ol>
             \(.pages("/runs/\(id.inPath)?page=", number, hasNext: number < pages))
             \(.when(isCut, "<p class=\"quiet\">Show the later steps with: holdfast agent show \(id.shellWord)</p>"))
             \(call.caller.scopes.contains(.run) ? Self.controls(run) : "")
             """)
+    }
+
+    private func questions(of run: RunInfo, _ caller: Caller) async throws -> [OpenApproval] {
+        guard run.status == .waiting else { return [] }
+        let open: [OpenApproval] = try await services.runs.describe(services.runs.approvals(of: run.id, limit: 10))
+        return open.filter { caller.limits.allows(.agent, $0.run.info.agent) }
+    }
+
+    private func children(of run: String, _ caller: Caller) async throws -> Markup {
+        var filter: RunFilter = RunFilter()
+        filter.parent = run
+        // The rest of the page does not need the index, which a store without free memory cannot update.
+        let page: RunPage = (try? await services.list(filter, for: caller, before: nil, limit: 10)) ?? .empty
+        let rest: Markup = .when(page.next != nil, "<p><a href=\"/runs?parent=\(run.inPath)\">Show all</a></p>")
+        return .when(!page.runs.isEmpty, "<h2>Runs that it started</h2>\(RunTable(runs: page.runs).markup)\(rest)")
     }
 
     /// The step that goes on now, or the end.
@@ -89,19 +106,22 @@ extension Dashboard {
         }
     }
 
-    private static func facts(_ run: RunInfo, _ view: StepView, task entries: [RunEntry]) -> Markup {
+    private static func facts(_ listed: ListedRun, _ view: StepView, task entries: [RunEntry]) -> Markup {
+        let run: RunInfo = listed.info
         let parent = run.parent.map { id -> Markup in "<a href=\"/runs/\(id.inPath)\">\(id)</a>" }
         var task: Markup = ""
         if case .created(let request)? = entries.first?.event {
             task = .cut(request.input, to: 400, rest: view.link(1))
         }
         return """
-            <p class="lead">\(task)</p>
+            <p class="lead">\(task) \(.labels(listed.labels))</p>
             \(.facts([
                 ("State", run.status.tone.mark(run.status.rawValue)), ("Time", "\(view.span.short)"),
                 ("Turns", "\(run.turns.grouped)"),
                 ("Tokens", "\(run.usage.input.grouped) read, \(run.usage.output.grouped) written"),
-                ("Run", "\(run.id)"), ("Thread", run.thread.map { "\($0)" }), ("Started by", parent),
+                ("Cost", listed.cost.map { "\($0.money)" }), ("Started", .date(run.created)),
+                ("Started by", listed.startedBy.map { "\($0)" }), ("Run", "\(run.id)"), ("Parent", parent),
+                ("Thread", run.thread.map { "<a href=\"/threads/\($0.inPath)\">\($0)</a>" }),
             ]))
             """
     }

@@ -10,14 +10,21 @@ struct SentEntry: Sendable {
     let event: ByteBuffer
     /// The entry as JSON, which is a part of ``event``.
     let json: ByteBuffer
+    private let entry: RunEntry
 
-    init(_ entry: RunEntry) {
+    init(_ entry: RunEntry) { self.init(entry, as: entry.json) }
+
+    /// See ``RunEntry/briefJSON``.
+    var brief: SentEntry { SentEntry(entry, as: entry.briefJSON) }
+
+    private init(_ entry: RunEntry, as value: JSONValue) {
+        self.entry = entry
         number = entry.number
         isEnd = if case .finished = entry.event { true } else { false }
         var event = ByteBuffer()
         event.writeString("id: \(entry.number)\ndata: ")
         let start = event.writerIndex
-        event.writeString(entry.json.text)
+        event.writeString(value.text)
         let end = event.writerIndex
         event.writeString("\n\n")
         self.event = event

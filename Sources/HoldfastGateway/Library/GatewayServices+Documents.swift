@@ -1,0 +1,121 @@
+import HTTPTypes
+import HoldfastAgents
+import HoldfastDocuments
+import Hummingbird
+
+/// The routes of documents.
+extension GatewayServices {
+    var documentEndpoints: [Endpoint] {
+        let document: String = "/v1/collections/{collection}/documents/{document}"
+        return [
+            Endpoint(
+                .get, "/v1/collections", .read, group: "documents", name: "list_collections", "Lists the collections.",
+                answers: [.json(.list("CollectionList", "collections", of: ["type": "string"]), "Their names.")]
+            ) { call in
+                let names: [String] = try openLibrary().collections.filter {
+                    call.caller.limits.allows(.collection, $0)
+                }
+                return Response(json: ["collections": .array(names.map { .string($0) })])
+            }.applyingLimits,
+            Endpoint(
+                .get, "/v1/collections/{collection}/documents", .read, group: "documents", name: "list_documents",
+                "Lists the documents of a collection.",
+                answers: [.json(.list("DocumentList", "documents", of: DocumentInfo.schema), "The documents.")]
+            ) { call in Response(json: ["documents": .array(try await collection(call).documents().map(\.json))]) },
+            Endpoint(
+                .put, document, .run, group: "documents", name: "add_document",
+                "Adds a document, or replaces it, and indexes it. A missing collection is made.", body: .document,
+                answers: [.json(DocumentInfo.schema, "A search finds the document now.")]
+            ) { call in
+                let collection: DocumentCollection = try await openLibrary().collection(call["collection"])
+                return Response(json: try await collection.add(call.bytes, as: call["document"]).json)
+            },
+            Endpoint(
+                .get, document, .read, group: "documents", name: "get_document", "Shows the state of a document.",
+                answers: [.json(DocumentInfo.schema, "The document.")]
+            ) { call in
+                guard let info = try await collection(call).document(call["document"]) else { throw noDocument(call) }
+                return Response(json: info.json)
+            },
+            Endpoint(
+                .delete, document, .run, group: "documents", name: "remove_document", "Removes a document.",
+                answers: [.init(status: .noContent, description: "The document is gone.")]
+            ) { call in
+                guard try await collection(call).remove(call["document"]) else { throw noDocument(call) }
+                return Response(status: .noContent)
+            },
+            Endpoint(
+                .get, "/v1/collections/{collection}/search", .read, group: "documents", name: "search_documents",
+                "Finds the passages that answer a question best.",
+                parameters: [
+                    .init(name: "q", schema: .string(length: 1...2000, description: "The question."), isRequired: true),
+                    .init(name: "document", schema: .string(length: 1...4096, description: "Searches only this one.")),
+                    .init(name: "limit", schema: .integer(1...Int64(DocumentCollection.mostPassages), default: 8)),
+                ], answers: [.json(.list("PassageList", "passages", of: Passage.schema), "The best come first.")]
+            ) { call in
+                let passages: [Passage] = try await collection(call).search(
+                    call.text("q") ?? "", limit: call.integer("limit") ?? 8, in: call.text("document"))
+                return Response(json: ["passages": .array(passages.map(\.json))])
+            },
+        ]
+    }
+
+    func openLibrary() throws(Refusal) -> DocumentLibrary {
+        guard let library else {
+            throw Refusal(.notFound, "no-library", "this gateway has no documents and memory: start it with --library")
+        }
+        return library
+    }
+
+    private func collection(_ call: Call) async throws -> DocumentCollection {
+        let (library, name): (DocumentLibrary, String) = (try openLibrary(), call["collection"])
+        // The library's own error names its directory and its other collections.
+        guard library.collections.contains(name) else {
+            throw Refusal(.notFound, "not-found", "there is no collection \(name.prefix(100)): see /v1/collections")
+        }
+        return try await library.collection(name, mustExist: true)
+    }
+
+    private func noDocument(_ call: Call) -> Refusal {
+        Refusal(.notFound, "not-found", "the collection has no document \(call["document"].prefix(200))")
+    }
+}
+
+extension DocumentInfo {
+    fileprivate var json: JSONValue {
+        .members([
+            "name": .string(name), "title": JSONValue(title), "state": .string(state.rawValue),
+            "problem": JSONValue(problem), "remark": JSONValue(remark), "parts": JSONValue(parts),
+            "bytes": .integer(bytes), "uploaded": JSONValue(uploaded),
+        ])
+    }
+
+    fileprivate static let schema: JSONValue = [
+        "title": "Document", "type": "object", "required": ["name", "state", "parts", "bytes", "uploaded"],
+        "properties": [
+            "name": ["type": "string"], "title": ["type": "string"],
+            "state": ["type": "string", "enum": ["waiting", "indexed", "failed"]],
+            "problem": ["type": "string", "description": "Why it could not be indexed."],
+            "remark": ["type": "string", "description": "What the index lacks."], "parts": ["type": "integer"],
+            "bytes": ["type": "integer"], "uploaded": ["type": "string", "format": "date-time"],
+        ],
+    ]
+}
+
+extension Passage {
+    fileprivate var json: JSONValue {
+        .members([
+            "document": .string(document), "title": JSONValue(title), "heading": .string(heading),
+            "page": JSONValue(page), "line": JSONValue(line), "text": .string(text), "score": .number(score),
+        ])
+    }
+
+    fileprivate static let schema: JSONValue = [
+        "title": "Passage", "type": "object", "required": ["document", "heading", "text", "score"],
+        "properties": [
+            "document": ["type": "string"], "title": ["type": "string"], "heading": ["type": "string"],
+            "page": ["type": "integer"], "line": ["type": "integer"], "text": ["type": "string"],
+            "score": ["type": "number"],
+        ],
+    ]
+}

@@ -1,0 +1,54 @@
+import HoldfastAgents
+import HoldfastRuntime
+
+/// The metrics of all runs in the store, in Prometheus' format. They are read for each request, so every gateway
+/// reports the same, whichever worker executed the runs.
+struct RunMetrics: Sendable {
+    /// Clients may be able to choose the names of agents, and each name costs Prometheus some series.
+    private static let mostAgents: Int = 200
+
+    private(set) var text: String = ""
+
+    init(_ runs: AgentRuns, now: WallTime) async throws(RunError) {
+        let counts: [String: [RunStatus: Int]] = try await runs.counts()
+        let totals: [String: AgentUsage] = try await runs.usage()
+        let page: ApprovalPage = try await runs.approvals(matching: RunFilter(), limit: 1)
+        let agents: [String] = Array(Set(counts.keys).union(totals.keys).sorted().prefix(Self.mostAgents))
+        add("holdfast_runs", "gauge", "Runs in the store.", agents) { agent in
+            RunStatus.allCases.map { (",state=\"\($0.rawValue)\"", Double(counts[agent]?[$0] ?? 0)) }
+        }
+        add("holdfast_runs_ended_total", "counter", "Runs that have ended.", agents) { agent in
+            RunStatus.allCases.filter(\.isOver).map {
+                (",state=\"\($0.rawValue)\"", Double(totals[agent]?.ended[$0] ?? 0))
+            }
+        }
+        add("holdfast_run_tokens_total", "counter", "Tokens that models read and wrote.", agents) { agent in
+            let tokens: TokenUsage = totals[agent]?.tokens ?? TokenUsage()
+            return [(",direction=\"input\"", Double(tokens.input)), (",direction=\"output\"", Double(tokens.output))]
+        }
+        add("holdfast_run_cost_total", "counter", "The cost of these tokens, by the agent's price.", agents) { agent in
+            [("", totals[agent]?.cost ?? 0)]
+        }
+        describe("holdfast_approvals_open", "gauge", "Questions that wait for a person.")
+        text += "holdfast_approvals_open \(page.count)\n"
+        let age: Double = page.open.first.map { max(0, now.seconds - $0.approval.asked.seconds) } ?? 0
+        describe("holdfast_approval_oldest_seconds", "gauge", "How long the oldest question has waited.")
+        text += "holdfast_approval_oldest_seconds \(age)\n"
+    }
+
+    private mutating func describe(_ name: String, _ type: String, _ help: String) {
+        text += "# HELP \(name) \(help)\n# TYPE \(name) \(type)\n"
+    }
+
+    /// - Parameter series: The further labels and the values of an agent's series.
+    private mutating func add(
+        _ name: String, _ type: String, _ help: String, _ agents: [String], series: (String) -> [(String, Double)]
+    ) {
+        describe(name, type, help)
+        for agent in agents {
+            let label: String = agent.unicodeScalars.map { ["\\": "\\\\", "\"": "\\\"", "\n": "\\n"][$0] ?? "\($0)" }
+                .joined()
+            for (labels, value) in series(agent) { text += "\(name){agent=\"\(label)\"\(labels)} \(value)\n" }
+        }
+    }
+}

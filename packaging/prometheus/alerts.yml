@@ -1,0 +1,51 @@
+# Alert rules for Holdfast's runs and its gateway. Add this file to `rule_files` of Prometheus, and scrape /metrics of
+# the gateways and of the workers. Every gateway reports the same runs, so these rules take the maximum and not the sum.
+groups:
+  - name: holdfast
+    rules:
+      - alert: HoldfastStoreDown
+        expr: holdfast_store_up == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The gateway {{ $labels.instance }} cannot use its store."
+      - alert: HoldfastRunsFail
+        expr: max by (agent) (increase(holdfast_runs_ended_total{state="failed"}[15m])) >= 3
+        labels: {severity: warning}
+        annotations:
+          summary: "Runs of {{ $labels.agent }} fail. The dashboard groups them by reason."
+      - alert: HoldfastRunsWithoutWorker
+        expr: >-
+          max by (agent) (holdfast_runs{state="queued"}) > 0
+          and max by (agent) (holdfast_runs{state="running"}) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Runs of {{ $labels.agent }} wait, and no worker executes any."
+      - alert: HoldfastApprovalWaits
+        expr: max(holdfast_approval_oldest_seconds) > 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "A question has waited for a person for more than an hour."
+      - alert: HoldfastModelErrors
+        expr: >-
+          sum(rate(holdfast_model_requests_total{outcome!~"answered|cancelled"}[5m]))
+          / sum(rate(holdfast_model_requests_total[5m])) > 0.2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than a fifth of the requests to models fail."
+      - alert: HoldfastCostHigh
+        # In the currency of the agent's price. Set your own bound.
+        expr: max by (agent) (increase(holdfast_run_cost_total[1h])) > 50
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.agent }} has cost more than 50 within an hour."
+      - alert: HoldfastGatewayErrors
+        expr: >-
+          sum by (instance) (rate(holdfast_http_requests_total{status=~"5.."}[5m]))
+          / sum by (instance) (rate(holdfast_http_requests_total[5m])) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway {{ $labels.instance }} fails more than 5% of its requests."
