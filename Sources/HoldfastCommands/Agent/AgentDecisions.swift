@@ -27,28 +27,42 @@ struct AgentApprovals: AsyncParsableCommand {
         var unknown: String?
         var asked: String
         var expires: String?
+        var description: String?
+        var startedBy: String?
+        var approvers: Int
+        var approvedBy: [String]
     }
 
     func run() async throws {
-        let approvals = try await connection.withAgentRuns { try await $0.approvals(of: owner, limit: .max) }
+        let questions: [OpenApproval] = try await connection.withAgentRuns {
+            try await $0.describe($0.approvals(of: owner, limit: .max))
+        }
+        let approvals: [RunApproval] = questions.map(\.approval)
         if output.json {
             return try Output.standard.json(
-                approvals.map { one in
-                    Row(
+                questions.map { open in
+                    let one: RunApproval = open.approval
+                    return Row(
                         id: one.id, run: one.run, tool: one.question.tool, arguments: one.question.arguments,
                         unknown: one.question.unknown, asked: RQTime.format(one.asked),
-                        expires: one.question.expires?.text)
+                        expires: one.question.expires?.text, description: one.question.description,
+                        startedBy: open.run.startedBy, approvers: one.question.approvers,
+                        approvedBy: open.votes.map(\.by))
                 })
         }
         if output.quiet { return try approvals.forEach { try Output.standard.line(Output.standard.shown($0.id)) } }
         if approvals.isEmpty { return try output.remark("No tool call waits for a decision.") }
-        var table = Table(["id", "asked", "call", "why"])
+        var table = Table(["id", "asked", "call", "why", "started by"])
         let now = LiveRuntime().wallTime
-        for one in approvals {
+        for open in questions {
+            let one: RunApproval = open.approval
+            let votes: String =
+                one.question.approvers > 1 ? " (\(open.votes.count) of \(one.question.approvers) people)" : ""
             table.add([
                 .init(one.id), .init("\(one.asked.ago(now)) ago"),
                 .init("\(one.question.tool) \(one.question.arguments.text)"),
-                .init(one.question.unknown.map { "it may have happened: \($0)" } ?? "needs permission"),
+                .init((one.question.unknown.map { "it may have happened: \($0)" } ?? "needs permission") + votes),
+                .init(open.run.startedBy ?? ""),
             ])
         }
         for line in table.lines(Palette(for: .standard)) { try Output.standard.line(line) }
@@ -106,7 +120,10 @@ struct AgentApprove: AsyncParsableCommand {
             if let changed, changed.object == nil { throw ValidationError("--arguments must be a JSON object.") }
             verdict = .approve(arguments: changed)
         }
-        try await question.decide(id, verdict, connection)
+        let missing: Int = try await question.decide(id, verdict, connection)
+        guard missing == 0 else {
+            return try output.done("recorded: \(id) needs the same answer from \(missing) more", ["recorded": id])
+        }
         let action: String = result == nil ? "approved" : "settled"
         try output.done("\(action): \(id)", [action: id])
     }
@@ -132,7 +149,7 @@ struct AgentDeny: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        try await question.decide(id, .deny(reason: reason), connection)
+        _ = try await question.decide(id, .deny(reason: reason), connection)
         try output.done("denied: \(id)", ["denied": id])
     }
 }
@@ -144,14 +161,15 @@ struct QuestionOption: ParsableArguments {
             "Answer only the question of this time, as 'holdfast agent approvals --json' shows it. Default: the newest "
                 + "question about the call.", valueName: "time"),
         transform: { text in
-            if let time = RQTime.parse(text) { return time }
+            if let time = WallTime(rfc3339: text) { return time }
             throw ValidationError("\(text) is not a time such as 2026-01-31T09:30:00.123456Z.")
         })
     var asked: WallTime?
 
-    func decide(_ id: String, _ verdict: RunDecision.Verdict, _ connection: ConnectionOptions) async throws {
+    /// - Returns: how many more people must give the same answer.
+    func decide(_ id: String, _ verdict: RunDecision.Verdict, _ connection: ConnectionOptions) async throws -> Int {
         let decision = RunDecision(verdict, by: ConnectionOptions.person)
-        try await connection.withAgentRuns { try await $0.decide(id, asked: asked, decision) }
+        return try await connection.withAgentRuns { try await $0.answer(id, asked: asked, decision) }
     }
 }
 

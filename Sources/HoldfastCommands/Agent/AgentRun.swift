@@ -25,7 +25,7 @@ struct AgentRun: AsyncParsableCommand {
             Exit status: 0 the run completed, 77 the run waits for a person's decision.
 
             Examples:
-              holdfast agent run clerk.yml "Refund order 7."
+              holdfast agent run clerk.yml "Refund order 7." --label order=7
               echo '{"turns": [{"calls": [{"tool": "transfer", "arguments":
                 {"from": "alice", "to": "bob", "amount": 5}}]}, {"say": "Done."}]}' > pay
               holdfast agent run --model scripted:pay "Move 5 credits from alice to bob."
@@ -62,6 +62,9 @@ struct AgentRun: AsyncParsableCommand {
                 + "active run and remove it from the thread. Default: what the agent file says, or reject.",
             valueName: "policy"))
     var onConflict: ThreadPolicyArgument?
+
+    @Option(help: ArgumentHelp("A label by which the run can be found. Repeatable.", valueName: "name=value"))
+    var label: [String] = []
 
     @Flag(help: "Only start the run and print its id. A worker with --agents executes it.")
     var detach = false
@@ -108,9 +111,10 @@ struct AgentRun: AsyncParsableCommand {
     /// - Returns: nil if the run was only started.
     func execute(print: @escaping @Sendable (String) throws -> Void) async throws -> AgentOutcome? {
         // Before anything is started: a wrong file or a missing key must not cost a cluster.
-        let order = try order()
+        var order = try order()
+        order.request.labels = try RunLabels.parse(label)
         let say: @Sendable (String) throws -> Void = { if !output.json && !output.quiet { try print($0) } }
-        return try await AgentServers(connection: connection, say: say).withHost { host in
+        return try await AgentServers(connection: connection, say: say).withHost { [order] host in
             let host = host.serving(order.files)
             if order.files == nil { try await host.open(ledger: ledger, say: say) }
             let runs = host.runs

@@ -10,12 +10,11 @@ struct AgentList: AsyncParsableCommand {
             Examples:
               holdfast agent list
               holdfast agent list --state waiting --state failed --json
+              holdfast agent list order=4711
+              holdfast agent list --agent clerk --state failed --since 2h
             """)
 
-    @Option(
-        help: ArgumentHelp("List only runs in this state. Repeatable.", valueName: "state"),
-        completion: .list(RunStatusArgument.allValueStrings))
-    var state: [RunStatusArgument] = []
+    @OptionGroup var selection: RunFilterOptions
 
     @Option(help: ArgumentHelp("The maximum number of runs to list, 1 to 10000.", valueName: "count"))
     var limit = 50
@@ -28,21 +27,31 @@ struct AgentList: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let found = try await connection.withAgentRuns { try await $0.list(Set(state.map(\.status)), limit: limit + 1) }
-        try show(found.prefix(limit))
-        if found.count > limit { try output.remarkOnRest("there are more: see --limit") }
+        let filter: RunFilter = try selection.filter()
+        let found: RunPage = try await connection.withAgentRuns { runs in
+            var all: RunPage = try await runs.find(filter, limit: limit)
+            while let next = all.next, all.runs.count < limit {
+                let page: RunPage = try await runs.find(filter, before: next, limit: limit - all.runs.count)
+                (all.runs, all.next) = (all.runs + page.runs, page.next)
+            }
+            return all
+        }
+        try show(found.runs)
+        if found.next != nil { try output.remarkOnRest("there are more: see --limit") }
     }
 
-    private func show(_ runs: ArraySlice<RunInfo>) throws {
+    private func show(_ runs: [ListedRun]) throws {
         if output.json { return try Output.standard.json(runs.map(RunRow.init)) }
-        if output.quiet { return try runs.forEach { try Output.standard.line(Output.standard.shown($0.id)) } }
+        if output.quiet { return try runs.forEach { try Output.standard.line(Output.standard.shown($0.info.id)) } }
         if runs.isEmpty { return try output.remark("No runs found.") }
-        var table = Table(["run", "state", "turns", "tokens", "since", "thread"], right: [2, 3])
+        var table = Table(["run", "state", "turns", "tokens", "since", "thread", "agent", "labels"], right: [2, 3])
         let now = LiveRuntime().wallTime
-        for run in runs {
+        for listed in runs {
+            let run: RunInfo = listed.info
             table.add([
                 .init(run.id), .init(run.status.rawValue, run.status.style), "\(run.turns)",
                 "\(run.usage.input + run.usage.output)", .init(run.updated.ago(now)), .init(run.thread ?? ""),
+                .init(run.agent), .init(listed.labelsText),
             ])
         }
         for line in table.lines(Palette(for: .standard)) { try Output.standard.line(line) }
@@ -66,20 +75,28 @@ struct AgentShow: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let (info, entries) = try await connection.withAgentRuns { runs in
+        let (listed, entries, questions) = try await connection.withAgentRuns { runs in
             let entries = try await runs.entries(of: id)
-            return (try await runs.info(id), entries)
+            return (try await runs.listed([id]).first, entries, try await runs.approvals(of: id))
         }
-        guard let info else { throw CommandFailure("the run \(id) was deleted while it was read") }
-        if output.json { return try Output.standard.line(RunRow.json(info, entries).text.visibleJSON) }
+        guard let listed else { throw CommandFailure("the run \(id) was deleted while it was read") }
+        let info: RunInfo = listed.info
+        if output.json { return try Output.standard.line(RunRow.json(listed, entries).text.visibleJSON) }
         let palette = Palette(for: .standard)
         if case .created(let request)? = entries.first?.event { try Output.standard.line(request.input.visible) }
+        let origin: [String] = [listed.startedBy.map { "started by \($0)" } ?? "", listed.labelsText].filter {
+            !$0.isEmpty
+        }
+        if !origin.isEmpty { try Output.standard.line(Style.dim(origin.joined(separator: "; ").visible, palette)) }
         var report = AgentReport(.steps, run: id)
         for entry in entries {
             let offset = Duration.microseconds(entry.at.microseconds - info.created.microseconds)
             for line in report.lines(entry) {
                 try Output.standard.line("\(Style.dim(offset.clock, palette))  \(line)")
             }
+        }
+        for question in questions where question.run != id {
+            try Output.standard.line("a run below it asks about \(question.question.tool): \(question.id)".visible)
         }
         let state = info.status.style.map { $0(info.status.rawValue, palette) } ?? info.status.rawValue
         let reason = report.end?.explanation.map { ": \($0.visible)" } ?? ""
@@ -131,8 +148,13 @@ struct RunRow: Encodable {
     var turns: Int
     var inputTokens: Int
     var outputTokens: Int
+    var labels: [String: String]
+    var startedBy: String?
+    var cost: Double?
 
-    init(_ info: RunInfo) {
+    init(_ listed: ListedRun) {
+        let info: RunInfo = listed.info
+        (labels, startedBy, cost) = (listed.labels, listed.startedBy, listed.cost)
         run = info.id
         state = info.status.rawValue
         agent = info.agent
@@ -145,8 +167,8 @@ struct RunRow: Encodable {
         outputTokens = info.usage.output
     }
 
-    static func json(_ info: RunInfo, _ entries: [RunEntry]) throws -> JSONValue {
-        guard case .object(var members) = try JSONValue(encoding: RunRow(info)) else { return .null }
+    static func json(_ listed: ListedRun, _ entries: [RunEntry]) throws -> JSONValue {
+        guard case .object(var members) = try JSONValue(encoding: RunRow(listed)) else { return .null }
         members["entries"] = .array(
             entries.map { entry in
                 var fields = entry.event.json.object ?? [:]
@@ -169,6 +191,10 @@ struct RunStatusArgument: ExpressibleByArgument {
     }
 
     static var allValueStrings: [String] { RunStatus.allCases.map(\.rawValue) }
+}
+
+extension ListedRun {
+    fileprivate var labelsText: String { labels.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " ") }
 }
 
 extension RunStatus {

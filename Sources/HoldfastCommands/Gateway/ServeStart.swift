@@ -1,8 +1,10 @@
 import ArgumentParser
 import Glibc
 import HoldfastAgentFiles
+import HoldfastDocuments
 import HoldfastGateway
 import HoldfastHTTP
+import HoldfastJobs
 import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
@@ -18,6 +20,9 @@ struct ServeStart: AsyncParsableCommand {
 
             With --agents, clients can start the agents of these files by name, and the server executes their runs \
             itself. If no servers are named either, it starts five lock nodes and a store, which end with it.
+
+            After the first SIGINT or SIGTERM it starts nothing new, lets the calls under way finish within --grace, \
+            and hands its runs on.
 
             Everyone on this machine may use a server on 127.0.0.1. On any other address it needs --tokens; create the \
             file with 'holdfast serve token'. Put a proxy with TLS before a server that others reach.
@@ -59,6 +64,19 @@ struct ServeStart: AsyncParsableCommand {
         help: "With --agents: do not execute runs. Start workers for them with 'holdfast worker agents --agents PATH'.")
     var noWorker = false
 
+    @Option(help: ArgumentHelp("With --agents: how many runs to execute at the same time.", valueName: "count"))
+    var concurrency: Int = 16
+
+    @Option(help: ArgumentHelp("How long calls under way may continue after the first signal.", valueName: "time"))
+    var grace: SpanArgument = SpanArgument(.seconds(30))
+
+    @Option(
+        help: ArgumentHelp("Serve the documents and the memory in this directory.", valueName: "dir"),
+        completion: .directory)
+    var library: String?
+
+    @OptionGroup var jobs: JobGuardOptions
+    @OptionGroup var proxy: ProxyOptions
     @OptionGroup var webhooks: WebhookOptions
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
@@ -72,6 +90,7 @@ struct ServeStart: AsyncParsableCommand {
         if host.contains("/") || host.count(where: { $0 == ":" }) == 1 {
             throw ValidationError("--host takes an address alone, such as 127.0.0.1; give the port with --port.")
         }
+        guard (1...10_000).contains(concurrency) else { throw ValidationError("--concurrency must be 1 to 10000.") }
         if agents == nil, noWorker || !otherAgent.isEmpty {
             throw ValidationError("--no-worker and --other-agent need --agents.")
         }
@@ -85,11 +104,15 @@ struct ServeStart: AsyncParsableCommand {
         configuration.host = host
         configuration.port = Int(port)
         configuration.names = name
+        configuration.jobs = jobs.jobGuard
+        configuration.library = library.map { DocumentLibrary($0, variable: { GivenVariable.text($0) }) }
+        proxy.apply(to: &configuration)
         configuration.tokens = try tokens.map { try AccessTokens(file: $0) }
         // Before anything else: an open server must not even connect.
         try configuration.validate()
         let served = try agents.map { try ServedAgents(path: $0, others: otherAgent, isExecuting: isExecuting) }
         let stop = WakeUp()
+        // A worker takes the signals over as soon as it runs. The server then ends after it.
         Interruption.current?.handle { _ in stop.signal() }
         let servers = ServeServers(connection: connection, isAlone: agents != nil && tokens == nil, output: output)
         try await servers.with(needsLocks: isExecuting) { [configuration] store, locks, transport in
@@ -126,13 +149,17 @@ struct ServeStart: AsyncParsableCommand {
     /// Executes the runs of the agent files.
     private func execute(_ store: RedisClient, _ locks: LockCluster) async throws {
         let files = try agents.map { try AgentCatalogue(path: $0) }
-        let http = HTTPClient()
+        let http = HTTPClient(AgentHost.httpConfiguration)
         let host = AgentHost(
             store: store, keys: try .configured(), locks: locks, http: http, who: "serve-\(getpid())"
         ).serving(files)
+        var configuration: WorkerConfiguration = WorkerConfiguration()
+        configuration.concurrency = concurrency
+        configuration.grace = grace.duration
         let result: Result<Void, any Error>
         do {
-            result = .success(try await host.executeRuns(webhooks, WorkerReport(output, summaryOnly: true)))
+            result = .success(
+                try await host.executeRuns(configuration, webhooks, WorkerReport(output, summaryOnly: true)))
         } catch { result = .failure(error) }
         await http.close()
         try result.get()

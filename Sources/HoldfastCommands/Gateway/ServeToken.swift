@@ -11,14 +11,24 @@ struct ServeToken: AsyncParsableCommand {
             stored. Delete the line to revoke the token: servers that use the file notice it within a second, and end \
             the streams of its holder.
 
-            Scopes: read sees everything; run starts runs and jobs, takes locks and writes values; approve answers the \
-            questions of runs; operate cancels, stops and requeues jobs.
+            Scopes: read sees everything; run starts runs and jobs, follows its own runs, takes locks and writes \
+            values; approve answers the questions of runs; operate repairs jobs, deletes runs, and changes many runs \
+            at once.
+
+            A token with limits reaches only what they name. A name that ends with * stands for all names that begin \
+            like it.
+
+            For single sign-on, give the proxy a token with --proxy. It sends it in Holdfast-Proxy-Token, and the \
+            person's name in X-Forwarded-User. People get that token's scopes, or their own from a line with --person.
 
             Examples:
               holdfast serve token dashboard --file tokens --scope read --scope approve
+              holdfast serve token shop --file tokens --scope run --agent clerk --own-runs --lock 'shop/*'
+              holdfast serve token nginx --file tokens --proxy --scope read
+              holdfast serve token ann@example.com --file tokens --person --scope read --scope approve
             """)
 
-    @Argument(help: "Who uses the token, for the record: letters, digits and _ . @ -")
+    @Argument(help: "Who uses the token, for the record: letters, digits and _ . @ + -")
     var name: String
 
     @Option(
@@ -32,8 +42,26 @@ struct ServeToken: AsyncParsableCommand {
             valueName: "scope"))
     var scope: [AccessScope] = [.read]
 
+    @Flag(help: "The token is for a proxy with single sign-on.")
+    var proxy: Bool = false
+
+    @Flag(help: "Create no token, but give rights to the person who signs in at a proxy under this name.")
+    var person: Bool = false
+
+    @OptionGroup(title: "Limits") var reach: TokenLimitOptions
+
+    func validate() throws {
+        if proxy, person { throw ValidationError("Give --proxy or --person, not both.") }
+    }
+
     func run() async throws {
-        let (secret, token) = try AccessToken.create(name, Set(scope))
+        if person { return try append(try AccessToken.person(name, Set(scope), limits: reach.limits)) }
+        let (secret, token) = try AccessToken.create(name, Set(scope), limits: reach.limits, isProxy: proxy)
+        try append(token)
+        try Output.standard.line(secret)
+    }
+
+    private func append(_ token: AccessToken) throws {
         // Everybody may read the file: nobody can guess 256 random bits from their digest.
         let descriptor = open(file, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0o644)
         guard descriptor >= 0 else {
@@ -58,7 +86,6 @@ struct ServeToken: AsyncParsableCommand {
             if written > 0 { _ = ftruncate(descriptor, length) }
             throw CommandFailure("the token file \(file) cannot be written: \(reason)")
         }
-        try Output.standard.line(secret)
     }
 }
 

@@ -58,11 +58,13 @@ final class ServedAgents: Sendable {
 
     private static func read(_ path: String, _ isExecuting: Bool) throws(AgentFolderError) -> [OfferedAgent] {
         try AgentFile.all(in: path).map(\.description).map { agent in
-            OfferedAgent(
+            var offered: OfferedAgent = OfferedAgent(
                 name: agent.name, summary: agent.description ?? "",
                 // A description that was read from a file can be written.
                 settings: (try? agent.settings()) ?? .null, threadPolicy: agent.threadPolicy,
                 obstacle: isExecuting ? agent.missing()?.description : nil)
+            offered.guardedFunctions = agent.guardedFunctions
+            return offered
         }
     }
 }

@@ -23,6 +23,7 @@ struct MCPCommand: AsyncParsableCommand {
             "What to offer.", discussion: "Locks need the lock nodes, jobs need the store, all needs both."))
     var tools = OfferedTools.all
 
+    @OptionGroup var jobs: JobGuardOptions
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
@@ -49,7 +50,7 @@ struct MCPCommand: AsyncParsableCommand {
     private func serve(
         _ locks: LockCluster?, _ store: RedisClient?, _ input: StandardInput, _ output: StandardOutput
     ) async throws {
-        let tools = HoldfastTools(locks: locks, store: store, keys: try .configured())
+        let tools = HoldfastTools(locks: locks, store: store, keys: try .configured(), jobs: jobs.jobGuard)
         let server = try MCPServer(
             name: "holdfast", version: Version.release, instructions: HoldfastTools.instructions, tools: tools.all)
         let result: Result<Void, any Error>
