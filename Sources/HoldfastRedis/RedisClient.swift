@@ -2,7 +2,8 @@ public import HoldfastRuntime
 import Synchronization
 
 /// A client of one Redis server. Any number of tasks share its single pipelined connection, which reconnects
-/// automatically.
+/// automatically. With ``RedisConfiguration/sentinels`` the server is whichever is the primary, and with
+/// ``RedisConfiguration/replicas`` replies wait until replicas have what they say.
 ///
 /// Commands of concurrent tasks are sent in batches, and replies arrive in order. Cancelling a task ends only its wait:
 /// the server may still execute the command, and the connection stays open.
@@ -48,7 +49,7 @@ public final class RedisClient: Sendable {
         link.start()
     }
 
-    /// The server, as `host:port` or as the path of a socket.
+    /// The server, as `host:port` or as the path of a socket; or its Sentinels, as `host:port,host:port/name`.
     public var server: String { link.server }
 
     /// The serial context of the connection. Its executor is suited to inner loops, see ``Strand/executor``.
@@ -60,10 +61,17 @@ public final class RedisClient: Sendable {
 
     /// Waits for a connection.
     /// - Throws: The error of the last attempt when there is no connection after `patience`, by default the connect
-    ///   timeout.
+    ///   timeout and ``RedisConfiguration/failoverTimeout``.
     @discardableResult
     public func ready(within patience: Duration? = nil) async throws(RedisError) -> ServerInfo {
-        try await link.connection(patience: patience ?? configuration.connectTimeout).info
+        guard let patience else { return try await connectionThroughFailover().info }
+        return try await link.connection(patience: patience).info
+    }
+
+    /// Waits for a connection, and returns a text that changes when its server restarts or another one takes over.
+    package func serverIdentity() async throws(RedisError) -> String {
+        let connection: Link.ReadyConnection = try await link.connection(patience: configuration.connectTimeout)
+        return "\(connection.pipeline.server) \(connection.info.runID)"
     }
 
     /// Sends a command and waits for its reply. If there is no connection, the call waits for one, up to the connect
@@ -71,23 +79,18 @@ public final class RedisClient: Sendable {
     ///
     /// After a lost connection, a command is sent again once if it certainly was not sent, or if it is
     /// ``RedisCommand/idempotent``. Any other command fails with what is known about its effect: `notSent` or
-    /// `outcomeUnknown`.
+    /// `outcomeUnknown`. During a failover there are more attempts; see ``RedisConfiguration/failoverTimeout``.
     /// - Throws: ``RedisError``. For an error reply, the code is `server`.
     @discardableResult
     public func send(_ command: RedisCommand) async throws(RedisError) -> RedisReply {
-        do {
-            return try await attempt(command)
-        } catch {
-            guard error.isLoss, error.outcome == .notSent || command.isIdempotent else { throw error }
-            return try await attempt(command)
-        }
+        try await repeating(isIdempotent: command.isIdempotent) { () throws(RedisError) in try await attempt(command) }
     }
 
     /// Sends several commands in one batch and waits for all replies. Each command has its own result, in the order of
     /// `commands`. The commands share a connection, so the server executes them in order, but not atomically. None is
     /// retried.
     public func pipeline(_ commands: [RedisCommand]) async throws(RedisError) -> [Result<RedisReply, RedisError>] {
-        let connection = try await link.connection(patience: configuration.connectTimeout)
+        let connection = try await connectionThroughFailover()
         var promises: [Promise<RedisReply>] = []
         promises.reserveCapacity(commands.count)
         var stop: RedisError?
@@ -208,8 +211,7 @@ public final class RedisClient: Sendable {
     public func subscriber() -> RedisSubscriber { subscriber { _, _ in } }
 
     package func subscriber(onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void) -> RedisSubscriber {
-        let subscriber: RedisSubscriber = RedisSubscriber(
-            configuration, transport: link.transport, runtime: runtime, onRefusal: onRefusal)
+        let subscriber: RedisSubscriber = RedisSubscriber(beside: link, onRefusal: onRefusal)
         link.lead(subscriber.link)
         return subscriber
     }

@@ -20,6 +20,24 @@ extension RedisConfiguration {
         case "client_name": clientName = value
         case "username": username = value.isEmpty ? nil : value
         case "password": password = value
+        case "replicas":
+            guard let number = Int(value), (0...100).contains(number) else {
+                return "replicas=\(value) is no number from 0 to 100"
+            }
+            replicas = number
+        case "replica_timeout":
+            guard let seconds = Double(value), (0.001...3600).contains(seconds) else {
+                return "replica_timeout=\(value) is no number of seconds from 0.001 to 3600"
+            }
+            replicaTimeout = .seconds(seconds)
+        case "failover_timeout":
+            guard let seconds = Double(value), (0...3600).contains(seconds) else {
+                return "failover_timeout=\(value) is no number of seconds from 0 to 3600"
+            }
+            failoverTimeout = .seconds(seconds)
+        case "sentinel_username", "sentinel_password":
+            guard sentinels != nil else { return "\(name) needs the scheme redis+sentinel" }
+            if name == "sentinel_password" { sentinels?.password = value } else { sentinels?.username = value }
         case "eviction", "failover":
             guard value == "never" else { return "\(name) can only be never" }
             if name == "eviction" { neverEvicts = true } else { neverFailsOver = true }

@@ -5,6 +5,13 @@ extension RedisConfiguration {
     /// `unix://[user[:password]@]/path/to/socket[?db=N]`. Credentials and path are percent-decoded. `valkey://` and
     /// `valkeys://` mean the same as `redis://` and `rediss://`.
     ///
+    /// `redis+sentinel://[user[:password]@]host[:port],host[:port],…/name[/database]` names Sentinels and their name
+    /// for the primary. User and password are the primary's; the Sentinels get `sentinel_username` and
+    /// `sentinel_password`. With `rediss+sentinel://` all connections use TLS.
+    ///
+    /// `replicas`, `replica_timeout` and `failover_timeout` set ``replicas``, ``replicaTimeout`` and
+    /// ``failoverTimeout``.
+    ///
     /// All forms accept the query items `db` and `client_name`. For lock nodes they also accept `eviction=never` and
     /// `failover=never`: see ``neverEvicts`` and ``neverFailsOver``. Options of redis-py's URLs are accepted if they
     /// have a meaning here: see ``take(option:_:)``.
@@ -14,12 +21,30 @@ extension RedisConfiguration {
     public init(url: String) throws(RedisError) {
         // Secrets and files of variables often end with a line feed.
         let url = url.trimmingCharacters(in: .whitespacesAndNewlines)
+        let parts: SentinelURL? = SentinelURL(url)
+        let forms: String =
+            parts == nil
+            ? "redis://host:port/database, rediss://… for TLS, or unix:///path"
+            : "redis+sentinel://host:port,host:port/name, or rediss+sentinel://… for TLS"
         func refuse(_ problem: String) -> RedisError {
             RedisError(
-                .invalidConfiguration, .notSent,
-                "\(Self.redacted(url)) is no Redis URL: \(problem); "
-                    + "use redis://host:port/database, rediss://… for TLS, or unix:///path")
+                .invalidConfiguration, .notSent, "\(Self.redacted(url)) is no Redis URL: \(problem); use \(forms)")
         }
+        guard let parts else {
+            try self.init(url, primary: nil, refuse)
+            return
+        }
+        try self.init(parts.urls[0], primary: parts.name, refuse)
+        guard !parts.name.isEmpty else { throw refuse("the name of the primary is missing") }
+        var addresses: [RedisAddress] = []
+        for url in parts.urls { addresses.append(try Self(url, primary: parts.name, refuse).address) }
+        guard Set(addresses).count == addresses.count else { throw refuse("a Sentinel is listed twice") }
+        sentinels?.addresses = addresses
+        if sentinels?.username != nil && sentinels?.password == nil { sentinels?.password = "" }
+    }
+
+    /// - Parameter primary: The name of the primary, if the URL's server is a Sentinel.
+    private init(_ url: String, primary: String?, _ refuse: (String) -> RedisError) throws(RedisError) {
         guard !Self.hasBareIPv6(url) else { throw refuse("an IPv6 address needs brackets, as in redis://[::1]:6379") }
         guard let parts = URLComponents(string: Self.encodingCredentials(url)) else {
             if !url.contains("://") { throw refuse("the scheme is missing") }
@@ -58,6 +83,7 @@ extension RedisConfiguration {
         case .some(let scheme): throw refuse("the scheme \(scheme) is unknown")
         case nil: throw refuse("the scheme is missing")
         }
+        if let primary { sentinels = SentinelConfiguration(addresses: [address], name: primary) }
         username = parts.user.flatMap { $0.isEmpty ? nil : $0 }
         password = parts.password.flatMap { $0.isEmpty ? nil : $0 }
         guard parts.fragment == nil else { throw refuse("a # in a password must be written %23") }
@@ -98,7 +124,9 @@ extension RedisConfiguration {
         let safe: Substring
         if let at = url.lastIndex(of: "@") {
             safe = "…" + url[at...]
-        } else if let parts = URLComponents(string: url), parts.host != nil || parts.scheme == nil {
+        } else if let parts = URLComponents(string: SentinelURL(url)?.urls.first ?? url),
+            parts.host != nil || parts.scheme == nil
+        {
             safe = url.dropFirst(scheme.count)
         } else {
             safe = "…"

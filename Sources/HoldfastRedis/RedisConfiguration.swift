@@ -1,6 +1,9 @@
 /// The address of one server, and the limits of a client's connection to it.
 public struct RedisConfiguration: Sendable, Hashable {
+    /// The server. It is not used if there are ``sentinels``.
     public var address: RedisAddress
+    /// The Sentinels that name the server; nil if ``address`` is the server.
+    public var sentinels: SentinelConfiguration?
     /// Whether the connection uses TLS (`rediss://`).
     public var secure = false
     /// The ACL user; nil means the default user.
@@ -10,6 +13,15 @@ public struct RedisConfiguration: Sendable, Hashable {
     public var database = 0
     /// The client's name in `CLIENT LIST`: printable ASCII without spaces.
     public var clientName: String?
+
+    /// How many replicas must have everything that a command wrote or read before the client returns its reply: the
+    /// commit barrier. If fewer confirm it in time, the command fails with `timedOut` and an unknown outcome.
+    public var replicas: Int = 0
+    /// How long the replicas may take to confirm.
+    public var replicaTimeout: Duration = .seconds(2)
+    /// How long a command keeps trying after its first failure while another server may be taking over. A command that
+    /// was sent is repeated only if it is idempotent. Nil means 30 s with ``sentinels``, and no such wait without them.
+    public var failoverTimeout: Duration?
 
     /// The operator guarantees that the server never evicts a key. This is for lock nodes that do not report their
     /// `maxmemory-policy`. If a server reports a policy, the report counts.
@@ -54,7 +66,7 @@ extension RedisConfiguration: CustomStringConvertible, CustomDebugStringConverti
     public var description: String {
         // A user without a password may be a password that was written without its colon.
         let user = password == nil ? nil : password == "" ? "…" : username ?? "default"
-        return "\(user.map { "\($0):…@" } ?? "")\(address)/\(database)\(secure ? " (TLS)" : "")"
+        return "\(user.map { "\($0):…@" } ?? "")\(location)/\(database)\(secure ? " (TLS)" : "")"
     }
 
     public var debugDescription: String { description }

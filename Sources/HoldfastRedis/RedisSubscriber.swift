@@ -32,8 +32,15 @@ public final class RedisSubscriber: Sendable {
         onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void = { _, _ in },
         observe: @escaping @Sendable (ConnectionEvent) -> Void = { _ in }
     ) {
-        core = Core(server: configuration.address.description, onRefusal: onRefusal)
+        core = Core(server: configuration.location, onRefusal: onRefusal)
         link = Self.link(configuration, transport, runtime, core, observe)
+        link.start()
+    }
+
+    /// A subscriber to the server of a client's link.
+    init(beside other: Link, onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void) {
+        core = Core(server: other.server, onRefusal: onRefusal)
+        link = Self.link(other.configuration, other.transport, other.runtime, core, sentinels: other.sentinels) { _ in }
         link.start()
     }
 
@@ -46,17 +53,20 @@ public final class RedisSubscriber: Sendable {
         onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void = { _, _ in },
         onEvent: @escaping @Sendable (ConnectionEvent) -> Void = { _ in }
     ) {
-        core = Core(server: configuration.address.description, onRefusal: onRefusal)
+        core = Core(server: configuration.location, onRefusal: onRefusal)
         link = Self.link(configuration, transport, runtime, core, onEvent)
         link.start()
     }
 
     private static func link(
         _ configuration: RedisConfiguration, _ transport: any ByteTransport, _ runtime: any Runtime, _ core: Core,
-        _ observe: @escaping @Sendable (ConnectionEvent) -> Void
+        sentinels: SentinelWatch? = nil, _ observe: @escaping @Sendable (ConnectionEvent) -> Void
     ) -> Link {
-        Link(
-            configuration, transport: transport, runtime: runtime, scripts: [],
+        // A connection that listens cannot write, and messages promise nothing.
+        var configuration: RedisConfiguration = configuration
+        configuration.replicas = 0
+        return Link(
+            configuration, transport: transport, runtime: runtime, sentinels: sentinels, scripts: [],
             onEvent: { event in
                 if case .disconnected = event { core.disconnected() }
                 observe(event)

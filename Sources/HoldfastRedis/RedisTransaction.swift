@@ -34,12 +34,7 @@ extension RedisClient {
     ///   since the last one.
     @discardableResult
     public func send(_ transaction: RedisTransaction) async throws(RedisError) -> [RedisReply] {
-        do {
-            return try await attempt(transaction)
-        } catch {
-            guard error.isLoss, error.outcome == .notSent else { throw error }
-            return try await attempt(transaction)
-        }
+        try await repeating(isIdempotent: false) { () throws(RedisError) in try await attempt(transaction) }
     }
 
     private func attempt(_ transaction: RedisTransaction) async throws(RedisError) -> [RedisReply] {

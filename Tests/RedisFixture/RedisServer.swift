@@ -19,14 +19,15 @@ public final class RedisServer: Sendable {
     }
 
     /// - Parameter tls: Whether `port` speaks TLS.
+    /// - Parameter leading: The arguments that must come first.
     private init(
-        directory: String, port: Int, tls: Bool, arguments: [String], environment: [String: String]
+        directory: String, port: Int, tls: Bool, leading: [String], arguments: [String], environment: [String: String]
     ) {
         self.environment = environment
         self.directory = directory
         self.port = port
         self.arguments =
-            (tls ? ["--port", "0", "--tls-port", "\(port)"] : ["--port", "\(port)"])
+            leading + (tls ? ["--port", "0", "--tls-port", "\(port)"] : ["--port", "\(port)"])
             + [
                 "--bind", "127.0.0.1", "--dir", directory, "--save", "", "--appendonly", "no",
                 "--unixsocket", directory + "/redis.sock", "--logfile", directory + "/redis.log",
@@ -43,15 +44,20 @@ public final class RedisServer: Sendable {
     }
 
     /// Starts a server, lends it to `body` and removes every trace of it.
-    /// - Parameter environment: Variables of the server on top of this process' own.
+    /// - Parameters:
+    ///   - sentinel: The lines of a Sentinel's configuration file; nil for an ordinary server.
+    ///   - environment: Variables of the server on top of this process' own.
     public static func with<Result: Sendable>(
         tls: Bool = false, in directory: String? = nil, _ arguments: [String] = [],
-        environment: [String: String] = [:], isolation: isolated (any Actor)? = #isolation,
+        sentinel: [String]? = nil, environment: [String: String] = [:], isolation: isolated (any Actor)? = #isolation,
         _ body: (RedisServer) async throws -> Result
     ) async throws -> Result {
         let place = try directory ?? TemporaryDirectory().path
+        try sentinel?.joined(separator: "\n").write(toFile: place + "/sentinel.conf", atomically: true, encoding: .utf8)
         let server = RedisServer(
-            directory: place, port: try freePort(), tls: tls, arguments: arguments, environment: environment)
+            directory: place, port: try freePort(), tls: tls,
+            leading: sentinel == nil ? [] : [place + "/sentinel.conf", "--sentinel"], arguments: arguments,
+            environment: environment)
         let outcome: Swift.Result<Result, any Error>
         do {
             try await server.start()
@@ -74,8 +80,9 @@ public final class RedisServer: Sendable {
         let child = try await ChildProcess.start(command)
         await process.set(child)
         // The log says when it is ready, once for the port and once for the socket.
+        let (line, count) = arguments.contains("--sentinel") ? ("+monitor", 1) : ("eady to accept connections", 2)
         try await child.untilItWrites(
-            "eady to accept connections", count: 2 * (starts.value + 1), into: directory + "/redis.log")
+            line, count: count * (starts.value + 1), into: directory + "/redis.log")
         starts.increment()
     }
 

@@ -80,6 +80,9 @@ public struct LockClusterConfiguration: Sendable, Hashable {
         guard Set(nodes.map(\.address)).count == nodes.count else {
             throw .invalid("a lock node is listed twice: every node must be a server of its own")
         }
+        guard nodes.allSatisfy({ $0.sentinels == nil && $0.replicas == 0 }) else {
+            throw .invalid("Sentinels and replicas are for the store: a lock node is one server that never fails over")
+        }
         try Self.check(label: label)
     }
 

@@ -13,6 +13,8 @@ struct Handshake {
         case authenticate
         case select(Int)
         case name
+        case role
+        case barrier
         case info
         case hello
         case script(RedisScript)
@@ -44,6 +46,15 @@ struct Handshake {
             steps.append(.name)
             commands.append(RESPEncoder.encode("CLIENT", ["SETNAME", RedisArgument(name)]))
         }
+        if configuration.sentinels != nil {
+            // HELLO tells the role to every user, while an ACL with `-@dangerous` forbids ROLE.
+            steps.append(.role)
+            commands.append(RESPEncoder.encode("HELLO", [2]))
+        }
+        if configuration.replicas > 0 {
+            steps += [.barrier, .barrier]
+            commands += [RESPEncoder.encode("WAIT", [0, 1]), CommitBarrier.write]
+        }
         steps.append(.info)
         commands.append(RESPEncoder.encode("INFO", ["server"]))
         for script in scripts {
@@ -73,6 +84,12 @@ struct Handshake {
             return refuse("the server requires a password: give one in the URL")
         case (.select(let number), .error(let text)): return refuse("database \(number) was refused: \(text)")
         case (.name, .error(let text)): return refuse("the client name was refused: \(text)")
+        case (.role, .array(let parts)) where parts.drop { $0.text != "role" }.dropFirst().first?.text == "replica":
+            return .refused(
+                RedisError(
+                    .unreachable, .notSent, "the Sentinels name this server, but it is a replica", server: server))
+        case (.barrier, .error(let text)) where text.hasPrefix("NOPERM") || text.hasPrefix("ERR unknown command"):
+            return refuse("replicas=… needs WAIT and the key holdfast:barrier: allow both (\(text))")
         // An ACL with `-@dangerous` forbids INFO, or `rename-command` has removed it. Jobs and resources do without;
         // lock nodes need the run id.
         case (.info, .error(let text)) where text.hasPrefix("NOPERM") || text.hasPrefix("ERR unknown command"):
@@ -94,7 +111,7 @@ struct Handshake {
             return refuse(
                 "it does not allow INFO, which shows that a server was restarted: allow it, in an ACL with +info")
         case (.script, .error) where info?.mode == "sentinel":
-            return refuse("it is a Sentinel, which stores no data: use the address of the primary")
+            return refuse("it is a Sentinel, which stores no data: use redis+sentinel://host:port/name")
         case (.script, .error(let text)) where text.hasPrefix("ERR unknown command"):
             return refuse("it has no command SCRIPT, and Holdfast needs Lua scripts: allow SCRIPT, EVAL and EVALSHA")
         case (.script(let script), .error(let text)): return refuse("the script \(script.name) was refused: \(text)")
@@ -102,7 +119,7 @@ struct Handshake {
             guard let digest = reply.text else { return refuse("SCRIPT LOAD gave no digest") }
             script.learn(digest)
             digests.append(digest)
-        case (.authenticate, _), (.select, _), (.name, _): break
+        case (.authenticate, _), (.select, _), (.name, _), (.role, _), (.barrier, _): break
         }
         guard answered == steps.count, let info else { return .pending }
         if case .hello = step { return .ready(info, scripts: digests) }

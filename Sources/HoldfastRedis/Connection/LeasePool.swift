@@ -26,10 +26,10 @@ final class LeasePool: Sendable {
             idle.end()
         }
         // The shared link knows whether the server is there, and waits for it with its own back-off.
-        _ = try await parent.connection(patience: parent.configuration.connectTimeout)
+        let shared: Link.ReadyConnection = try await parent.connection(patience: parent.configuration.connectTimeout)
         let opening = Promise<Link.ReadyConnection>()
         let connection = SingleConnection(parent, opening)
-        parent.strand.execute { connection.open() }
+        parent.strand.execute { connection.open(shared.pipeline.address) }
         let ready = try await opening.wait(
             onCancel: RedisError(.cancelled, .notSent, "cancelled while connecting", server: parent.server))
         return try lend(BlockingConnection(ready, strand: parent.strand))
@@ -80,8 +80,8 @@ private final class SingleConnection: @unchecked Sendable {
         self.opening = opening
     }
 
-    func open() {
-        let configuration = parent.configuration
+    func open(_ address: RedisAddress) {
+        let configuration = parent.configuration(for: address)
         let opening = self.opening
         let reference = Weak<Pipeline>()
         let pipeline = Pipeline(
@@ -93,6 +93,7 @@ private final class SingleConnection: @unchecked Sendable {
                     case .pending, .asks: break
                     case .ready(let info, _):
                         timer?.cancel()
+                        pipeline.enableBarrier(configuration)
                         // Whoever asked may be gone; then nobody else would ever end this connection.
                         let ready = Link.ReadyConnection(pipeline: pipeline, info: info)
                         if !opening.resolve(.success(ready)) {
@@ -114,6 +115,7 @@ private final class SingleConnection: @unchecked Sendable {
         parent.transport.open(
             configuration.address, secure: configuration.secure, timeout: configuration.connectTimeout,
             on: parent.strand, events: pipeline)
+        parent.accompany(pipeline)
     }
 }
 

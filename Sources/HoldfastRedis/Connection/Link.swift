@@ -3,6 +3,8 @@ import Synchronization
 
 /// Keeps one connection to one server: connects, shakes hands, and after a loss tries again for ever with jittered
 /// back-off, until it is closed. Driven by the strand's callbacks; needs no task of its own.
+///
+/// With Sentinels, the server is the one that they name, and the link leaves it as soon as they stop naming it.
 final class Link: @unchecked Sendable {
     // @unchecked: everything marked "strand" is touched on the strand only; the rest is immutable or locked.
 
@@ -42,15 +44,18 @@ final class Link: @unchecked Sendable {
     let transport: any ByteTransport
     let runtime: any Runtime
     let scripts: [RedisScript]
+    let sentinels: SentinelWatch?
     private let shared = Mutex(Shared())
     private let onEvent: @Sendable (ConnectionEvent) -> Void
     /// Runs on the strand before anyone else may use a new connection.
     private let prepare: @Sendable (Pipeline) -> Void
 
     private struct Follower { weak var link: Link? }
+    private struct Companion { weak var pipeline: Pipeline? }
 
     // strand
     private var followers: [Follower] = []
+    private var companions: [Companion] = []
     private var attempt: Pipeline?
     private var backoff: Backoff
     /// When `attempt` became usable; nil before.
@@ -59,27 +64,43 @@ final class Link: @unchecked Sendable {
     /// Who waits for the end of the last connection.
     private var closing: [Promise<Void>] = []
 
+    /// - Parameter sentinels: The watch of another link with the same configuration, to share it.
     init(
         _ configuration: RedisConfiguration, transport: any ByteTransport, runtime: any Runtime,
-        strand: (any Strand)? = nil, scripts: [RedisScript], onEvent: @escaping @Sendable (ConnectionEvent) -> Void,
+        strand: (any Strand)? = nil, sentinels: SentinelWatch? = nil, scripts: [RedisScript],
+        onEvent: @escaping @Sendable (ConnectionEvent) -> Void,
         prepare: @escaping @Sendable (Pipeline) -> Void = { _ in }
     ) {
         self.configuration = configuration
         self.transport = transport
         self.runtime = runtime
         self.scripts = scripts
+        self.sentinels = sentinels ?? SentinelWatch(configuration, transport: transport, runtime: runtime)
         self.onEvent = onEvent
         self.prepare = prepare
         self.strand = strand ?? transport.makeStrand()
         backoff = Backoff(first: configuration.firstBackoff, maximum: configuration.maximumBackoff)
     }
 
-    var server: String { configuration.address.description }
+    var server: String { configuration.location }
 
-    func start() { strand.execute { self.connect() } }
+    func start() {
+        sentinels?.add(ObjectIdentifier(self)) { [weak self, strand] in
+            strand.execute { [weak self] in self?.primaryChanged() }
+        }
+        strand.execute { self.connect() }
+    }
+
+    /// The configuration of a connection to this address.
+    func configuration(for address: RedisAddress) -> RedisConfiguration {
+        var configuration: RedisConfiguration = configuration
+        configuration.address = address
+        return configuration
+    }
 
     // Nobody holds the link any more, so nobody would ever end its connection.
     deinit {
+        sentinels?.remove(ObjectIdentifier(self))?.cancel()
         timer?.cancel()
         guard let pipeline = attempt else { return }
         let error = RedisError(.closed, .notSent, "the client is gone", server: server)
@@ -146,8 +167,35 @@ final class Link: @unchecked Sendable {
 
     // MARK: - On the strand
 
+    /// Ends another connection to the primary too when the Sentinels stop naming its server.
+    func accompany(_ pipeline: Pipeline) {
+        guard sentinels != nil else { return }
+        companions = companions.filter { $0.pipeline != nil } + [Companion(pipeline: pipeline)]
+        leaveIfReplaced(pipeline)
+    }
+
+    private func primaryChanged() {
+        for pipeline in companions.compactMap(\.pipeline) + [attempt].compactMap(\.self) { leaveIfReplaced(pipeline) }
+        guard attempt == nil else { return }
+        timer?.cancel()
+        backoff.reset()
+        connect()
+    }
+
+    private func leaveIfReplaced(_ pipeline: Pipeline) {
+        guard let primary = sentinels?.primary, primary != .success(pipeline.address) else { return }
+        pipeline.end(
+            RedisError(.disconnected, .notSent, "the Sentinels are replacing this primary", server: pipeline.server))
+    }
+
     private func connect() {
-        guard case .connecting = shared.withLock({ $0.phase }) else { return }
+        guard attempt == nil, case .connecting = shared.withLock({ $0.phase }) else { return }
+        let configuration: RedisConfiguration
+        do { configuration = self.configuration(for: try sentinels?.primary.get() ?? self.configuration.address) } catch
+        {
+            // The watch reports when there is a primary.
+            return shared.withLock { $0.lastFailure = error }
+        }
         let pipeline = Pipeline(
             configuration, strand: strand, runtime: runtime,
             onOpen: { [weak self] in self?.shakeHands() },
@@ -161,6 +209,7 @@ final class Link: @unchecked Sendable {
 
     private func shakeHands() {
         guard let pipeline = attempt else { return }
+        let configuration: RedisConfiguration = configuration(for: pipeline.address)
         let handshake = HandshakeSink(Handshake(configuration, scripts: scripts), on: pipeline) { [weak self] verdict in
             switch verdict {
             case .pending, .asks: break
@@ -174,6 +223,7 @@ final class Link: @unchecked Sendable {
     private func established(_ pipeline: Pipeline, _ info: ServerInfo) {
         timer?.cancel()
         readySince = runtime.now
+        pipeline.enableBarrier(configuration(for: pipeline.address))
         prepare(pipeline)
         let connection = ReadyConnection(pipeline: pipeline, info: info)
         let waiting = shared.withLock { shared -> [Promise<ReadyConnection>]? in
@@ -194,7 +244,9 @@ final class Link: @unchecked Sendable {
         if let readySince, readySince.duration(to: runtime.now) >= configuration.maximumBackoff { backoff.reset() }
         let wasReady = readySince != nil
         var error: RedisError = error
-        if !wasReady, error.code == .disconnected, !configuration.secure, case .tcp = configuration.address {
+        if !wasReady, error.code == .disconnected, !configuration.secure, sentinels == nil,
+            case .tcp = configuration.address
+        {
             error = RedisError(
                 error.code, error.outcome, error.message + "; if it wants TLS, use rediss://", server: server)
         }
@@ -225,6 +277,7 @@ final class Link: @unchecked Sendable {
         strand.execute { self.drain(within: grace, done) }
         // Cancellation must not leave the connection behind: the strand finishes the closing by itself.
         try? await done.wait(onCancel: closedError)
+        await sentinels?.remove(ObjectIdentifier(self))?.end()
     }
 
     /// Hands what is queued to the socket, also while the link is being closed. On the strand only.

@@ -12,12 +12,14 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
     private let outbox: Mutex<Outbox>
     private let strand: any Strand
     private let runtime: any Runtime
+    let address: RedisAddress
     let server: String
 
     // strand
     private var stream: (any ByteStream)?
     private var decoder: ReplyDecoder
     private var inFlight = Deque<Waiter>()
+    private var barrier: CommitBarrier?
     private var spare = ByteBuffer()
     private var watchdog: Watchdog
     private var nextLook: (any StrandTimer)?
@@ -48,12 +50,14 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
                 maximumBytes: configuration.maximumOutboxBytes))
         self.strand = strand
         self.runtime = runtime
+        address = configuration.address
         server = configuration.address.description
         decoder = ReplyDecoder(maximumReplyBytes: configuration.maximumReplyBytes)
         maximumBackoff = configuration.maximumBackoff
         watchdog = Watchdog(
-            commandTimeout: configuration.commandTimeout, idleCheckInterval: configuration.idleCheckInterval,
-            now: runtime.now)
+            commandTimeout: configuration.commandTimeout
+                + (configuration.replicas > 0 ? configuration.replicaTimeout : .zero),
+            idleCheckInterval: configuration.idleCheckInterval, now: runtime.now)
         self.onOpen = onOpen
         self.onEnd = onEnd
     }
@@ -89,6 +93,9 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
 
     /// Extra patience while a command waits at the server on purpose.
     func allow(extra: Duration) { watchdog.grace = extra }
+
+    /// Puts all later commands behind the commit barrier, if the configuration has one. Call it after the handshake.
+    func enableBarrier(_ configuration: RedisConfiguration) { barrier = CommitBarrier(configuration) }
 
     /// Whether the stream ever stood.
     private(set) var wasOpened = false
@@ -144,9 +151,9 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
     }
 
     /// Hands what is queued to the stream. Without one, or while its peer takes nothing, that waits: ``opened(_:)`` and
-    /// ``writabilityChanged()`` come back to it.
+    /// ``writabilityChanged()`` come back to it. So does the end of the commit barrier's wait.
     func drain() {
-        while !ended, let stream, stream.isWritable {
+        while !ended, let stream, stream.isWritable, barrier?.isWaiting != true {
             recycleSpare()
             let before = inFlight.count
             let (taken, unparked) = outbox.withLock { outbox in
@@ -157,6 +164,10 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
             if before == 0 { watchdog.expects(at: runtime.now) }
             commandsWritten.add(inFlight.count - before, ordering: .relaxed)
             batchesWritten.add(1, ordering: .relaxed)
+            if let commands = barrier?.commands {
+                spare.writeBytes(commands)
+                barrier?.sent(replies: inFlight.count)
+            }
             stream.write(spare)
         }
     }
@@ -191,6 +202,11 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
                         return
                     } else if let onPush {
                         onPush(cursor)
+                    } else if barrier?.isWaiting == true {
+                        if cursor.kind == .error, suspicion == nil, RedisError.isOfAnotherServer(cursor.text) {
+                            suspicion = cursor.text
+                        }
+                        if let release = barrier?.receive(cursor) { deliver(release) }
                     } else if let waiter = inFlight.popFirst() {
                         answered += 1
                         // Whoever hears the last answer may give the connection back: it must count as idle by then.
@@ -218,6 +234,19 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
         if let surplus {
             let message = "sent a reply that belongs to no command: \(surplus.prefix(120))"
             end(RedisError(.protocolViolation, .outcomeUnknown, message, server: server))
+        }
+        if barrier != nil { drain() }
+    }
+
+    private func deliver(_ release: CommitBarrier.Release) {
+        let waiters: Deque<Waiter> = exchange(&inFlight, with: [])
+        settle(waiters.count)
+        for (waiter, reply) in zip(waiters, release.replies) {
+            reply.withCursor { cursor in
+                // An error promises nothing that could be lost, and says more than the barrier's failure.
+                let failure: RedisError? = cursor.kind == .error ? nil : release.failure
+                waiter.receive(failure.map { .failed($0) } ?? .reply(cursor), server: server)
+            }
         }
     }
 

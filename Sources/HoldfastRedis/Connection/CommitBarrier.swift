@@ -1,0 +1,92 @@
+import HoldfastRuntime
+
+/// Holds back the replies of a batch until replicas have everything that the batch wrote or read, as a value.
+///
+/// Each batch ends with a write and `WAIT`. The write is needed because `WAIT` counts only the writes of its own
+/// connection: without it, a script that answers "already done" would be confirmed although no replica has the first
+/// attempt. `EXPIRE` of an existing key is a write that a server also accepts when its memory is full.
+///
+/// `WAIT` blocks the commands behind it, so only one batch is under way at a time. All commands that arrive meanwhile
+/// share the next one.
+struct CommitBarrier {
+    struct Release {
+        /// The replies of the batch, in order.
+        let replies: [StoredReply]
+        /// Why the replies must not be believed; nil if the replicas have confirmed them.
+        let failure: RedisError?
+    }
+
+    private enum Phase {
+        case idle
+        case replies(missing: Int)
+        case creation
+        case write
+        case wait(writeRefusal: String?)
+    }
+
+    static let write: [UInt8] = RESPEncoder.encode("EXPIRE", [RedisArgument(key), lifetime])
+    private static let key: String = "holdfast:barrier"
+    /// A year, in seconds. The key must still exist when the memory is full and it cannot be created.
+    private static let lifetime: RedisArgument = "31536000"
+
+    /// What follows each batch.
+    let commands: [UInt8]
+    private let replicas: Int
+    private let timeout: Duration
+    private let server: String
+    private var phase: Phase = .idle
+    private var replies: [StoredReply] = []
+
+    /// Nil if the configuration asks for no replicas.
+    init?(_ configuration: RedisConfiguration) {
+        guard configuration.replicas > 0 else { return nil }
+        replicas = configuration.replicas
+        // For WAIT, zero means no limit.
+        timeout = max(.milliseconds(1), configuration.replicaTimeout)
+        server = configuration.address.description
+        commands =
+            RESPEncoder.encode("SETNX", [RedisArgument(Self.key), ""]) + Self.write
+            + RESPEncoder.encode("WAIT", [RedisArgument(replicas), RedisArgument(timeout.milliseconds)])
+    }
+
+    /// Whether a batch is under way.
+    var isWaiting: Bool { if case .idle = phase { false } else { true } }
+
+    /// A batch with so many replies was sent, and ``commands`` behind it.
+    mutating func sent(replies count: Int) {
+        precondition(!isWaiting, "one batch is under way at a time")
+        phase = count > 0 ? .replies(missing: count) : .creation
+    }
+
+    /// - Returns: The batch's replies, once the last reply of the barrier has come.
+    mutating func receive(_ reply: ReplyCursor) -> Release? {
+        switch phase {
+        case .idle: preconditionFailure("a barrier gets replies only while it waits")
+        case .replies(let missing):
+            replies.append(StoredReply(reply))
+            phase = missing > 1 ? .replies(missing: missing - 1) : .creation
+        case .creation: phase = .write
+        case .write:
+            let isWritten: Bool = reply.kind == .integer && reply.value == 1
+            let refusal: String = reply.kind == .error ? reply.text : "OOM the key \(Self.key) cannot be created"
+            phase = .wait(writeRefusal: isWritten ? nil : refusal)
+        case .wait(let writeRefusal):
+            defer { (phase, replies) = (.idle, []) }
+            return Release(replies: replies, failure: writeRefusal.map(refused) ?? failure(ofWait: reply))
+        }
+        return nil
+    }
+
+    private func failure(ofWait reply: ReplyCursor) -> RedisError? {
+        guard reply.kind == .integer else { return refused(reply.text) }
+        if reply.value >= replicas { return nil }
+        let message: String =
+            "too few replicas have confirmed within \(timeout.seconds) s: \(reply.value), and the URL asks for "
+            + "\(replicas). 'holdfast cluster doctor' shows their state"
+        return RedisError(.timedOut, .outcomeUnknown, message, server: server)
+    }
+
+    private func refused(_ text: String) -> RedisError {
+        RedisError(.server, .outcomeUnknown, "\(text) (so the replicas could not be asked to confirm)", server: server)
+    }
+}

@@ -1,0 +1,71 @@
+/// The state of a store, and what it promises with this set-up. Get one with ``examine(_:transport:runtime:)``.
+public struct StoreDiagnosis: Sendable, Hashable, Codable {
+    public struct Replica: Sendable, Hashable, Codable {
+        /// `host:port`.
+        public var server: String
+        /// Whether it has loaded the primary's data and receives its writes.
+        public var isOnline: Bool
+        /// The seconds since it last answered the primary, which it does every second.
+        public var lagSeconds: Int
+    }
+
+    public struct Sentinel: Sendable, Hashable, Codable {
+        public var server: String
+        /// The primary that it names; nil if it does not.
+        public var primary: String?
+        /// Why it names none.
+        public var failure: String?
+    }
+
+    /// Something that endangers data or work.
+    public struct Problem: Sendable, Hashable, Codable {
+        /// True if the store does not work or deletes data now; false for a warning.
+        public var isError: Bool
+        public var what: String
+        public var remedy: String
+    }
+
+    /// What happens to acknowledged writes if the primary is lost. New cases may be added; switch with a default.
+    public enum Promise: String, Sendable, Hashable, Codable {
+        /// Replicas have them, because the commit barrier is on.
+        case replicated
+        /// There are replicas but no barrier, so a failover can lose the newest.
+        case asynchronous
+        /// They are on the server's disk.
+        case synced
+        /// All but the newest are on the server's disk.
+        case persisted
+        /// They are only in the server's memory.
+        case volatile
+        /// The server does not answer, or does not tell its settings.
+        case unknown
+    }
+
+    /// The server that takes writes, or the Sentinels if they name none.
+    public var server: String
+    /// Why it could not be examined; nil if it answered.
+    public var failure: String?
+    public var version: String?
+    /// The server's `appendfsync`, `off` without an append-only file, or nil if it does not tell.
+    public var fsync: String?
+    public var replicas: [Replica] = []
+    /// How many replicas must confirm; see ``RedisConfiguration/replicas``.
+    public var requiredReplicas: Int
+    public var sentinels: [Sentinel] = []
+    public var promise: Promise = .unknown
+    public var problems: [Problem] = []
+}
+
+extension StoreDiagnosis.Promise {
+    /// The promise in words.
+    public var sentence: String {
+        switch self {
+        case .replicated: "what was acknowledged survives the death of any one server"
+        case .asynchronous: "a failover can lose writes that were acknowledged"
+        case .synced: "what was acknowledged survives a crash or a power failure, but not the loss of the disk"
+        case .persisted: "a crash or a power failure can lose the last seconds, and the loss of the disk everything"
+        case .volatile: "a restart loses everything since the last snapshot"
+        case .unknown: "it is not known what survives a failure"
+        }
+    }
+}

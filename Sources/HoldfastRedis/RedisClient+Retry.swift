@@ -1,0 +1,44 @@
+import HoldfastRuntime
+
+extension RedisClient {
+    /// Runs `attempt`, and repeats it where that is safe: once after a lost connection, and during a failover until
+    /// ``RedisConfiguration/failoverTimeout`` has passed.
+    /// - Parameter isIdempotent: Whether an attempt may also be repeated if it was sent.
+    func repeating<Value>(
+        isIdempotent: Bool, _ attempt: () async throws(RedisError) -> Value
+    ) async throws(RedisError) -> Value {
+        var firstFailure: Instant?
+        while true {
+            do { return try await attempt() } catch {
+                guard isIdempotent || error.outcome == .notSent else { throw error }
+                let isFirst: Bool = firstFailure == nil
+                let since: Instant = firstFailure ?? runtime.now
+                firstFailure = since
+                if isFirst && error.isLoss { continue }
+                try await pause(after: error, since: since)
+            }
+        }
+    }
+
+    /// The connection, for which the call waits up to the connect timeout, and longer during a failover.
+    func connectionThroughFailover() async throws(RedisError) -> Link.ReadyConnection {
+        var firstFailure: Instant?
+        while true {
+            do { return try await link.connection(patience: configuration.connectTimeout) } catch {
+                let since: Instant = firstFailure ?? runtime.now
+                firstFailure = since
+                try await pause(after: error, since: since)
+            }
+        }
+    }
+
+    /// - Throws: `error`, unless a failover may still end it.
+    private func pause(after error: RedisError, since: Instant) async throws(RedisError) {
+        // Sentinels that have never answered are more likely a wrong URL than a failover.
+        let standard: Duration = link.sentinels?.hasNamedPrimary == true ? .seconds(30) : .zero
+        guard error.isPassing, since.duration(to: runtime.now) < configuration.failoverTimeout ?? standard else {
+            throw error
+        }
+        do { try await runtime.sleep(for: runtime.jitter(upTo: .milliseconds(100))) } catch { throw cancelled }
+    }
+}
