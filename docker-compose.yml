@@ -4,6 +4,11 @@
 #   docker compose up --detach --scale worker=8
 #   docker compose logs gateway                 # has the token for http://127.0.0.1:7700
 #
+# With the profile `failover` the store has two replicas and three Sentinels, and starts empty (docs/store.md):
+#
+#   export STORE_URL='redis+sentinel://sentinel-1,sentinel-2,sentinel-3/holdfast?replicas=1'
+#   docker compose --profile failover up --build --detach
+#
 # Only the gateway is published, and only for this machine. The other services share a network of their own.
 # The settings are those of `holdfast cluster up`; a test compares the two.
 
@@ -40,6 +45,47 @@ x-node: &node
     # No password; the network of this file is the wall.
     - --protected-mode
     - "no"
+
+# A server of the replicated store. The Sentinels write its role into its file, so the file is made only once. Docker
+# can restart a primary before they notice, and its replicas then copy it: so it syncs every write.
+x-replicated: &replicated
+  <<: *redis
+  profiles: ["failover"]
+  command:
+    - sh
+    - -c
+    - >-
+      [ -s redis.conf ] || {
+      printf '%s\n' 'appendonly yes' 'appendfsync always' 'save ""' 'maxmemory-policy noeviction'
+      'stream-node-max-bytes 512' 'hash-max-ziplist-value 512' 'repl-diskless-sync-delay 0' 'protected-mode no'
+      "replica-announce-ip $$HOSTNAME";
+      [ "$$HOSTNAME" = replicated-1 ] || echo 'replicaof replicated-1 6379';
+      } >redis.conf;
+      exec docker-entrypoint.sh redis-server redis.conf
+
+x-sentinel: &sentinel
+  <<: *redis
+  profiles: ["failover"]
+  # A stopped container has no name. A Sentinel stalls while it asks outside for it, so this look-up fails at once.
+  dns: 127.0.0.1
+  command:
+    - sh
+    - -c
+    - >-
+      [ -s sentinel.conf ] ||
+      printf 'sentinel %s\n' 'resolve-hostnames yes' 'announce-hostnames yes' "announce-ip $$HOSTNAME"
+      'monitor holdfast replicated-1 6379 2' 'down-after-milliseconds holdfast 2000' 'failover-timeout holdfast 6000'
+      >sentinel.conf;
+      exec docker-entrypoint.sh redis-server sentinel.conf --sentinel
+  healthcheck:
+    test: ["CMD-SHELL", "redis-cli -p 26379 sentinel ckquorum holdfast | grep -q ^OK"]
+    interval: 5s
+    timeout: 3s
+    retries: 12
+  depends_on:
+    replicated-1: { condition: service_healthy }
+    replicated-2: { condition: service_healthy }
+    replicated-3: { condition: service_healthy }
 
 services:
   node-1:
@@ -81,7 +127,32 @@ services:
       - "no"
     volumes: ["store-1:/data"]
 
-  # Makes the nodes a lock cluster, once; afterwards it finds nothing to do.
+  replicated-1:
+    <<: *replicated
+    hostname: replicated-1
+    volumes: ["replicated-1:/data"]
+  replicated-2:
+    <<: *replicated
+    hostname: replicated-2
+    volumes: ["replicated-2:/data"]
+  replicated-3:
+    <<: *replicated
+    hostname: replicated-3
+    volumes: ["replicated-3:/data"]
+  sentinel-1:
+    <<: *sentinel
+    hostname: sentinel-1
+    volumes: ["sentinel-1:/data"]
+  sentinel-2:
+    <<: *sentinel
+    hostname: sentinel-2
+    volumes: ["sentinel-2:/data"]
+  sentinel-3:
+    <<: *sentinel
+    hostname: sentinel-3
+    volumes: ["sentinel-3:/data"]
+
+  # Makes the nodes a lock cluster, once; afterwards it finds nothing to do. It also builds the image for the others.
   locks:
     image: holdfast
     build: .
@@ -90,7 +161,7 @@ services:
     restart: on-failure
     environment: &servers
       HOLDFAST_NODES: "redis://node-1:6379,redis://node-2:6379,redis://node-3:6379,redis://node-4:6379,redis://node-5:6379"
-      HOLDFAST_STORE: "redis://store-1:6379"
+      HOLDFAST_STORE: "${STORE_URL:-redis://store-1:6379}"
     depends_on:
       node-1: { condition: service_healthy }
       node-2: { condition: service_healthy }
@@ -101,7 +172,7 @@ services:
   # Scales with --scale worker=N, and therefore has neither a name nor a port of its own.
   worker:
     image: holdfast
-    build: .
+    pull_policy: never
     command: ["worker", "high", "default", "low"]
     init: true
     restart: unless-stopped
@@ -115,7 +186,7 @@ services:
   # The first start makes a token that allows everything, and writes it to the log. The file keeps only its digest.
   gateway:
     image: holdfast
-    build: .
+    pull_policy: never
     entrypoint: ["sh", "-c"]
     command:
       - >-
@@ -139,3 +210,9 @@ volumes:
   node-4:
   node-5:
   store-1:
+  replicated-1:
+  replicated-2:
+  replicated-3:
+  sentinel-1:
+  sentinel-2:
+  sentinel-3:

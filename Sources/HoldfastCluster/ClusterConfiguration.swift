@@ -4,6 +4,11 @@ public struct ClusterConfiguration: Sendable, Hashable {
     public var nodes: Int
     /// The number of servers for data (jobs, ledgers), 0...9.
     public var stores: Int
+    /// The number of replicas of the store: 0, or 2...8 for a single store. They are further members with the role
+    /// `store`, and three Sentinels come with them.
+    public var replicas: Int = 0
+    /// How long the primary may be silent before the Sentinels replace it.
+    public var failureTimeout: Duration = .seconds(2)
     /// The directory for data, logs and state. It is created if it is missing; only its owner has access.
     public var directory: String
     /// When a lock node syncs its writes to disk. With any value but `always`, a node can forget its promises after a
@@ -28,6 +33,11 @@ public struct ClusterConfiguration: Sendable, Hashable {
         guard (0...99).contains(nodes), (0...9).contains(stores), nodes + stores > 0 else {
             throw .invalidConfiguration("a cluster must have 0 to 99 nodes, 0 to 9 stores and at least one server")
         }
+        guard replicas == 0 || (2...8).contains(replicas) else {
+            throw .invalidConfiguration(
+                "a store must have 2 to 8 replicas, or none: after a failover one must be left to confirm writes")
+        }
+        guard replicas == 0 || stores == 1 else { throw .invalidConfiguration("replicas need exactly one store") }
         guard !directory.isEmpty, !directory.utf8.contains(0), !directory.contains("\n") else {
             throw .invalidConfiguration("the cluster's directory needs a name on one line")
         }
@@ -39,15 +49,18 @@ public struct ClusterConfiguration: Sendable, Hashable {
 
     /// The members by name and role, nodes first.
     var members: [(name: String, role: MemberRole)] {
-        (0..<nodes).map { ("node-\($0 + 1)", .lockNode) } + (0..<stores).map { ("store-\($0 + 1)", .store) }
+        (0..<nodes).map { ("node-\($0 + 1)", .lockNode) }
+            + (0..<stores + replicas).map { ("store-\($0 + 1)", .store) }
+            + (0..<(replicas > 0 ? ReplicatedStore.sentinels : 0)).map { ("sentinel-\($0 + 1)", .sentinel) }
     }
 
     /// The settings of a member, its own on top.
     func settings(of name: String, role: MemberRole) -> [ServerSetting] {
-        let standard =
+        let standard: [ServerSetting] =
             switch role {
             case .lockNode: ServerSetting.lockNode(fsync: nodeFsync)
             case .store: ServerSetting.store(fsync: storeFsync)
+            case .sentinel: []
             }
         return standard + ServerSetting.local + (extraSettings[name] ?? [])
     }
@@ -57,6 +70,7 @@ public struct ClusterConfiguration: Sendable, Hashable {
 public enum MemberRole: String, Sendable, Hashable, Codable {
     case lockNode = "node"
     case store
+    case sentinel
 }
 
 /// When the append-only file is synced to disk: Redis' `appendfsync`.

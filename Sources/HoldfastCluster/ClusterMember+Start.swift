@@ -47,7 +47,7 @@ extension ClusterMember {
     /// One attempt. Unless it ends ready, nothing is left running.
     private func launch(port: Int) async throws(ClusterError) -> Readiness {
         try writeConfiguration(port: port)
-        var command = Command(plan.binary, [directory + "/redis.conf"])
+        var command = Command(plan.binary, [directory + "/redis.conf"] + (role == .sentinel ? ["--sentinel"] : []))
         command.directory = directory
         command.environment = .inheritAnd(plan.environment)
         command.output = .file(logPath)
@@ -90,9 +90,11 @@ extension ClusterMember {
         if role == .lockNode { own.append(ServerSetting.name(try uniqueName())) }
         let lines =
             ["# \(name), written by holdfast at every start"]
-            + (plan.settings + own + state.withLock { $0.settings }).map(\.line) + [""]
+            + (plan.settings + own + state.withLock { $0.settings }).map(\.line)
+            + (plan.replication?.lines(for: role, port: port) ?? []) + [""]
         do {
-            try Data(lines.joined(separator: "\n").utf8).write(to: URL(filePath: directory + "/redis.conf"))
+            try Data(lines.joined(separator: "\n").utf8)
+                .write(to: URL(filePath: directory + "/redis.conf"), options: .atomic)
         } catch {
             throw .directory(path: directory, reason: "redis.conf cannot be written")
         }

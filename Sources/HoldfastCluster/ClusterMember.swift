@@ -16,6 +16,8 @@ public final class ClusterMember: Sendable {
         var environment: [String: String]
         var lifetime: ClusterLifetime
         var startTimeout: Duration
+        /// Nil if the store has no replicas.
+        var replication: ReplicatedStore?
     }
     let plan: Plan
     let runtime: any Runtime

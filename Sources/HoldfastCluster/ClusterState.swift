@@ -20,6 +20,16 @@ struct ClusterState: Codable, Equatable {
     var storeFsync: AppendFsync
     var members: [Member]
 
+    /// The numbers of servers and their fsync settings.
+    func configuration(directory: String) -> ClusterConfiguration {
+        let servers: Int = members.count { $0.role == .store }
+        let replicas: Int = members.contains { $0.role == .sentinel } ? servers - 1 : 0
+        var configuration: ClusterConfiguration = ClusterConfiguration(
+            nodes: members.count { $0.role == .lockNode }, stores: servers - replicas, directory: directory)
+        (configuration.replicas, configuration.nodeFsync, configuration.storeFsync) = (replicas, nodeFsync, storeFsync)
+        return configuration
+    }
+
     static func path(in directory: String) -> String { directory + "/cluster.json" }
 
     /// Nil when there is none.

@@ -21,13 +21,7 @@ extension LocalCluster {
     /// The numbers of servers and their fsync settings with which the cluster in a directory was last started; nil if
     /// the directory has no cluster.
     package static func configuration(of directory: String) throws(ClusterError) -> ClusterConfiguration? {
-        guard let state = try ClusterState.load(from: absolute(directory)) else { return nil }
-        var configuration = ClusterConfiguration(
-            nodes: state.members.count { $0.role == .lockNode }, stores: state.members.count { $0.role == .store },
-            directory: directory)
-        configuration.nodeFsync = state.nodeFsync
-        configuration.storeFsync = state.storeFsync
-        return configuration
+        try ClusterState.load(from: absolute(directory))?.configuration(directory: directory)
     }
 
     /// Stops the servers that a `detached` start left running. Their data is kept.
@@ -43,16 +37,19 @@ extension LocalCluster {
         let lock = try DirectoryLock(directory: directory)
         // Read again: a starter may have finished while we waited for nothing.
         guard var state = try ClusterState.load(from: directory) else { throw .noCluster(path: directory) }
-        var running: [(name: String, process: ProcessIdentity)] = []
+        var running: [(name: String, role: MemberRole, process: ProcessIdentity)] = []
         for member in state.members {
             let recorded = member.process.flatMap { $0.isAlive ? $0 : nil }
             if let process = recorded ?? ClusterMember.unrecorded(in: "\(directory)/\(member.name)") {
-                running.append((member.name, process))
+                running.append((member.name, member.role, process))
             }
         }
-        await withTaskGroup { group in
-            for (_, process) in running {
-                group.addTask { await process.terminate(grace: grace, runtime: runtime) }
+        // The Sentinels first, so that they begin no failover.
+        for isSentinel in [true, false] {
+            await withTaskGroup { group in
+                for (_, role, process) in running where (role == .sentinel) == isSentinel {
+                    group.addTask { await process.terminate(grace: grace, runtime: runtime) }
+                }
             }
         }
         for index in state.members.indices { state.members[index].process = nil }

@@ -19,7 +19,7 @@ extension LocalCluster {
         let earlier = try ClusterState.load(from: directory)
         let found = try findRunning(earlier, in: directory, for: configuration, lifetime: lifetime)
 
-        var members: [ClusterMember] = []
+        var places: [ClusterState.Member] = []
         var ports: Set<Int> = Set(earlier?.members.map(\.port) ?? [])
         for (name, role) in configuration.members {
             let recorded = earlier?.members.first { $0.name == name }
@@ -31,15 +31,18 @@ extension LocalCluster {
                 port = try FreePort.choose(avoiding: ports, runtime: runtime)
             }
             ports.insert(port)
-            members.append(
-                ClusterMember(
-                    name: name, role: role, directory: "\(directory)/\(name)", port: port,
-                    process: process.map(ServerProcess.adopted),
-                    plan: ClusterMember.Plan(
-                        binary: binary, settings: configuration.settings(of: name, role: role),
-                        environment: configuration.environment[name] ?? [:], lifetime: lifetime,
-                        startTimeout: configuration.startTimeout),
-                    runtime: runtime))
+            places.append(ClusterState.Member(name: name, role: role, port: port, process: process))
+        }
+        let replication: ReplicatedStore? = replication(places, earlier, configuration, in: directory)
+        let members: [ClusterMember] = places.map { place in
+            ClusterMember(
+                name: place.name, role: place.role, directory: "\(directory)/\(place.name)", port: place.port,
+                process: place.process.map(ServerProcess.adopted),
+                plan: ClusterMember.Plan(
+                    binary: binary, settings: configuration.settings(of: place.name, role: place.role),
+                    environment: configuration.environment[place.name] ?? [:], lifetime: lifetime,
+                    startTimeout: configuration.startTimeout, replication: replication),
+                runtime: runtime)
         }
         let cluster = LocalCluster(
             directory: directory, lifetime: lifetime, members: members, adopted: found.keys.sorted(),
@@ -49,6 +52,22 @@ extension LocalCluster {
         return cluster
     }
 
+    private static func replication(
+        _ places: [ClusterState.Member], _ earlier: ClusterState?, _ configuration: ClusterConfiguration,
+        in directory: String
+    ) -> ReplicatedStore? {
+        guard configuration.replicas > 0 else { return nil }
+        let stores: [ClusterState.Member] = places.filter { $0.role == .store }
+        // By its name, because it may have got another port.
+        let recorded: Int? = SentinelRecord(directory: directory).primary
+        let primary: String? = earlier?.members.first { $0.port == recorded }?.name
+        return ReplicatedStore(
+            directory: directory, storePorts: stores.map(\.port),
+            sentinelPorts: places.filter { $0.role == .sentinel }.map(\.port),
+            firstPrimary: (stores.first { $0.name == primary } ?? stores[0]).port,
+            failureTimeout: configuration.failureTimeout)
+    }
+
     /// Starts what does not run; on failure stops what this call started.
     private func startMissing() async throws(ClusterError) {
         for member in members {
@@ -56,11 +75,34 @@ extension LocalCluster {
             member.onChange { [weak self] in try? self?.record() }
         }
         let missing = members.filter { $0.pid == nil }
+        do {
+            // A replica that finds no primary tries again only after a second, and Sentinels would begin a failover.
+            let isReplica = { (member: ClusterMember) in
+                self.configuration.replicas > 0 && member.role == .store && member !== self.primary
+            }
+            try await start(missing.filter { $0.role != .sentinel && !isReplica($0) })
+            try await start(missing.filter(isReplica))
+            try await start(missing.filter { $0.role == .sentinel })
+            try record()
+            // A paused member would never join.
+            if status.isAllRunning { try await waitForReplicas(patience: configuration.startTimeout) }
+        } catch {
+            await withTaskGroup { group in
+                for member in missing { group.addTask { await member.stop(grace: .seconds(2)) } }
+            }
+            release()
+            throw error
+        }
+    }
+
+    private func start(_ some: [ClusterMember]) async throws(ClusterError) {
+        let isReplicated: Bool = configuration.replicas > 0
         let outcomes = await withTaskGroup(of: Result<Void, ClusterError>.self) { group in
-            for member in missing {
+            for member in some {
                 group.addTask {
                     do throws(ClusterError) {
-                        try await member.start(onSamePort: false)
+                        // The members of a replicated store have been told each other's ports.
+                        try await member.start(onSamePort: isReplicated && member.role != .lockNode)
                         return .success(())
                     } catch { return .failure(error) }
                 }
@@ -69,16 +111,7 @@ extension LocalCluster {
             for await outcome in group { outcomes.append(outcome) }
             return outcomes
         }
-        do {
-            for outcome in outcomes { try outcome.get() }
-            try record()
-        } catch {
-            await withTaskGroup { group in
-                for member in missing { group.addTask { await member.stop(grace: .seconds(2)) } }
-            }
-            release()
-            throw error
-        }
+        for outcome in outcomes { try outcome.get() }
     }
 
     /// The directory as an absolute path, made if missing.
@@ -106,12 +139,14 @@ extension LocalCluster {
             let recorded = member.process.flatMap { $0.isAlive ? $0 : nil }
             found[member.name] = recorded ?? ClusterMember.unrecorded(in: "\(directory)/\(member.name)")
         }
-        let had = (
-            nodes: earlier.members.count { $0.role == .lockNode }, stores: earlier.members.count { $0.role == .store }
-        )
+        let had: ClusterConfiguration = earlier.configuration(directory: directory)
         guard had.nodes == configuration.nodes, had.stores == configuration.stores else {
             let (nodes, stores) = (had.nodes == 1 ? "node" : "nodes", had.stores == 1 ? "store" : "stores")
             throw .differs(path: directory, what: "\(had.nodes) \(nodes) and \(had.stores) \(stores)")
+        }
+        // A store can get replicas later. Once it has them, any of its servers may be the one with the newest data.
+        guard had.replicas == 0 || had.replicas == configuration.replicas else {
+            throw .differs(path: directory, what: "\(had.replicas) replicas")
         }
         if found.isEmpty { return found }
         guard lifetime == .detached, earlier.lifetime == .detached else { throw .running(path: directory) }

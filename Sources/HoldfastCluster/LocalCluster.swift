@@ -35,8 +35,8 @@ public final class LocalCluster: Sendable {
 
     /// The URLs of the lock nodes, in order.
     public var nodeURLs: [String] { nodes.map(\.url) }
-    /// The URLs of the stores, in order.
-    public var storeURLs: [String] { stores.map(\.url) }
+    /// The URLs of the stores, in order. A store with replicas has one URL, which names its Sentinels.
+    public var storeURLs: [String] { status.storeURLs }
 
     public func member(_ name: String) -> ClusterMember? { members.first { $0.name == name } }
 
@@ -46,8 +46,11 @@ public final class LocalCluster: Sendable {
 
     /// Stops all servers after they have saved their data, and releases the directory. It can be called repeatedly.
     public func stop(grace: Duration = .seconds(10)) async {
-        await withTaskGroup { group in
-            for member in members { group.addTask { await member.stop(grace: grace) } }
+        // The Sentinels first, so that they begin no failover.
+        for some in [sentinels, nodes + stores] {
+            await withTaskGroup { group in
+                for member in some { group.addTask { await member.stop(grace: grace) } }
+            }
         }
         release()
     }

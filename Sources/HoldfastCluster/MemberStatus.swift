@@ -24,8 +24,15 @@ public struct ClusterStatus: Sendable, Hashable, Codable {
 
     public var isAllRunning: Bool { members.allSatisfy { $0.state == .running } }
 
+    /// Whether the store has replicas and Sentinels.
+    public var hasReplicas: Bool { members.contains { $0.role == .sentinel } }
+
     /// The URLs of the lock nodes, in order.
     public var nodeURLs: [String] { members.filter { $0.role == .lockNode }.map(\.url) }
-    /// The URLs of the stores, in order.
-    public var storeURLs: [String] { members.filter { $0.role == .store }.map(\.url) }
+    /// The URLs of the stores, in order. A store with replicas has one URL, which names its Sentinels.
+    public var storeURLs: [String] {
+        let sentinels: [Int] = members.filter { $0.role == .sentinel }.map(\.port)
+        guard sentinels.isEmpty else { return [ReplicatedStore.url(sentinelPorts: sentinels)] }
+        return members.filter { $0.role == .store }.map(\.url)
+    }
 }

@@ -4,8 +4,10 @@ public import HoldfastRuntime
 /// Runs `body` with a new cluster in a temporary directory, for tests and demonstrations. When `body` returns or
 /// throws, the servers are stopped and the directory is removed.
 /// - Parameter nodeSettings: Additional settings for every lock node.
+/// - Parameter replicas: See ``ClusterConfiguration/replicas``.
 public func withTemporaryCluster<Value>(
-    nodes: Int = 5, stores: Int = 1, nodeFsync: AppendFsync = .always, storeFsync: AppendFsync = .everySecond,
+    nodes: Int = 5, stores: Int = 1, replicas: Int = 0, nodeFsync: AppendFsync = .always,
+    storeFsync: AppendFsync = .everySecond,
     nodeSettings: [ServerSetting] = [], runtime: any Runtime = LiveRuntime(),
     isolation: isolated (any Actor)? = #isolation,
     _ body: (LocalCluster) async throws -> Value
@@ -13,6 +15,7 @@ public func withTemporaryCluster<Value>(
     let directory = FileManager.default.temporaryDirectory.path + "/holdfast-" + runtime.randomHex(bytes: 8)
     defer { try? FileManager.default.removeItem(atPath: directory) }
     var configuration = ClusterConfiguration(nodes: nodes, stores: stores, directory: directory)
+    configuration.replicas = replicas
     configuration.nodeFsync = nodeFsync
     configuration.storeFsync = storeFsync
     for member in configuration.members where member.role == .lockNode && !nodeSettings.isEmpty {

@@ -32,7 +32,20 @@ struct ComposeTests {
     }
 
     @Test func hasTheMembersOfADefaultCluster() {
-        #expect(Set(services.keys) == Set(Self.redis + ["locks", "worker", "gateway"]))
+        let standard = services.filter { $0.value["profiles"] == nil }
+        #expect(Set(standard.keys) == Set(Self.redis + ["locks", "worker", "gateway"]))
+    }
+
+    @Test func oneServiceBuildsTheImage() {
+        #expect(services.filter { $0.value["build"] != nil }.map(\.key) == ["locks"])
+    }
+
+    @Test(arguments: ["replicated", "sentinel"]) func theProfileHasThreeServersOfEachKind(_ kind: String) throws {
+        for name in (1...3).map({ "\(kind)-\($0)" }) {
+            let service = try #require(services[name])
+            #expect(service["profiles"] as? [String] == ["failover"] && service["hostname"] as? String == name)
+            #expect(service["volumes"] as? [String] == ["\(name):/data"] && volumes.keys.contains(name))
+        }
     }
 
     @Test func theImageIsBuiltWithEveryFolderOfThePackage() throws {
@@ -64,7 +77,7 @@ struct ComposeTests {
         let variables = try #require(worker["environment"] as? [String: String])
         let nodes = Self.redis.filter { $0.hasPrefix("node") }.map { "redis://\($0):6379" }
         #expect(variables["HOLDFAST_NODES"] == nodes.joined(separator: ","))
-        #expect(variables["HOLDFAST_STORE"] == "redis://store-1:6379")
+        #expect(variables["HOLDFAST_STORE"] == "${STORE_URL:-redis://store-1:6379}")
     }
 
     @Test func theGatewayIsPublishedForThisMachineOnly() throws {
