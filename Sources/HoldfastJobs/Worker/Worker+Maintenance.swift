@@ -60,17 +60,23 @@ extension Worker {
             failure: "the job failed because \(limit) of its executions ended with a worker that crashed or was frozen "
                 + "longer than its lease. Find out what the job does to its workers, then requeue it")
         return try await inPieces(of: allQueues) { (queues) throws(RedisError) in
-            let reply = try await client.run(
-                JobScripts.repair, keys: [],
-                arguments: [
-                    prefix, RedisArgument(WorkerConfiguration.repairBatch), RedisArgument(limit),
-                    RedisArgument(reason),
-                ] + queueArguments(queues))
+            guard try await mayRepair() else { return false }
+            let arguments: [RedisArgument] = [
+                prefix, RedisArgument(WorkerConfiguration.repairBatch), RedisArgument(limit), RedisArgument(reason),
+            ]
+            // Not with `run`, which would repeat an unsent call on the next server.
+            let reply = try await call([(JobScripts.repair, arguments + queueArguments(queues))])[0].get()
             let parts = reply.array ?? []
             for recovery in parts.compactMap(Recovery.init) { emit(.recovered(recovery)) }
             emit(trouble: parts.first)
             return parts.count > 1 && parts[1].integer == 1
         }
+    }
+
+    private func mayRepair() async throws(RedisError) -> Bool {
+        let server: String = try await client.serverIdentity()
+        let now: Instant = client.runtime.now
+        return state.withLock { $0.repairPause.allowsRepair(on: server, lease: configuration.lease, now: now) }
     }
 
     private func promote() async throws(RedisError) -> Bool {

@@ -53,7 +53,7 @@ extension Worker {
     }
 
     /// Sends the calls in one flush. A server that does not know a script gets its source.
-    private func call(
+    func call(
         _ calls: [(script: RedisScript, arguments: [RedisArgument])]
     ) async -> [Result<RedisReply, RedisError>] {
         var outcomes: [Result<RedisReply, RedisError>]

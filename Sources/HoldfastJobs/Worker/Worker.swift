@@ -45,6 +45,7 @@ public final class Worker: Sendable {
         /// Whether the last take has found jobs that wait for ``JobScripts/wake`` or ``JobScripts/settle``.
         var areJobsAside = false
         var lostTakes: Set<TakeRequest.Lost> = []
+        var repairPause: RepairPause = RepairPause()
     }
 
     /// - Parameter observe: Receives every event, in the worker's tasks. It must return quickly.
