@@ -12,7 +12,7 @@ cd "$(dirname "$0")"
 jobs="${JOBS:-2}"
 
 # name | short or long | what must come out: "holds", or the property that must be violated | definitions
-# Variants whose names begin with "names" or "readers" are of names.pml or readers.pml, the others of holdfast.pml.
+# Variants whose names begin with "names", "readers" or "witness" are of that .pml file, the others of holdfast.pml.
 variants="
 readers-3            | long  | holds      | -DA=3 -DOPERATIONS
 protocol             | short | holds      | -DA=2 -DWRITES -DORDER
@@ -95,6 +95,17 @@ readers-unsure       | short | continuous | -DA=2 -DEXTENDS=1 -DRENEW_UNSURE
 readers-absent       | long  | continuous | -DA=2 -DEXTENDS=1 -DRENEW_ABSENT
 readers-repair-above | long  | continuous | -DA=2 -DEXTENDS=2 -DREPAIR_ABOVE
 readers-repair-floor | long  | continuous | -DA=2 -DEXTENDS=2 -DFORGETS=1 -DREPAIR_FLOOR
+witness              | short | holds      | -DA=2 -DSTORE_FORGETS=1
+witness-twice        | long  | holds      | -DA=2 -DSTORE_FORGETS=2
+witness-3            | long  | holds      | -DA=3 -DCALLS=1 -DSTORE_FORGETS=1
+witness-5-nodes      | long  | holds      | -DN=5 -DA=2 -DCALLS=1 -DSTORE_FORGETS=1
+witness-nodes-forget | long  | holds      | -DA=3 -DNODE_FORGETS=3
+witness-every-node   | long  | holds      | -DA=2 -DSTORE_FORGETS=1 -DNODE_FORGETS=1 -DEVERY_NODE
+witness-two-faults   | long  | once       | -DA=2 -DSTORE_FORGETS=1 -DNODE_FORGETS=1
+witness-none         | long  | once       | -DA=2 -DSTORE_FORGETS=1 -DNO_MARKS
+witness-minority     | long  | once       | -DA=2 -DSTORE_FORGETS=1 -DMINORITY
+witness-read-at-take | short | once       | -DA=2 -DSTORE_FORGETS=1 -DREAD_AT_TAKE
+witness-mark-first   | long  | quiet      | -DA=2 -DMARK_FIRST
 "
 
 for tool in spin gcc; do
@@ -121,6 +132,7 @@ model() { # name of a variant
     case "$1" in
     names*) echo names.pml ;;
     readers*) echo readers.pml ;;
+    witness*) echo witness.pml ;;
     *) echo holdfast.pml ;;
     esac
 }

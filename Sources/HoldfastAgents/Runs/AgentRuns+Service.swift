@@ -1,5 +1,7 @@
 import HoldfastJobs
+import HoldfastLocks
 import HoldfastRedis
+import Logging
 import HoldfastRuntime
 
 extension AgentRuns.Service {
@@ -72,6 +74,15 @@ extension AgentRuns.Service {
         }
     }
 
+    private func marks(of run: String, _ context: JobContext) -> MarkLog? {
+        guard let witness = runs.witness else { return nil }
+        if let marks = witness.marks(of: run, in: runs.store, workersLocks: context.locks) { return marks }
+        if !isAttached, unwitnessed.isFirst() {
+            context.logger.info("without lock nodes, a store that loses writes can make a run repeat an effect")
+        }
+        return nil
+    }
+
     /// Executes a run until it is over, waits, or must be handed on.
     private func drive(
         _ performer: RunPerformer, _ mistake: String?, _ record: RunRecord, _ entries: [RunEntry], _ context: JobContext
@@ -86,7 +97,7 @@ extension AgentRuns.Service {
         func host(_ runtime: any Runtime) -> RunHost {
             RunHost(
                 name: context.workerName, runtime: runtime, observe: { observe(run, $0) },
-                isStopping: { context.isWorkerStopping })
+                isStopping: { context.isWorkerStopping }, marks: marks(of: run, context))
         }
         switch performer {
         case .agent(let agent):

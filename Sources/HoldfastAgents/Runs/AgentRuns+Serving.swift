@@ -81,5 +81,6 @@ extension AgentRuns {
         /// Called when a run no longer needs this worker.
         var left: @Sendable (RunExit) -> Void = { _ in }
         let journals: JournalCache = JournalCache()
+        let unwitnessed: OnceFlag = OnceFlag()
     }
 }

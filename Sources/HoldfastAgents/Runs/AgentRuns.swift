@@ -27,6 +27,8 @@ public struct AgentRuns: Sendable {
     /// The most ended runs of each status that are kept. The oldest are deleted first. Nil sets no limit beside
     /// ``retention``.
     public var mostKept: Int?
+    /// Guards against effects that the store has forgotten, where workers have lock nodes. Nil switches it off.
+    public var witness: EffectWitness? = EffectWitness()
     let store: RunStore
 
     public var client: RedisClient { store.client }

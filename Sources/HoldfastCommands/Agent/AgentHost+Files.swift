@@ -91,7 +91,7 @@ extension AgentHost {
         _ isWanted: Bool, _ body: @escaping @Sendable () async throws -> Value
     ) async throws -> Value {
         guard isWanted else { return try await body() }
-        let runs = runs
+        let runs: AgentRuns = try witnessedRuns()
         var handlers = HandlerRegistry()
         runs.serve(in: &handlers, agent: agent)
         let worker = try Worker(queues: [runs.queue], client: store, handlers: handlers, keys: keys)

@@ -31,7 +31,7 @@ extension AgentHost {
     func executingRuns(
         _ handlers: HandlerRegistry, _ body: @escaping @Sendable (HandlerRegistry) async throws -> Void
     ) async throws {
-        let runs = self.runs
+        let runs: AgentRuns = try witnessedRuns()
         var handlers = handlers
         runs.serve(in: &handlers, agent: agent)
         let complete = handlers

@@ -1,4 +1,4 @@
-import HoldfastLocks
+package import HoldfastLocks
 import HoldfastRedis
 public import HoldfastRuntime
 public import Logging
@@ -31,7 +31,7 @@ public struct JobContext: Sendable {
     let lease: ExecutionLease
     let client: RedisClient
     let keys: RQKeys
-    let locks: LockCluster?
+    package let locks: LockCluster?
     let unsavedMeta: UnsavedMeta
     let metaWriter: MetaWriter
     var shutdown: ShutdownFlag

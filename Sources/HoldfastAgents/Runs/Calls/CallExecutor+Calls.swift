@@ -61,7 +61,7 @@ extension CallExecutor {
                     isFirstPass = false
                     // The last outcome is written together with the next event, which saves a round trip.
                     if attempts.isEmpty, running.isEmpty, retry == nil { return nil }
-                    guard try await announce(attempts) else { continue }
+                    guard try await announce(attempts, orders) else { continue }
                     let runner: ToolRunner = ToolRunner(
                         runtime: runtime, timeLimit: timeLimit, deadline: deadline, observe: host.observe)
                     for attempt in attempts {
@@ -95,7 +95,9 @@ extension CallExecutor {
     /// Writes the attempts, and all that happened before, before any of them can take effect. The pure steps of a
     /// workflow need not wait for that.
     /// - Returns: false if the attempts must not begin, because the store had news that may forbid them.
-    private mutating func announce(_ attempts: [AgentLoop.PlannedCall]) async throws(RunError) -> Bool {
+    private mutating func announce(_ attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder]) async throws(RunError)
+        -> Bool
+    {
         let events: [RunEvent] = attempts.map {
             .called(state.calls.place($0.context.index), attempt: $0.context.attempt)
         }
@@ -116,7 +118,9 @@ extension CallExecutor {
         for event in events { state.apply(event, at: runtime.wallTime) }
         // A write that was repeated after a lost reply may have been overtaken by a cancellation.
         apply(try await journal.news())
-        guard Task.isCancelled || state.calls.cancellation != nil else { return true }
+        guard Task.isCancelled || state.calls.cancellation != nil else {
+            return try await passWitness(attempts, orders)
+        }
         for context in attempts.map(\.context) {
             record(.deferred(state.calls.place(context.index), .until(runtime.wallTime), attempt: context.attempt))
         }

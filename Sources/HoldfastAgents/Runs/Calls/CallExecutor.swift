@@ -1,3 +1,4 @@
+import HoldfastLocks
 import HoldfastRuntime
 
 /// The state of a run, computed from the events of its journal. A new run and a resumed run apply the same events.
@@ -29,6 +30,8 @@ struct RunHost: Sendable {
     let observe: @Sendable (AgentEvent) -> Void
     /// Whether the worker has been asked to stop.
     let isStopping: @Sendable () -> Bool
+    /// The run's marks on the lock nodes; nil without a witness.
+    var marks: MarkLog?
 }
 
 /// Executes the calls of a run in a worker, and writes what happens to the journal. Nothing else starts an effect.
@@ -50,10 +53,12 @@ struct CallExecutor<State: RunProjection>: Sendable {
     var writeTime: Instant = Instant(nanoseconds: .max)
     var polled: PolledCalls = PolledCalls()
     var repeats: RepeatGuard = RepeatGuard()
+    var witness: WitnessedRun?
 
     /// - Parameter entries: The journal so far, which is applied to `state`.
     init(_ state: State, _ entries: [RunEntry], _ journal: RunJournal, on host: RunHost, timeLimit: Duration? = nil) {
         (self.state, self.journal, self.host) = (state, journal, host)
+        witness = host.marks.map { WitnessedRun($0, entries: entries, runtime: host.runtime) }
         for entry in entries { self.state.apply(entry.event, at: entry.at) }
         self.timeLimit = [timeLimit, self.state.request?.inherited?.timeLimit].compactMap(\.self).min()
         end = self.timeLimit.map { host.runtime.now.advanced(by: $0 - RunClock.active(entries)) }

@@ -143,7 +143,7 @@ extension CallTable {
         return .ended(place(index), .unknown(message), spent: TokenUsage())
     }
 
-    private func ask(
+    func ask(
         _ index: Int, _ order: CallOrder, _ reason: RunQuestion.Reason, note: String? = nil, expires: WallTime? = nil
     ) -> RunEvent {
         let tool: AnyTool = order.tool

@@ -1,0 +1,30 @@
+import HoldfastRuntime
+
+/// What the lock nodes keep of an attempt of a call with an effect. It holds no arguments, only their digest.
+struct CallMark: Sendable, Hashable {
+    /// Tells one worker's marks from another's, whatever the store has told them.
+    let writer: String
+    /// When the store recorded that this worker took the run. A journal that lost this entry never gets it again.
+    let activation: WallTime
+    let place: CallPlace
+    let attempt: Int
+    let arguments: String
+    let tool: String
+
+    static func digest(_ arguments: JSONValue) -> String { String(RunNames.digest(arguments.text).prefix(16)) }
+
+    var text: String { "\(writer) \(activation.microseconds) \(place) \(attempt) \(arguments) \(tool)" }
+}
+
+extension CallMark {
+    /// Nil if `text` is no mark.
+    init?(_ text: String) {
+        let parts: [Substring] = text.split(separator: " ", maxSplits: 5, omittingEmptySubsequences: false)
+        guard parts.count == 6, let activation = Int64(parts[1]), let place = CallPlace(parts[2]),
+            let attempt = Int(parts[3])
+        else { return nil }
+        self.init(
+            writer: String(parts[0]), activation: WallTime(microseconds: activation), place: place, attempt: attempt,
+            arguments: String(parts[4]), tool: String(parts[5]))
+    }
+}

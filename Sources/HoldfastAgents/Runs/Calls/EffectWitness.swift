@@ -1,0 +1,29 @@
+public import HoldfastLocks
+
+/// Keeps a run from repeating an effect that the store has forgotten, as after a power failure, a failover without the
+/// commit barrier, or a restore from a backup.
+///
+/// Before a call with an effect begins, its worker leaves a mark on a majority of the lock nodes. If they have marks
+/// that the run's journal lacks, the call waits for a person. While no majority answers, such calls wait.
+public struct EffectWitness: Sendable {
+    /// The lock nodes for the marks. Nil means those of the worker's `HandlerRegistry`, if it has any.
+    public var locks: LockCluster?
+    /// How long the marks of a run stay after its last one. It should exceed the age of the oldest backup.
+    public var lifetime: Duration
+
+    public init(locks: LockCluster? = nil, lifetime: Duration = .seconds(48 * 3600)) {
+        self.locks = locks
+        self.lifetime = lifetime
+    }
+
+    /// - Parameter workersLocks: Used if the witness has no lock nodes of its own.
+    func marks(of run: String, in store: RunStore, workersLocks: LockCluster? = nil) -> MarkLog? {
+        (locks ?? workersLocks).map { MarkLog(store.key("run", run), on: $0, lifetime: lifetime) }
+    }
+}
+
+extension AgentRuns {
+    /// Deletes the marks of a run that was deleted, so that a new run with its id raises no question. It needs
+    /// ``EffectWitness/locks``. Marks on nodes that do not answer stay until they expire.
+    public func deleteMarks(of run: String) async { await witness?.marks(of: run, in: store)?.remove() }
+}

@@ -1,0 +1,97 @@
+import HoldfastJobs
+import HoldfastRuntime
+
+/// The calls that have a mark but are missing from the journal, and the questions that they raise, as a value.
+///
+/// The first call with an effect after a loss needs a person, whatever its tool. After that, a call needs one as long
+/// as a lost call of its tool is open. A lost call is closed by a question about a call with the same arguments.
+///
+/// A question names the time of each activation that it is about. So the journal shows what was asked, and a store that
+/// forgets an answer causes the question again.
+struct LostCalls: Sendable {
+    private struct Attempt: Hashable {
+        let activation: WallTime
+        let place: CallPlace
+        let attempt: Int
+    }
+
+    private struct Question {
+        let place: CallPlace
+        let tool: String
+        let arguments: String
+        let message: String
+        var isAnswered: Bool = false
+
+        func isAbout(_ activation: WallTime) -> Bool { message.contains(RQTime.format(activation)) }
+    }
+
+    private static let opening: String = "the store has lost a part of this run, or its id was used before"
+    private static let longestList: Int = 10
+
+    private var recorded: Set<Attempt> = []
+    private var questions: [Question] = []
+    private var lost: [WallTime: Set<CallMark>] = [:]
+
+    /// - Parameter entries: The journal when the worker took the run.
+    init(_ entries: [RunEntry]) {
+        var activation: WallTime?
+        for entry in entries {
+            switch entry.event {
+            case .begun: activation = entry.at
+            case .called(let place, let attempt):
+                if let activation { recorded.insert(Attempt(activation: activation, place: place, attempt: attempt)) }
+            case .asked(let place, let question):
+                guard case .unknownOutcome(let message) = question.reason, message.hasPrefix(Self.opening) else {
+                    break
+                }
+                let arguments: String = CallMark.digest(question.arguments)
+                questions.append(Question(place: place, tool: question.tool, arguments: arguments, message: message))
+            case .decided(let place, _): answered(place)
+            default: break
+            }
+        }
+    }
+
+    /// Takes note of a mark of another worker.
+    mutating func add(_ mark: CallMark) {
+        guard !recorded.contains(Attempt(activation: mark.activation, place: mark.place, attempt: mark.attempt)) else {
+            return
+        }
+        lost[mark.activation, default: []].insert(mark)
+    }
+
+    /// What a person must be told before this call is made; nil if it may begin. The caller must record the question.
+    mutating func question(before call: CallMark) -> String? {
+        // A call comes here again only after a person has allowed it.
+        answered(call.place)
+        let lists: [String] = lost.keys.sorted().compactMap { activation in
+            let asked: [Question] = questions.filter { $0.isAbout(activation) }
+            let open: [CallMark] = open(of: activation, after: asked)
+            guard !open.isEmpty, !asked.contains(where: { $0.place == call.place }),
+                open.contains(where: { $0.tool == call.tool }) || !asked.contains(where: \.isAnswered)
+            else { return nil }
+            let names: [String] = open.prefix(Self.longestList).map { "\($0.tool) (call \($0.place))" }
+            let rest: String = open.count > names.count ? " and \(open.count - names.count) more" : ""
+            let time: String = RQTime.format(activation)
+            return "a worker that took it at \(time) had begun \(names.joined(separator: ", "))\(rest)"
+        }
+        guard !lists.isEmpty else { return nil }
+        let message: String = "\(Self.opening): \(lists.joined(separator: "; ")). This call may repeat one of them"
+        questions.append(Question(place: call.place, tool: call.tool, arguments: call.arguments, message: message))
+        return message
+    }
+
+    private func open(of activation: WallTime, after asked: [Question]) -> [CallMark] {
+        var open: [CallMark] = (lost[activation] ?? []).sorted { ($0.place, $0.attempt) < ($1.place, $1.attempt) }
+        for question in asked where question.isAnswered {
+            let same: CallMark? = open.first { $0.tool == question.tool && $0.arguments == question.arguments }
+            // All attempts of a call are one intention.
+            open.removeAll { $0.place == same?.place }
+        }
+        return open
+    }
+
+    private mutating func answered(_ place: CallPlace) {
+        for index in questions.indices where questions[index].place == place { questions[index].isAnswered = true }
+    }
+}

@@ -1,0 +1,132 @@
+import HoldfastRedis
+import HoldfastRuntime
+
+/// A list of short texts on the lock nodes, which outlives whatever the store forgets.
+///
+/// An append also reads, in the same step at each node. Any two majorities share a node, so of two appends at least one
+/// returns the marks of the other, even if they overlap. `docs/model/witness.pml` checks this.
+package struct MarkLog: Sendable {
+    /// How much of a node's list this value has read.
+    private struct Cursor: Sendable {
+        var count: Int = 0
+        var last: String = ""
+    }
+
+    /// Appends marks, and reads those that the caller has not seen.
+    ///
+    /// KEYS: the list.
+    /// ARGV: its lifetime in ms; how many entries the caller has read; the last of these; the new marks.
+    /// Returns: {the number of entries that are left out, {the other entries, the new ones included}}. None are left
+    /// out if the list is no longer the one that the caller has read.
+    /// Atomic: of two callers, the later one reads the marks of the earlier one.
+    private static let script: RedisScript = RedisScript(
+        name: "mark",
+        """
+        local from = tonumber(ARGV[2])
+        if from > 0 and redis.call('LINDEX', KEYS[1], from - 1) ~= ARGV[3] then from = 0 end
+        for place = 4, #ARGV do redis.call('RPUSH', KEYS[1], ARGV[place]) end
+        redis.call('PEXPIRE', KEYS[1], ARGV[1])
+        return {from, redis.call('LRANGE', KEYS[1], from, -1)}
+        """)
+
+    private let cluster: LockCluster
+    private let name: String
+    private let lifetime: Duration
+    private var cursors: [Cursor]
+
+    /// - Parameter lifetime: How long the nodes keep the list after its last append.
+    package init(_ name: String, on cluster: LockCluster, lifetime: Duration) {
+        self.cluster = cluster
+        self.name = name
+        self.lifetime = lifetime
+        cursors = Array(repeating: Cursor(), count: cluster.nodes.count)
+    }
+
+    private var key: RedisArgument { RedisArgument("\(cluster.keys.prefix)marks:\(name)") }
+
+    /// Sends the marks to all nodes, and returns when a majority has them. It is safe to repeat the call.
+    /// - Parameter marks: Texts that nobody else writes.
+    /// - Returns: The marks of that majority, the new ones included. Those that were returned before may be left out.
+    /// - Throws: ``LockError/unavailable(name:nodes:)`` or ``LockError/cancelled(name:)``.
+    package mutating func append(_ marks: [String]) async throws(LockError) -> Set<String> {
+        var outcomes: [NodeOutcome] = Array(repeating: .noAnswer, count: cursors.count)
+        var (answers, failures): (Int, Int) = (0, 0)
+        var found: Set<String> = []
+        var moved: [Cursor] = cursors
+        for await (node, result) in send(marks) {
+            do throws(RedisError) {
+                let (skipped, entries): (Int, [String]) = try read(result.get(), of: node)
+                moved[node] = Cursor(count: skipped + entries.count, last: entries.last ?? "")
+                found.formUnion(entries)
+                outcomes[node] = .granted(FencingToken(rawValue: 0))
+                answers += 1
+            } catch {
+                outcomes[node] = error.outcome == .answered ? .failed(error) : .unreachable(error)
+                failures += 1
+            }
+            if failures > cluster.quorum.tolerated { throw .unavailable(name: "the marks of \(name)", nodes: outcomes) }
+            if answers == cluster.quorum.majority {
+                cursors = moved
+                return found
+            }
+        }
+        throw .cancelled(name: "the marks of \(name)")
+    }
+
+    /// Deletes the list on the nodes that answer. On the others it expires.
+    package func remove() async {
+        let command: RedisCommand = RedisCommand("DEL", key).idempotent
+        _ = await NodeClients(all: cluster.nodes.filter { $0.connectionError == nil }.map(\.client))
+            .onAll { _, client throws(RedisError) in try await client.send(command) }
+    }
+
+    private func send(_ marks: [String]) -> AsyncStream<MarkReplies.Reply> {
+        let replies: MarkReplies = MarkReplies(servers: cluster.nodes.map(\.client.server))
+        for (node, cursor) in zip(cluster.nodes, cursors) {
+            guard let runID = node.votingRunID?.text else {
+                let reason: String = cluster.standings[node.index].reason
+                replies.receive(
+                    .failed(RedisError(.unreachable, .notSent, reason, server: node.client.server)), tag: node.index)
+                continue
+            }
+            let arguments: [RedisArgument] =
+                [RedisArgument(max(1, lifetime.milliseconds)), RedisArgument(cursor.count), RedisArgument(cursor.last)]
+                + marks.map { RedisArgument($0) }
+            // The source is short, and then no node can have forgotten the script.
+            let call: [UInt8] = Self.script.encodeCall(keys: [key], arguments: arguments, bySource: true)
+            node.client.submit(call, onlyTo: runID, to: replies, tag: node.index)
+        }
+        return replies.stream
+    }
+
+    private func read(_ reply: RedisReply, of node: Int) throws(RedisError) -> (skipped: Int, entries: [String]) {
+        guard let skipped = reply.array?.first?.integer, let entries = reply.array?.last?.array else {
+            let server: String = cluster.nodes[node].client.server
+            throw RedisError(.unexpectedReply, .answered, "not the script's reply: \(reply)", server: server)
+        }
+        return (Int(skipped), entries.compactMap(\.text))
+    }
+}
+
+/// The replies of the nodes, in the order in which they arrive.
+private final class MarkReplies: ReplySink {
+    typealias Reply = (node: Int, result: Result<RedisReply, RedisError>)
+
+    let stream: AsyncStream<Reply>
+    private let continuation: AsyncStream<Reply>.Continuation
+    private let servers: [String]
+
+    init(servers: [String]) {
+        self.servers = servers
+        (stream, continuation) = AsyncStream.makeStream()
+    }
+
+    func receive(_ outcome: ReplyOutcome, tag: Int) {
+        switch outcome {
+        case .failed(let error): continuation.yield((tag, .failure(error)))
+        case .reply(let cursor) where cursor.kind == .error:
+            continuation.yield((tag, .failure(RedisError(.server, .answered, cursor.text, server: servers[tag]))))
+        case .reply(let cursor): continuation.yield((tag, .success(cursor.materialized())))
+        }
+    }
+}
