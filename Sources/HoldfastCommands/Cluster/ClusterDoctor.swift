@@ -5,19 +5,24 @@ import HoldfastRuntime
 
 struct ClusterDoctor: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "doctor", abstract: "Check whether lock nodes work and are safe, and say what to do.",
+        commandName: "doctor",
+        abstract: "Check whether lock nodes and the store work and are safe, and say what to do.",
         discussion: """
             Reads the settings, the clock, the stored state and the keys of every lock node, and checks each node and \
             the cluster as a whole. The command changes nothing. It also works if nodes are down, hang or are no Redis \
             servers. Each finding says what is wrong, why it matters and what to do, with the command to run if there \
             is one.
 
+            It also checks the store's replicas, Sentinels, disk and memory, and says what this set-up promises. With \
+            --store and without lock nodes it checks only the store.
+
             Exit status: 0 no problems, 1 warnings or errors (with --fail-on error: only errors), 69 fewer than a \
-            majority of the nodes answer.
+            majority of the nodes answer, or the store does not.
 
             Examples:
               holdfast cluster doctor
               holdfast cluster doctor --nodes redis://a,redis://b,redis://c --all
+              holdfast cluster doctor --store 'redis+sentinel://a,b,c/main?replicas=1'
               holdfast cluster doctor --json --fail-on error
             """)
 
@@ -33,26 +38,45 @@ struct ClusterDoctor: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let configuration = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
-        let diagnosis = try await LockCluster.diagnose(
-            configuration, transport: try connection.transport(to: configuration.nodes))
-        let suffix = connection.repeated(hasSecrets: configuration.nodes.contains { $0.password != nil })
-        if output.json {
-            try Output.standard.json(DiagnosisReport(diagnosis, suffix: suffix))
-        } else {
-            let lines = DiagnosisText(diagnosis, suffix: suffix, showsAll: all, isBrief: output.quiet)
-                .lines(Palette(for: .standard))
-            for line in lines { try Output.standard.line(line) }
+        let (nodes, store): ([RedisConfiguration]?, RedisConfiguration?) = try connection.knownServers()
+        let transport: NIOTransport = try connection.transport(to: (nodes ?? []) + (store.map { [$0] } ?? []))
+        var ofNodes: Diagnosis?
+        var ofStore: StoreDiagnosis?
+        if let nodes {
+            ofNodes = try await LockCluster.diagnose(LockClusterConfiguration(nodes: nodes), transport: transport)
         }
-        let (errors, warnings) = (diagnosis.count(.error), diagnosis.count(.warning))
-        if diagnosis.reachable < diagnosis.majority {
+        if let store { ofStore = await StoreDiagnosis.examine(store, transport: transport) }
+        try show(
+            ofNodes, ofStore, suffix: connection.repeated(hasSecrets: (nodes ?? []).contains { $0.password != nil }))
+        if let ofNodes, ofNodes.reachable < ofNodes.majority {
             throw CommandFailure(
-                "\(diagnosis.reachable) of \(diagnosis.nodes.count) lock nodes answer; "
-                    + "a majority (\(diagnosis.majority)) is needed",
+                "\(ofNodes.reachable) of \(ofNodes.nodes.count) lock nodes answer; "
+                    + "a majority (\(ofNodes.majority)) is needed",
                 code: .unavailable)
         }
+        if let failure = ofStore?.failure {
+            throw CommandFailure("the store does not answer: \(failure)", code: .unavailable)
+        }
+        let problems: [StoreDiagnosis.Problem] = ofStore?.problems ?? []
+        let errors: Int = (ofNodes?.count(.error) ?? 0) + problems.count(where: \.isError)
+        let warnings: Int = (ofNodes?.count(.warning) ?? 0) + problems.count { !$0.isError }
         if errors > 0 || warnings > 0 && failOn == .warning {
             throw CommandFailure("\(errors.counted("error")), \(warnings.counted("warning"))")
+        }
+    }
+
+    private func show(_ nodes: Diagnosis?, _ store: StoreDiagnosis?, suffix: String) throws {
+        if output.json {
+            if let nodes { return try Output.standard.json(DiagnosisReport(nodes, store: store, suffix: suffix)) }
+            return try Output.standard.json(store.map { StoreReport(severity: $0.severity, store: $0) })
+        }
+        let palette: Palette = Palette(for: .standard)
+        let parts: [[String]?] = [
+            nodes.map { DiagnosisText($0, suffix: suffix, showsAll: all, isBrief: output.quiet).lines(palette) },
+            output.quiet ? nil : store?.summary(palette), store?.problemLines(palette),
+        ]
+        for line in parts.compactMap(\.self).filter({ !$0.isEmpty }).joined(separator: [""]) {
+            try Output.standard.line(line)
         }
     }
 }

@@ -1,4 +1,5 @@
 import HoldfastCluster
+import HoldfastRedis
 
 /// A cluster as `--json` prints it.
 struct ClusterReport: Codable {
@@ -9,6 +10,8 @@ struct ClusterReport: Codable {
     var stores: [String]
     /// Members that were running before; in the report of `up` only.
     var adopted: [String]?
+    /// The state of the first store; in the report of `status` only.
+    var store: StoreDiagnosis?
 
     init(_ status: ClusterStatus, adopted: [String]? = nil) {
         directory = status.directory

@@ -12,8 +12,12 @@ struct ClusterUp: AsyncParsableCommand {
 
             An odd number of lock nodes is best: of four, one may fail, no more than of three.
 
+            With --replicas 2 the store survives the death of any one of its servers: three Sentinels promote a \
+            replica, and no write is acknowledged before a replica has it. An existing store can get replicas too.
+
             Examples:
               holdfast cluster up
+              holdfast cluster up --replicas 2
               holdfast cluster up --nodes 3 --dir /var/lib/holdfast --json
             """)
 
@@ -22,6 +26,9 @@ struct ClusterUp: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("The number of stores.", valueName: "count"))
     var store = Preference(default: 1)
+
+    @Option(help: ArgumentHelp("The number of replicas of the store: 0, or 2 to 8.", valueName: "count"))
+    var replicas: Preference<Int> = Preference(default: 0)
 
     @OptionGroup var directory: ClusterDirectoryOption
 
@@ -38,6 +45,7 @@ struct ClusterUp: AsyncParsableCommand {
         let existing = try LocalCluster.configuration(of: directory.path)
         var configuration = ClusterConfiguration(
             nodes: nodes.or(existing?.nodes), stores: store.or(existing?.stores), directory: directory.path)
+        configuration.replicas = replicas.or(existing?.replicas)
         configuration.nodeFsync = nodeFsync.or(existing?.nodeFsync)
         configuration.storeFsync = storeFsync.or(existing?.storeFsync)
         let cluster = try await LocalCluster.start(configuration, lifetime: .detached)
@@ -56,6 +64,7 @@ struct ClusterUp: AsyncParsableCommand {
             \(status.members.count.counted("server"))\(running). Use them with --dir \(directory.path.shellWord) or \
             HOLDFAST_DIR. Stop them with 'holdfast cluster down --dir \(directory.path.shellWord)'.
             """)
+        if configuration.replicas > 0 { try Output.standard.line("The store is \(cluster.storeURLs[0].shellWord).") }
         let count = cluster.nodes.count
         if count > 0, count.isMultiple(of: 2) {
             try Output.standard.line(

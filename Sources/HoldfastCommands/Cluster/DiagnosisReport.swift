@@ -1,4 +1,5 @@
 import HoldfastLocks
+import HoldfastRedis
 import HoldfastRuntime
 
 /// A diagnosis as `--json` prints it.
@@ -43,9 +44,11 @@ struct DiagnosisReport: Encodable {
     var voting: Int
     var nodes: [Node]
     var findings: [Finding]
+    var store: StoreDiagnosis?
 
-    init(_ diagnosis: Diagnosis, suffix: String) {
-        severity = diagnosis.severity
+    init(_ diagnosis: Diagnosis, store: StoreDiagnosis? = nil, suffix: String) {
+        self.store = store
+        severity = max(diagnosis.severity, store?.severity ?? .ok)
         cluster = diagnosis.cluster.map {
             Cluster(id: $0.id, nodes: $0.nodes, maximumTTLSeconds: $0.maximumTTL.seconds)
         }
@@ -69,6 +72,16 @@ struct DiagnosisReport: Encodable {
                 command: $0.fullCommand(suffix))
         }
     }
+}
+
+/// What `--json` prints if there is a store but no lock nodes.
+struct StoreReport: Encodable {
+    var severity: Diagnosis.Severity
+    var store: StoreDiagnosis
+}
+
+extension StoreDiagnosis {
+    var severity: Diagnosis.Severity { problems.map { $0.isError ? .error : .warning }.max() ?? .ok }
 }
 
 extension Diagnosis.Finding {

@@ -19,7 +19,7 @@ struct ConnectionOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The URL of the store, a Redis server. Default: HOLDFAST_STORE, else the store of --dir.",
+            "The URL of the store: a Redis server, or its Sentinels. Default: HOLDFAST_STORE, else the store of --dir.",
             valueName: "url"))
     var store: String?
 
@@ -86,6 +86,18 @@ struct ConnectionOptions: ParsableArguments {
             throw CommandFailure("the cluster has no store; give its URL with --store", code: .unavailable)
         }
         return try RedisConfiguration(url: url)
+    }
+
+    /// The lock nodes and the store, for a command that needs only one of them. A directory is not asked for the one
+    /// if a URL names the other, because it may hold a cluster that has nothing to do with that.
+    func knownServers() throws -> (nodes: [RedisConfiguration]?, store: RedisConfiguration?) {
+        if storeURL() != nil { return (namesNodes ? try nodeConfigurations() : nil, try storeConfiguration()) }
+        if given(nodes, "HOLDFAST_NODES", GivenVariable.text) != nil { return (try nodeConfigurations(), nil) }
+        let cluster: ClusterStatus = try runningCluster("lock nodes", option: "--nodes", GivenVariable.text)
+        return (
+            cluster.nodeURLs.isEmpty ? nil : try nodeConfigurations(),
+            cluster.storeURLs.isEmpty ? nil : try storeConfiguration()
+        )
     }
 
     /// The store's URL from the option or the variable, but not from a cluster's directory.
