@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a battery of chaos scenarios with the program that is built. The exit status is that of `holdfast chaos run`.
 # Arguments: smoke, full or long; what follows is passed on. Reports go to .holdfast/chaos-report.
-# The smoke battery is a part of `make test`.
+# The smoke battery is a part of `make test-slow`.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"

@@ -40,6 +40,7 @@ import Testing
             #expect(status == .exited(0) && report.holds, "\(report.verdict.filter { $0.holds == false })")
             #expect((report.number("transfers applied") ?? 0) > 0)
             #expect((report.number("worker kills") ?? 0) >= 2 && (report.number("lock node kills") ?? 0) >= 1)
+            #expect(report.number("failovers of the store") == 1)
         }
     }
 

@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test func twentySecondsHoldWhatTheDemonstrationPromises() {
-        #expect(plan().counts == ["kill worker": 7, "pause worker": 5, "kill node": 4])
+        #expect(plan().counts == ["kill worker": 7, "pause worker": 5, "kill node": 4, "kill store": 1])
     }
 
     @Test(arguments: 1...50) func everyPauseOutlivesTheLockAndSomeTheJob(seed: Int) {
@@ -58,7 +58,7 @@ import Testing
 
     @Test func rateAndSizeAreHeeded() {
         #expect(plan(rate: 0).entries.isEmpty)
-        #expect(plan(rate: 2).entries.count == 32)
+        #expect(plan(rate: 2).entries.count == 34)
         #expect(plan(nodes: 1).counts["kill node"] == nil, "a single node is not killed")
     }
 

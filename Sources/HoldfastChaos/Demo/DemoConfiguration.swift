@@ -30,6 +30,9 @@ public struct DemoConfiguration: Sendable, Hashable {
         try require(faultRate.isFinite && (0...10).contains(faultRate), "--fault-rate must be 0 to 10")
     }
 
+    /// The number of replicas of the store, whose primary is killed if there are any.
+    public var replicas: Int { faultRate > 0 ? 2 : 0 }
+
     var options: ChaosOptions {
         var options = ChaosOptions(program: program)
         options.seed = seed
@@ -38,10 +41,11 @@ public struct DemoConfiguration: Sendable, Hashable {
         return options
     }
 
-    /// In 20 s at rate 1: 7 kills of workers, 5 pauses beyond the lease and 4 kills of nodes.
+    /// In 20 s at rate 1: 7 kills of workers, 5 pauses beyond the lease, 4 kills of nodes and one of the store's
+    /// primary.
     var scenario: Scenario {
         var scenario = Scenario(
-            name: "demo", about: "Agents move credits while their workers and lock nodes die.",
+            name: "demo", about: "Agents move credits while their workers, lock nodes and store die.",
             workload: Workload(.agents))
         scenario.topology.nodes = nodes
         scenario.topology.workers = workers
@@ -59,7 +63,8 @@ public struct DemoConfiguration: Sendable, Hashable {
         pauses.spans = [short, short, long]
         var kills = FaultSpec(.kill, on: .worker, .every(.seconds(20) * (1 / 7 / crew)))
         kills.points = [nil, Points.opened, Points.committed, Points.acted]
-        scenario.faults = [pauses, kills]
+        scenario.topology.replicas = replicas
+        scenario.faults = [pauses, kills, FaultSpec(.kill, on: .store, .every(.seconds(20) * (1 / faultRate)))]
         // One node after the other: this shows what a minority of failures does. A small cluster has none to lose.
         if nodes > 2 {
             var nodes = FaultSpec(.kill, on: .node, .every(.seconds(5) * (1 / faultRate)))

@@ -55,7 +55,7 @@ public struct DemoVerdict: Sendable, Hashable {
         lines.append(Line(what: "recovery after a kill, p50 / max", value: recovery, holds: nil))
         for (title, what) in [
             ("kill worker", "worker kills"), ("pause worker", "pauses beyond the lease"),
-            ("kill node", "lock node kills"),
+            ("kill node", "lock node kills"), ("kill store", "failovers of the store"),
         ] {
             let tally = result.faults.first { $0.title == title }
             lines.append(Line(what: what, value: "\(tally?.confirmed ?? 0)", holds: tally?.isEnough ?? true))

@@ -22,6 +22,8 @@ struct FaultPlan: Sendable, Hashable {
         case stranger(FaultSpec.NodeList, span: Duration)
         /// Does it to the links between workers and nodes.
         case links([Link], LinkFault, span: Duration)
+        /// Does it to the store's primary.
+        case store(FaultSpec.Kind, span: Duration, FaultSpec.Restart)
     }
 
     /// The connection of a worker's place to a node.
@@ -45,7 +47,8 @@ struct FaultPlan: Sendable, Hashable {
             case .pauseWorker(let point, _): "at \(point)"
             case .killNodes(_, _, let restart): "back with \(restart.words)"
             case .stranger(let list, _): "\(list.rawValue) list"
-            case .pauseNodes, .clocks, .nodes, .links: ""
+            case .store(.kill, _, let restart): "back with \(restart.words)"
+            case .pauseNodes, .clocks, .nodes, .links, .store: ""
             }
         }
     }
@@ -110,6 +113,7 @@ struct FaultPlan: Sendable, Hashable {
         let point = spec.points[index % spec.points.count]
         if spec.kind == .otherNodes { return .stranger(spec.lists[index % spec.lists.count], span: span) }
         if spec.kind == .killProgram { return .killProgram(at: point) }
+        if spec.target == .store { return .store(spec.kind, span: span, spec.restarts[index % spec.restarts.count]) }
         if spec.target == .worker {
             guard spec.kind == .pause, let point else { return .killWorker(at: point) }
             return .pauseWorker(at: point, span: span)
@@ -143,7 +147,7 @@ struct FaultPlan: Sendable, Hashable {
             return Array(repeating: nodes.prefix(count).sorted(), count: topology.workers)
         }
         switch target {
-        case .worker: return []
+        case .worker, .store: return []
         case .node: return some(1)
         case .minority: return some(topology.nodes - majority)
         case .majority: return some(majority)

@@ -38,8 +38,7 @@ extension Injector {
         if areDown, areNew { confirm(entry, "the processes ended, and servers with other run ids answer") }
     }
 
-    func pauseNodes(_ entry: FaultPlan.Entry, _ indices: [Int], span: Duration) async {
-        let nodes = indices.map { ground.members[$0] }
+    func pause(_ entry: FaultPlan.Entry, _ nodes: [ClusterMember], span: Duration) async {
         let names = nodes.map(\.name)
         let title = names.joined(separator: " ")
         guard await occupyInTurn(names, for: entry, title) else { return }
@@ -76,7 +75,7 @@ extension Injector {
 
     /// Copies the data of a node that runs, as a backup does that nobody coordinates with the server.
     /// - Returns: Why it could not be; nil when it was.
-    private static func snapshot(_ node: ClusterMember) -> String? {
+    static func snapshot(_ node: ClusterMember) -> String? {
         let files = FileManager.default
         do {
             if files.fileExists(atPath: snapshotPath(node)) { try files.removeItem(atPath: snapshotPath(node)) }
@@ -86,7 +85,7 @@ extension Injector {
     }
 
     /// Puts a copy in the place of the data of a node that is down.
-    private static func restore(_ node: ClusterMember) -> String? {
+    static func restore(_ node: ClusterMember) -> String? {
         let files = FileManager.default
         do {
             try files.removeItem(atPath: node.dataDirectory)

@@ -11,6 +11,7 @@ final class Injector: Sendable {
         /// Workers and nodes with a fault under way.
         var struck: Set<String> = []
         var latest = ""
+        var isDone: Bool = false
     }
 
     let state: Mutex<State>
@@ -51,16 +52,29 @@ final class Injector: Sendable {
     /// The newest fault in words.
     var latest: String { state.withLock { $0.latest } }
 
+    /// Whether the last fault is over.
+    var isDone: Bool { state.withLock { $0.isDone } }
+
     /// Runs the plan; returns when its last fault is over and healed.
     func run() async {
         let start = runtime.now
+        let isOfStore = { (entry: FaultPlan.Entry) in if case .store = entry.fault { true } else { false } }
+        let ofStore: [FaultPlan.Entry] = plan.entries.filter(isOfStore)
         await withTaskGroup(of: Void.self) { group in
-            for entry in plan.entries {
+            // One after the other, because the Sentinels decide how long each takes.
+            group.addTask {
+                for entry in ofStore {
+                    guard (try? await self.runtime.sleep(until: start.advanced(by: entry.at))) != nil else { break }
+                    await self.inject(entry)
+                }
+            }
+            for entry in plan.entries where !isOfStore(entry) {
                 guard (try? await runtime.sleep(until: start.advanced(by: entry.at))) != nil else { break }
                 group.addTask { await self.inject(entry) }
             }
             await group.waitForAll()
         }
+        state.withLock { $0.isDone = true }
     }
 
     private func inject(_ entry: FaultPlan.Entry) async {
@@ -69,7 +83,7 @@ final class Injector: Sendable {
         case .pauseWorker(let point, let span): await pauseWorker(entry, at: point, span: span)
         case .killProgram(let point): await killProgram(entry, at: point)
         case .killNodes(let nodes, let span, let restart): await killNodes(entry, nodes, span: span, restart)
-        case .pauseNodes(let nodes, let span): await pauseNodes(entry, nodes, span: span)
+        case .pauseNodes(let nodes, let span): await pause(entry, nodes.map { ground.members[$0] }, span: span)
         case .clocks(let nodes, let kind, let shift, let rate, let span):
             await turn(entry, nodes, kind, shift: shift, rate: rate, span: span)
         case .links(let links, let fault, let span): await strike(entry, links, fault, span: span)
@@ -78,6 +92,7 @@ final class Injector: Sendable {
         case .nodes(let nodes, let kind, let span) where kind.isOfDisk:
             await failDisk(entry, nodes, kind, span: span)
         case .nodes(let nodes, let kind, let span): await dropPackets(entry, nodes, kind, span: span)
+        case .store(let kind, let span, let restart): await strikeStore(entry, kind, span: span, restart)
         case .stranger(let list, let span): await letJoin(entry, list, span: span)
         }
     }

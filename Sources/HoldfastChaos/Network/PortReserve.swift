@@ -1,3 +1,5 @@
+// The compiler may attribute `sockaddr_in` to this module of SwiftNIO, depending on which files it compiles together.
+import CNIOLinux
 import Glibc
 import Synchronization
 

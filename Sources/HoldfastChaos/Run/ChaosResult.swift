@@ -157,6 +157,7 @@ extension Guarantee {
             RunCheck.judge(history, isDrained: isDrained)
         case .jobs: JobCheck.judge(history, isDrained: isDrained)
         case .runs: RunCheck.judge(history, isDrained: isDrained)
+        case .effects: EffectCheck.judge(history)
         case .liveness: LivenessCheck.judge(history, within: scenario.budget.recovery)
         }
     }

@@ -59,6 +59,7 @@ public struct ChaosRun: Sendable {
         var configuration = ClusterConfiguration(
             nodes: options.nodes == nil ? scenario.topology.nodes : 0, stores: options.store == nil ? 1 : 0,
             directory: directory + "/cluster")
+        if options.store == nil { configuration.replicas = scenario.topology.replicas }
         let tools = try await prepare(&configuration, in: directory)
         do {
             let outcome = try await stand(directory, configuration, tools)
@@ -144,19 +145,20 @@ public struct ChaosRun: Sendable {
     private func driver(
         _ directory: String, _ ground: Ground, _ history: HistoryWriter
     ) throws -> any WorkloadDriver {
-        let (workload, store) = (scenario.workload, ground.store)
+        let (workload, store) = (scenario.workload, ChaosStore(url: ground.store, mutant: options.mutant))
         if let adapter = options.adapter {
             return AdapterDriver(
-                adapter, workload, nodes: ground.nodeURLs, store: store, log: "\(directory)/logs/adapter.log",
+                adapter, workload, nodes: ground.nodeURLs, store: store.url, log: "\(directory)/logs/adapter.log",
                 history: history, runtime: runtime)
         }
         return switch workload.kind {
         case .agents:
             try AgentDriver(
-                workload, seed: options.seed, store: store, directory: directory, history: history, runtime: runtime)
+                workload, seed: options.seed, store: store, storeForgets: scenario.storeForgets, directory: directory,
+                history: history, runtime: runtime)
         case .jobs: try JobDriver(workload, seed: options.seed, store: store, history: history, runtime: runtime)
         case .counter, .election, .readers:
-            try RegisterDriver(workload, mutant: options.mutant, store: store, history: history, runtime: runtime)
+            try RegisterDriver(workload, store: store, history: history, runtime: runtime)
         }
     }
 }

@@ -85,6 +85,10 @@ final class ChaosStage: Sendable {
         phase.withLock { $0 = .running }
         async let faults: Void = injector.run()
         try await driver.produce(until: runtime.now.advanced(by: .seconds(scenario.budget.seconds)))
+        // A failover shows little without load.
+        while scenario.strikesStore, !injector.isDone {
+            try await driver.produce(until: runtime.now.advanced(by: .milliseconds(500)))
+        }
         await faults
         phase.withLock { $0 = .draining }
         if scenario.guarantees.contains(.liveness) { try await recover() }
@@ -104,7 +108,7 @@ final class ChaosStage: Sendable {
     private func drain() async throws -> Bool {
         let deadline = runtime.now.advanced(by: scenario.budget.drain)
         while runtime.now < deadline {
-            if try await driver.isDone() { return true }
+            if try await runtime.untilAnswered(driver.isDone) { return true }
             try await runtime.sleep(for: .milliseconds(50))
         }
         return false
@@ -117,7 +121,7 @@ final class ChaosStage: Sendable {
             snapshot.phase = phase.withLock { $0 }
             snapshot.servers = .init(nodes: ground.nodeURLs, store: ground.store)
             snapshot.elapsed = start.duration(to: runtime.now)
-            let progress = try await driver.progress()
+            let progress = try await runtime.untilAnswered(driver.progress)
             (snapshot.asked, snapshot.applied, snapshot.waiting) =
                 (progress.asked, progress.applied, progress.waiting)
             snapshot.workers = fleet.members.map(\.name)

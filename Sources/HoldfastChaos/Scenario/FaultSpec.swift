@@ -43,6 +43,15 @@ public struct FaultSpec: Sendable, Hashable {
         case kernelDropReplies = "kernel-drop-replies"
         /// Another worker joins with a different list of lock nodes.
         case otherNodes = "other-nodes"
+        /// The store's replicas fall behind, its clients lose their connections, and then its primary is killed.
+        case lag
+        /// The store's primary loses its replicas and Sentinels, but keeps its clients.
+        case cutOff = "cut-off"
+        /// A Sentinel is told to replace the store's primary, which lives on.
+        case failover
+
+        /// Whether the fault affects only a store with replicas.
+        public var isOfReplicas: Bool { self == .lag || self == .cutOff || self == .failover }
 
         /// Whether the fault affects the links between workers and lock nodes.
         public var isOfNetwork: Bool {
@@ -89,6 +98,8 @@ public struct FaultSpec: Sendable, Hashable {
         case ring
         /// The node with this name.
         case named(String)
+        /// The store's primary.
+        case store
     }
 
     /// The state in which a killed node restarts.
@@ -157,6 +168,7 @@ public struct FaultSpec: Sendable, Hashable {
         case .minority: "\(kind.rawValue) minority of nodes"
         case .majority: "\(kind.rawValue) majority of nodes"
         case .ring: "\(kind.rawValue) ring of links"
+        case .store: "\(kind.rawValue) store"
         case .named(let name): "\(kind.rawValue) \(name)"
         }
     }

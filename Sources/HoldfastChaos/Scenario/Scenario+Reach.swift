@@ -12,6 +12,13 @@ extension Scenario {
             isUsage: true)
     }
 
+    var strikesStore: Bool { faults.contains { $0.target == .store } }
+
+    /// Whether the store loses writes that it has acknowledged.
+    var storeForgets: Bool {
+        topology.replicas == 0 && faults.contains { $0.target == .store && $0.restarts != [.data] }
+    }
+
     /// Why a run as the file describes it will probably lack a fault, end undecided, or end with a violation that is
     /// the file's own.
     package var doubts: [String] {
@@ -43,7 +50,8 @@ extension Workload.Kind {
         case .countedOut: self == .readers
         case .keyOff, .staleCompletion: self == .jobs || self == .agents
         case .twoStepClaim: self == .jobs
-        case .ownerOff, .answerOff: self == .agents
+        case .ownerOff, .answerOff, .witnessOff: self == .agents
+        case .barrierOff, .barrierWriteOff: true
         }
     }
 

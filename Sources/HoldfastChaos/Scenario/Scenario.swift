@@ -7,6 +7,8 @@ public struct Scenario: Sendable, Hashable {
         public var nodes = 5
         /// The number of worker processes, 1 to 32.
         public var workers = 4
+        /// The number of replicas of the store: 0, or 2 to 8 with three Sentinels.
+        public var replicas: Int = 0
 
         public init() {}
     }
@@ -62,7 +64,7 @@ public struct Workload: Sendable, Hashable {
         /// The guarantees that the history of such work can show.
         public var guarantees: [Guarantee] {
             switch self {
-            case .agents: [.ledger, .runs, .jobs, .acceptance, .tokens, .tenures, .leases, .liveness]
+            case .agents: [.ledger, .runs, .effects, .jobs, .acceptance, .tokens, .tenures, .leases, .liveness]
             case .counter, .election, .readers: [.tokens, .tenures, .leases, .updates, .linearizability, .liveness]
             case .jobs: [.jobs]
             }
@@ -90,7 +92,7 @@ public struct Workload: Sendable, Hashable {
 
 /// The guarantees that a scenario can check.
 public enum Guarantee: String, Sendable, Hashable, Codable, CaseIterable {
-    case tokens, tenures, leases, acceptance, updates, ledger, linearizability, jobs, runs, liveness
+    case tokens, tenures, leases, acceptance, updates, ledger, linearizability, jobs, runs, effects, liveness
 }
 
 /// A protection that is switched off, to test whether the checkers detect its absence.
@@ -115,4 +117,10 @@ public enum Mutant: String, Sendable, Hashable, Codable, CaseIterable {
     case ownerOff = "owner-off"
     /// A worker that continues an agent's run asks the model again for its last answer.
     case answerOff = "answer-off"
+    /// Clients do not wait for the store's replicas.
+    case barrierOff = "barrier-off"
+    /// Clients wait for the replicas without a write of their own. Redis 7.0 and earlier hide this.
+    case barrierWriteOff = "barrier-write-off"
+    /// Runs leave no marks on the lock nodes.
+    case witnessOff = "witness-off"
 }

@@ -61,6 +61,8 @@ extension Scenario {
         if var topology = try fields.fields("topology") {
             self.topology.nodes = try topology.number("nodes", in: 0...9) ?? self.topology.nodes
             self.topology.workers = try topology.number("workers", in: 1...32) ?? self.topology.workers
+            self.topology.replicas = try topology.number("replicas", in: 0...8) ?? 0
+            if self.topology.replicas == 1 { throw topology.complaint("replicas", "0, or 2 to 8") }
             try topology.finish()
         }
         for var record in try fields.records("faults") {
@@ -150,6 +152,7 @@ extension FaultSpec {
     }
 
     private func check(_ fields: FieldReader, _ topology: Scenario.Topology) throws(ChaosError) {
+        if target == .store || kind.isOfReplicas { return try checkStore(fields, topology) }
         if kind.isOfNetwork, target == .worker {
             throw fields.complaint("on", "\(kind.rawValue) strikes links: node, minority, majority, ring or a node")
         }
@@ -178,6 +181,22 @@ extension FaultSpec {
         }
     }
 
+    private func checkStore(_ fields: FieldReader, _ topology: Scenario.Topology) throws(ChaosError) {
+        guard target == .store else { throw fields.complaint("on", "\(kind.rawValue) strikes the store") }
+        guard kind == .kill || kind == .pause || kind.isOfReplicas else {
+            throw fields.complaint("fault", "the store's faults are kill, pause, lag, cut-off and failover")
+        }
+        if kind.isOfReplicas, topology.replicas == 0 {
+            throw fields.complaint("fault", "\(kind.rawValue) needs replicas: write 'replicas: 2' into the topology")
+        }
+        if points != [nil] { throw fields.complaint("points", "only workers come to points") }
+        let possible: [Restart] = topology.replicas > 0 ? [.data, .empty] : [.data, .cut, .snapshot]
+        guard restarts.allSatisfy(possible.contains) else {
+            throw fields.complaint(
+                "restart", "this store restarts with: \(possible.map(\.rawValue).joined(separator: ", "))")
+        }
+    }
+
     /// Refuses a fault that would strike nothing.
     fileprivate func checkReach(_ fields: FieldReader, in scenario: Scenario) throws(ChaosError) {
         if target == .minority || target == .ring, scenario.topology.nodes < 3 {
@@ -196,10 +215,11 @@ extension FaultSpec {
         case "minority": return .minority
         case "majority": return .majority
         case "ring": return .ring
+        case "store": return .store
         default:
             guard text.hasPrefix("node-") else {
                 throw fields.complaint(
-                    "on", "worker, node, minority, majority, ring or a name such as node-2, not \(text)")
+                    "on", "worker, store, node, minority, majority, ring or a name such as node-2, not \(text)")
             }
             return .named(text)
         }

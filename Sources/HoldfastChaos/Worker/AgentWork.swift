@@ -22,16 +22,19 @@ struct AgentWork: Sendable {
     }
 
     func run() async throws {
-        let runs = AgentRuns(seat.store)
+        var runs = AgentRuns(seat.store)
+        runs.witness = seat.settings.mutant == .witnessOff ? nil : EffectWitness(locks: seat.locks)
         let tools = try ToolSet(
             LedgerTools(ledger, locks: try seat.lockCluster(), who: seat.name, ttl: seat.lockTTL).all + [order, notice])
         let seat = seat
         var handlers = HandlerRegistry()
-        runs.serve(in: &handlers) { request in
+        runs.serve(in: &handlers) { [runs] request in
             guard request.agent == Self.agent else { return nil }
             let order = try Order(request.settings)
             if seat.settings.mutant == .answerOff { try await LostAnswer(runs).strike(order.run) }
-            return Agent(model: Self.model(order.transfer), tools: tools, runtime: seat.runtime)
+            return Agent(
+                model: Self.model(order.transfer, ordersFirst: seat.runtime.randomBits() % 2 == 0), tools: tools,
+                runtime: seat.runtime)
         }
         try await JobWork.work(on: runs.queue.text, handlers, seat)
     }
@@ -67,11 +70,14 @@ struct AgentWork: Sendable {
 
     /// The model's part is scripted, so that everybody can run it; the runs, the tools and their effects are real.
     /// Every answer says which turn it belongs to.
-    private static func model(_ transfer: Transfer) -> ScriptedModel {
-        ScriptedModel(turns: [
+    /// - Parameter ordersFirst: Like a real model, this one may answer differently when it is asked again. The order
+    ///   then has another place, and another key.
+    private static func model(_ transfer: Transfer, ordersFirst: Bool) -> ScriptedModel {
+        let first: [ScriptedModel.Turn.Call] = [.init("balance", ["account": .string(transfer.from)]), .init("order")]
+        return ScriptedModel(turns: [
             .init(
                 say: "Turn 1: I look, and order a receipt.",
-                calls: [.init("balance", ["account": .string(transfer.from)]), .init("order")]),
+                calls: ordersFirst ? first.reversed() : first),
             .init(
                 say: "Turn 2: I move the credits.",
                 calls: [

@@ -48,11 +48,8 @@ public struct ChaosWorker: Sendable {
             handler.logLevel = .notice
             return handler
         }
-        let store = RedisClient(
-            try RedisConfiguration(url: settings.store), scripts: JobScripts.all + AgentRuns.scripts,
-            transport: transport(
-                settings, [.staleCompletion: ScriptMutation.staleCompletion, .ownerOff: ScriptMutation.ownerOff]),
-            runtime: runtime)
+        let store = try ChaosStore(url: settings.store, mutant: settings.mutant)
+            .client(scripts: JobScripts.all + AgentRuns.scripts, runtime: runtime)
         let locks = try await connect(settings, history, runtime, log)
         let seat = WorkerSeat(
             name: name, directory: directory, settings: settings,

@@ -35,7 +35,7 @@ public struct JobProgram: Sendable {
         let runtime = ChaosRuntime(
             orders: ChaosOrders(directory: "\(directory)/orders"), process: try variable("HOLDFAST_WORKER"))
         let key = try variable(settings.mutant == .keyOff ? "HOLDFAST_JOB_EXECUTION" : "HOLDFAST_JOB_IDEMPOTENCY_KEY")
-        let store = RedisClient(try RedisConfiguration(url: settings.store), runtime: runtime)
+        let store = try ChaosStore(url: settings.store, mutant: settings.mutant).client(runtime: runtime)
         await runtime.reach(Points.programBegun)
         try await runtime.sleep(for: .milliseconds(order.milliseconds))
         let place: Int64

@@ -46,9 +46,12 @@ struct JobWork: Sendable {
         configuration.crashLimit = 50
         configuration.grace = .seconds(10)
         let recorder = JobRecorder(seat.history)
-        let worker = try Worker(
-            queues: [try QueueName(queue)], client: seat.store, handlers: handlers, configuration: configuration,
-            logger: seat.log, observe: { recorder.record($0) })
-        try await worker.run()
+        // A worker gives up if the store is away when it starts. Here that is no reason to end.
+        try await seat.runtime.untilAnswered {
+            try await Worker(
+                queues: [try QueueName(queue)], client: seat.store, handlers: handlers, configuration: configuration,
+                logger: seat.log, observe: { recorder.record($0) }
+            ).run()
+        }
     }
 }

@@ -39,6 +39,11 @@ struct ScriptMutation: Sendable, Hashable {
         ScriptMutation(line: "if owned ~= position then return { 'gap', owned } end", replacement: ""),
     ]
 
+    /// `barrier-write-off`: the commit barrier only reads its key before it waits for the replicas.
+    static let barrierWriteOff: [ScriptMutation] = [
+        ScriptMutation(line: "EXPIRE\r\n$16\r\nholdfast:barrier", replacement: "EXISTS\r\n$16\r\nholdfast:barrier")
+    ]
+
     fileprivate func apply(to bytes: inout [UInt8]) {
         let old = Array(line.utf8)
         let new = Array(replacement.utf8) + Array(repeating: UInt8(ascii: " "), count: line.utf8.count)

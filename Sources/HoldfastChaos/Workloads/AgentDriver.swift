@@ -20,17 +20,19 @@ final class AgentDriver: WorkloadDriver {
     private let history: HistoryWriter
     private let runtime: any Runtime
     private let initial: [String: Int64]
-    private let asked = Mutex(0)
+    private let storeForgets: Bool
+    private let asked = Mutex<[AgentWork.Order]>([])
 
     /// - Parameter directory: The run's.
     init(
-        _ workload: Workload, seed: UInt64, store: String, directory: String, history: HistoryWriter,
+        _ workload: Workload, seed: UInt64, store: ChaosStore, storeForgets: Bool, directory: String,
+        history: HistoryWriter,
         runtime: any Runtime
     ) throws {
         self.seed = seed
         backlog = workload.backlog
-        self.store = RedisClient(
-            try RedisConfiguration(url: store), scripts: JobScripts.all + AgentRuns.scripts, runtime: runtime)
+        self.store = try store.client(scripts: JobScripts.all + AgentRuns.scripts, runtime: runtime)
+        self.storeForgets = storeForgets
         ledger = Ledger("main", on: self.store)
         runs = AgentRuns(self.store)
         outside = OutsideEffects(in: directory)
@@ -41,7 +43,7 @@ final class AgentDriver: WorkloadDriver {
     }
 
     private var witness: LedgerWitness { LedgerWitness(ledger: ledger, history: history, runtime: runtime) }
-    private var person: CarefulPerson { CarefulPerson(runs: runs, outside: outside) }
+    private var person: CarefulPerson { CarefulPerson(runs: runs, outside: outside, history: history) }
 
     func prepare() async throws {
         try outside.prepare()
@@ -54,13 +56,13 @@ final class AgentDriver: WorkloadDriver {
         let accounts = initial.keys.sorted()
         let queue = Queue(runs.queue, client: store)
         while runtime.now < deadline {
-            let waiting = try await queue.counts().queued
+            let waiting = try await runtime.untilAnswered(queue.counts).queued
             for _ in 0..<max(0, backlog - waiting) {
                 let from = accounts.randomElement(using: &random) ?? accounts[0]
                 let to = accounts.filter { $0 != from }.randomElement(using: &random) ?? accounts[1]
                 try await ask(Transfer(from: from, to: to, amount: Int64.random(in: 1...9, using: &random)))
             }
-            try await person.answer()
+            try await runtime.untilAnswered(person.answer)
             try await runtime.sleep(for: .milliseconds(20))
         }
     }
@@ -68,34 +70,46 @@ final class AgentDriver: WorkloadDriver {
     private static func name(_ number: Int) -> String { "transfer-\(number)" }
 
     private func ask(_ transfer: Transfer) async throws {
-        let order = AgentWork.Order(run: Self.name(asked.withLock { $0 }), transfer: transfer)
+        let order = AgentWork.Order(run: Self.name(asked.withLock { $0.count }), transfer: transfer)
         let wanted = history.begin(
             HistoryFunction.transfer,
             [.text(order.transferKey), .text(transfer.from), .text(transfer.to), .number(transfer.amount)])
         let given = history.begin(HistoryFunction.start, [.text(order.run), .number(AgentWork.outsideEffects)])
-        try await runs.start(
-            AgentWork.agent, "Move \(transfer.amount) credits from \(transfer.from) to \(transfer.to).", id: order.run,
-            settings: order.settings)
+        _ = try await runtime.untilAnswered { try await start(order) }
         history.end(given, .ok)
         history.end(wanted, .ok)
-        asked.withLock { $0 += 1 }
+        asked.withLock { $0.append(order) }
+    }
+
+    /// - Returns: Whether the store did not have the run.
+    private func start(_ order: AgentWork.Order) async throws -> Bool {
+        let transfer: Transfer = order.transfer
+        return try await runs.start(
+            AgentWork.agent, "Move \(transfer.amount) credits from \(transfer.from) to \(transfer.to).", id: order.run,
+            settings: order.settings
+        ).isNew
     }
 
     func isDone() async throws -> Bool {
         try await person.answer()
-        return try await runs.list([.pending, .queued, .running, .waiting], limit: 1).isEmpty
+        guard try await runs.list([.pending, .queued, .running, .waiting], limit: 1).isEmpty else { return false }
+        guard storeForgets else { return true }
+        // A client whose runs are gone asks for them again, although they may have had effects.
+        var isComplete: Bool = true
+        for order in asked.withLock({ $0 }) where try await start(order) { isComplete = false }
+        return isComplete
     }
 
     func testify() async throws {
         try await witness.testify()
-        let names = asked.withLock { (0..<$0).map(Self.name) }
+        let names = asked.withLock { $0.map(\.run) }
         try await RunWitness(runs: runs, outside: outside, history: history).testify(about: names)
     }
 
     func progress() async throws -> WorkloadProgress {
         let queue = Queue(runs.queue, client: store)
         return WorkloadProgress(
-            asked: asked.withLock { $0 }, applied: try await ledger.journalLength(),
+            asked: asked.withLock { $0.count }, applied: try await ledger.journalLength(),
             waiting: try await queue.counts().unended,
             failed: try await runs.list([.stopped, .failed, .cancelled], limit: 1000).count)
     }

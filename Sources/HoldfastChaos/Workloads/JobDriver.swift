@@ -20,11 +20,11 @@ final class JobDriver: WorkloadDriver {
     private let end = QueueEnd()
 
     init(
-        _ workload: Workload, seed: UInt64, store: String, history: HistoryWriter, runtime: any Runtime
+        _ workload: Workload, seed: UInt64, store: ChaosStore, history: HistoryWriter, runtime: any Runtime
     ) throws {
         self.seed = seed
         backlog = workload.backlog
-        self.store = RedisClient(try RedisConfiguration(url: store), scripts: JobScripts.all, runtime: runtime)
+        self.store = try store.client(scripts: JobScripts.all, runtime: runtime)
         queue = try Queue(JobWork.queue, client: self.store)
         effects = JobEffects(on: self.store)
         self.history = history
@@ -36,7 +36,7 @@ final class JobDriver: WorkloadDriver {
     func produce(until deadline: Instant) async throws {
         var random = SeededGenerator(seed: seed)
         while runtime.now < deadline {
-            let waiting = try await queue.counts().queued
+            let waiting = try await runtime.untilAnswered(queue.counts).queued
             for _ in 0..<max(0, backlog - waiting) {
                 let milliseconds = Int.random(in: 0...40, using: &random)
                 let isProgram = Int.random(in: 1...Self.programs, using: &random) == 1
@@ -54,7 +54,8 @@ final class JobDriver: WorkloadDriver {
         // Where it is after the run is what it is judged by.
         options.resultTTL = .forever
         let given = history.begin(HistoryFunction.enqueue, [.text(id.text)])
-        _ = try await queue.enqueue(function, keywords: ["milliseconds": milliseconds], options: options)
+        let job: NewJob = try NewJob(function, keywords: ["milliseconds": milliseconds], options: options)
+        _ = try await runtime.untilAnswered { try await queue.enqueueOnce(job) }
         history.end(given, .ok)
         asked.withLock { $0 += 1 }
     }

@@ -15,14 +15,14 @@ final class RegisterDriver: WorkloadDriver {
     private let isGuest: Bool
 
     init(
-        _ workload: Workload, mutant: Mutant?, store: String, history: HistoryWriter, runtime: any Runtime
+        _ workload: Workload, store: ChaosStore, history: HistoryWriter, runtime: any Runtime
     ) throws {
         counters = (1...workload.keys).map { workload.registerPrefix + RegisterWork.counter($0) }
         isGuest = !workload.registerPrefix.isEmpty
-        self.store = RedisClient(try RedisConfiguration(url: store), runtime: runtime)
+        self.store = try store.client(runtime: runtime)
         self.history = history
         self.runtime = runtime
-        isFenced = mutant != .fenceOff
+        isFenced = store.mutant != .fenceOff
     }
 
     func prepare() async throws {}

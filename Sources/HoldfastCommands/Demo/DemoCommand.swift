@@ -9,12 +9,12 @@ import HoldfastRuntime
 
 struct DemoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "demo", abstract: "Kill workers and lock nodes while agents move credits, then audit the ledger.",
+        commandName: "demo", abstract: "Kill workers and servers while agents move credits, then audit the ledger.",
         discussion: """
-            Starts lock nodes, a store and worker processes on this machine. Agents move credits between the accounts \
-            of a ledger; each transfer holds the locks of both accounts. Meanwhile workers are killed, or paused until \
-            after their leases end, and lock nodes are killed and restarted. At the end the command replays the \
-            ledger's journal and compares the balances.
+            Starts lock nodes, a store with replicas, and worker processes on this machine. Agents move credits \
+            between the accounts of a ledger; each transfer holds the locks of both accounts. Meanwhile workers are \
+            killed, or paused until after their leases end, and lock nodes and the store's primary are killed and \
+            restarted. At the end the command replays the ledger's journal and compares the balances.
 
             With --unsafe the ledger ignores fencing tokens. The same faults then lose updates, and the audit finds \
             them.
@@ -45,7 +45,8 @@ struct DemoCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How many faults to inject: 1 plans 7 kills, 5 pauses and 4 node kills in 20 s; 0 plans none.",
+            "How many faults to inject: 1 plans 7 kills, 5 pauses, 4 node kills and a failover in 20 s; "
+                + "0 plans none.",
             valueName: "factor"))
     var faultRate = 1.0
 
@@ -76,8 +77,9 @@ struct DemoCommand: AsyncParsableCommand {
         configuration.directory = dir.map { URL(fileURLWithPath: $0).standardizedFileURL.path }
         let view = ChaosView(isShown: !output.json && !output.quiet, seconds: seconds.count)
         let fences = unsafe ? "WITHOUT fences" : "with fences"
+        let store: String = configuration.replicas > 0 ? "1 store with \(configuration.replicas) replicas" : "1 store"
         try output.remark(
-            "\(nodes) lock nodes, 1 store, \(workers) workers, \(seconds.count) s, seed \(seed), \(fences)")
+            "\(nodes) lock nodes, \(store), \(workers) workers, \(seconds.count) s, seed \(seed), \(fences)")
         let verdict: DemoVerdict
         do {
             verdict = try await serve ? playWithPages(configuration, view) : play(configuration, view)

@@ -2,13 +2,14 @@ import ArgumentParser
 import Foundation
 import HoldfastChaos
 import HoldfastHistory
+import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
 import HoldfastRedisTLS
 
 struct VerifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verify", abstract: "Test your own lock nodes, with clients that are killed, paused and cut off.",
+        commandName: "verify", abstract: "Test your own lock nodes with failing clients, or your store in a failover.",
         discussion: """
             First checks the nodes, as 'holdfast cluster doctor' does. Then starts clients on this machine that \
             increment counters under locks. Meanwhile the clients are killed, paused until after their leases end, and \
@@ -21,11 +22,16 @@ struct VerifyCommand: AsyncParsableCommand {
             --adapter tests another lock library in the same way, on any Redis servers without other data. \
             docs/other-locks.md describes the protocol, and chaos/adapters in the source code has adapters.
 
+            --failover tests the store instead. Jobs, runs and fenced writes go on while you fail it over or restart \
+            it. Nothing that was acknowledged may be lost, and no effect may happen twice. All keys begin with \
+            rq:verify- and are deleted at the end. Lock nodes are optional; they keep the witness's marks.
+
             Exit status: 0 every guarantee held, 1 a guarantee was violated, 2 there is no verdict: the result is \
             undecided, the nodes are not safe, the run failed or the command line is wrong, 69 the nodes do not answer.
 
             Examples:
               holdfast verify --nodes redis://a,redis://b,redis://c --html verify.html
+              holdfast verify --failover --seconds 120 --store 'redis+sentinel://a,b,c/main?replicas=1'
               holdfast verify --nodes rediss://a,rediss://b,rediss://c --tls-ca ca.pem
               holdfast verify --nodes redis://a,redis://b,redis://c \\
                 --adapter 'python3 chaos/adapters/redlock_py.py'
@@ -68,6 +74,9 @@ struct VerifyCommand: AsyncParsableCommand {
         completion: .file())
     var history: String?
 
+    @Flag(help: "Test the store while you fail it over.")
+    var failover: Bool = false
+
     @Flag(help: "Continue even if the check of the nodes found errors.")
     var force = false
 
@@ -78,6 +87,10 @@ struct VerifyCommand: AsyncParsableCommand {
         guard (5...3600).contains(seconds.count) else { throw ValidationError("--seconds must be 5 to 3600.") }
         guard (2...32).contains(clients) else { throw ValidationError("--clients must be 2 to 32.") }
         guard (1...10_000).contains(rate) else { throw ValidationError("--rate must be 1 to 10000.") }
+        if failover, adapter != nil || faults != nil {
+            throw ValidationError(
+                "--failover injects no faults and tests no lock library: omit --faults and --adapter.")
+        }
         if adapter?.isEmpty == true { throw ValidationError("--adapter needs a command line.") }
     }
 
@@ -85,6 +98,7 @@ struct VerifyCommand: AsyncParsableCommand {
 
     private func verify() async throws {
         try OutputFile.check([junit, html, history].compactMap(\.self))
+        if failover { return try finish(try await verifyStore()) }
         let nodes = try connection.nodeConfigurations()
         let urls = try connection.nodeURLs()
         let store = try connection.storeURL().map { try RedisConfiguration(url: $0) }
@@ -108,6 +122,35 @@ struct VerifyCommand: AsyncParsableCommand {
         if let faults { options.faults = faults.kinds }
         options.tls = try connection.tls.provider(for: servers)
         try finish(try await hold(options))
+    }
+
+    private func verifyStore() async throws -> ChaosRun.Outcome {
+        let store: RedisConfiguration = try connection.storeConfiguration()
+        let nodes: [RedisConfiguration]? = try connection.knownServers().nodes
+        let transport: NIOTransport = try connection.transport(to: (nodes ?? []) + [store])
+        let diagnosis: StoreDiagnosis = await StoreDiagnosis.examine(store, transport: transport)
+        if let failure = diagnosis.failure {
+            throw CommandFailure("the store \(store) does not answer: \(failure)", code: .unavailable)
+        }
+        if let error = diagnosis.problems.first(where: \.isError), !force {
+            throw CommandFailure("the store \(store): \(error.what). Nothing was written; --force continues anyway")
+        }
+        var verification: StoreVerification = StoreVerification(store, transport: transport)
+        (verification.seconds, verification.rate) = (seconds.count, rate)
+        if let nodes {
+            verification.locks = try await LockCluster.connect(
+                LockClusterConfiguration(nodes: nodes), transport: transport)
+        }
+        let outcome: Result<ChaosRun.Outcome, any Error>
+        do {
+            try output.remark("With this store \(diagnosis.promise.sentence).")
+            try output.remark("Fail \(diagnosis.server) over within the next \(seconds.count) s.")
+            outcome = .success(try await verification.run { [output] in try? output.remark("\($0) has taken over.") })
+        } catch {
+            outcome = .failure(error)
+        }
+        await verification.locks?.close()
+        return try outcome.get()
     }
 
     private func hold(_ options: Verification.Options) async throws -> ChaosRun.Outcome {
@@ -143,6 +186,9 @@ struct VerifyCommand: AsyncParsableCommand {
     /// The command that repeats this run, for a page that may be shown to others: without the servers' URLs and the
     /// adapter's command line, which may hold passwords.
     var repetition: String {
+        if failover {
+            return "holdfast verify --failover --store \"$HOLDFAST_STORE\" --seconds \(seconds.count) --rate \(rate)"
+        }
         var words = ["holdfast verify"]
         if adapterLine != nil { words.append("--adapter \"$HOLDFAST_ADAPTER\"") }
         words.append("--nodes \"$HOLDFAST_NODES\"")

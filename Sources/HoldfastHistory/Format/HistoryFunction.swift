@@ -71,6 +71,10 @@ public enum HistoryFunction {
     public static let status = "status"
     /// An entry of an agent's journal: `[run, number, kind, subject]`.
     public static let entry = "entry"
+    /// A person was asked about a call, found no effect, and allowed it: `[run, tool]`.
+    public static let allowed: String = "allowed"
+    /// A person was asked about a call, and found that its effect had happened: `[run, tool]`.
+    public static let settled: String = "settled"
 
     // MARK: What was done to the system
 

@@ -1,0 +1,111 @@
+import Foundation
+import HoldfastAgents
+import HoldfastHistory
+import HoldfastJobs
+public import HoldfastLocks
+public import HoldfastRedis
+public import HoldfastRuntime
+
+/// Tests an existing store while its owner fails it over: jobs, runs and fenced writes go on all the time, and the
+/// history is judged. Nothing is done to the servers.
+///
+/// All keys begin with `rq:verify-` and a random part, and are deleted at the end. The key of the commit barrier stays.
+public struct StoreVerification: Sendable {
+    /// How long the load lasts.
+    public var seconds: Int = 60
+    /// The most operations per second, of jobs, runs and fenced writes together.
+    public var rate: Int = 100
+    /// The lock nodes for the witness; nil to test without one.
+    public var locks: LockCluster?
+
+    private let store: RedisConfiguration
+    private let transport: any ByteTransport
+    private let runtime: any Runtime
+
+    public init(
+        _ store: RedisConfiguration, transport: any ByteTransport = NIOTransport(), runtime: any Runtime = LiveRuntime()
+    ) {
+        self.store = store
+        self.transport = transport
+        self.runtime = runtime
+    }
+
+    /// - Parameter onFailover: Called with the new server whenever one has taken over.
+    /// - Throws: If the store does not answer at the start, or for a minute.
+    public func run(onFailover: @escaping @Sendable (String) -> Void = { _ in }) async throws -> ChaosRun.Outcome {
+        let name: String = "verify-" + runtime.randomHex(bytes: 6)
+        let directory: String = FileManager.default.temporaryDirectory.path + "/holdfast-" + name
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let keys: RQKeys = try RQKeys(prefix: "rq:" + name)
+        let client: RedisClient = RedisClient(
+            store, scripts: JobScripts.all + AgentRuns.scripts, transport: transport, runtime: runtime)
+        let outcome: Result<ChaosRun.Outcome, any Error>
+        do { outcome = .success(try await judge(client, keys, in: directory, onFailover)) } catch {
+            outcome = .failure(error)
+        }
+        // Also when the run was interrupted.
+        try? await runtime.shielded { try await Self.delete(keys, on: client) }
+        await client.close()
+        return try outcome.get()
+    }
+
+    private func judge(
+        _ client: RedisClient, _ keys: RQKeys, in directory: String, _ onFailover: @escaping @Sendable (String) -> Void
+    ) async throws -> ChaosRun.Outcome {
+        try await keys.checkServer(of: client)
+        let outside: OutsideEffects = OutsideEffects(in: directory)
+        try outside.prepare()
+        let path: String = "\(directory)/history.jsonl"
+        let load: StoreLoad = try StoreLoad(
+            client, keys: keys, locks: locks, outside: outside,
+            history: try HistoryWriter(path: path, client: "verify", number: 0, runtime: runtime),
+            interval: .seconds(3) / max(1, rate))
+        let isDrained: Bool = try await load.run(for: .seconds(seconds), onFailover: onFailover)
+        let history: History = try History(file: path)
+        var scenario: Scenario = Scenario(
+            name: "store", about: "Jobs, runs and fenced writes go on while the store is failed over.",
+            workload: Workload(.agents))
+        scenario.budget.seconds = seconds
+        var result: ChaosResult = ChaosResult(scenario, judging: history)
+        result.isDrained = isDrained
+        var ofRuns: Judgement = RunCheck.judge(history, isDrained: isDrained)
+        // That figure would include the effects of the jobs.
+        ofRuns.figures.removeAll { $0.name == "effects outside the ledger" }
+        result.judgements = [
+            JobCheck.judge(history, isDrained: isDrained), ofRuns,
+            UpdateCheck.judge(history), AcceptanceCheck.judge(history), Self.judgeFailovers(history),
+        ]
+        result.verdict = result.judgements.map(\.verdict).combined
+        return ChaosRun.Outcome(result: result, history: history)
+    }
+
+    /// A store that nobody failed over has shown nothing.
+    private static func judgeFailovers(_ history: History) -> Judgement {
+        var judgement: Judgement = Judgement("the store failed over")
+        let ends: [Int64] = history.operations(HistoryFunction.increment).compactMap(\.completed)
+        let pause: Int64 = zip(ends, ends.dropFirst()).map { $1 - $0 }.max() ?? 0
+        judgement.figures = [
+            .init("failovers or restarts", history.faults.count),
+            .init("ms in the longest pause", Int(pause / 1_000_000)),
+        ]
+        if history.faults.isEmpty {
+            judgement.verdict = .unknown
+            judgement.doubt =
+                "no other server took over: fail the store over while this runs. Behind a single address that is only "
+                + "seen if the user may call INFO"
+        }
+        return judgement
+    }
+
+    private static func delete(_ keys: RQKeys, on client: RedisClient) async throws(RedisError) {
+        var cursor: String = "0"
+        repeat {
+            let scan: RedisCommand = RedisCommand(
+                "SCAN", RedisArgument(cursor), "MATCH", "\(keys.prefix):*", "COUNT", 1000)
+            let reply: [RedisReply] = try await client.send(scan.idempotent).array ?? []
+            let found: [RedisArgument] = (reply.last?.array ?? []).compactMap(\.bytes).map { RedisArgument($0) }
+            if !found.isEmpty { try await client.send(RedisCommand("UNLINK", arguments: found).idempotent) }
+            cursor = reply.first?.text ?? "0"
+        } while cursor != "0"
+    }
+}
