@@ -1,5 +1,6 @@
 import HoldfastAgents
 import HoldfastJobs
+public import HoldfastLocks
 public import HoldfastRedis
 import HoldfastRuntime
 import HoldfastWorkflows
@@ -16,6 +17,8 @@ public struct AgentLoad: Sendable {
     public var shortSteps = 5
     /// Whether the model and the tool are nodes of a graph, and not an agent.
     public var isGraph = false
+    /// The lock nodes on which each call leaves its mark; nil to measure without the witness.
+    public var locks: LockCluster?
 
     public init(steps: Int) { self.steps = steps }
 
@@ -75,7 +78,7 @@ public struct AgentLoad: Sendable {
         (limits.turns, limits.toolCalls) = (steps + 1, steps)
         let nothing = AnyTool(name: "nothing", description: "Does nothing.", effect: .idempotent) { _, _ in .null }
         let agent = Agent(model: BusyModel(steps: steps), tools: try ToolSet([nothing]), limits: limits)
-        var handlers = HandlerRegistry()
+        var handlers = HandlerRegistry(locks: locks)
         if isGraph {
             runs.serve(in: &handlers, workflows: try Workflow(Talk.graph(Self.agent, steps: steps)))
         } else {

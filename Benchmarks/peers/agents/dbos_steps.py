@@ -1,4 +1,4 @@
-"""Steps of a DBOS workflow on SQLite: a model that answers at once, a tool that does nothing."""
+"""Steps of a DBOS workflow: a model that answers at once, a tool that does nothing."""
 
 import argparse
 import json
@@ -38,16 +38,17 @@ def main() -> None:
     """Run one workflow and print its figures."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--steps", type=int, default=100)
-    steps = parser.parse_args().steps
+    parser.add_argument("--database", help="the URL of PostgreSQL; default: a file of SQLite")
+    arguments = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
         config: DBOSConfig = {
             "name": "steps",
-            "system_database_url": f"sqlite:///{directory}/state.db",
+            "system_database_url": arguments.database or f"sqlite:///{directory}/state.db",
             "log_level": "ERROR",
         }
         DBOS(config=config)
         DBOS.launch()
-        agent(steps)
+        agent(arguments.steps)
         DBOS.destroy()
     print(json.dumps(summary(answers)))
 

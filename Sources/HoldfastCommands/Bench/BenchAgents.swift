@@ -3,6 +3,7 @@ import Foundation
 import HoldfastAgents
 import HoldfastCluster
 import HoldfastJobs
+import HoldfastLocks
 import HoldfastMeasurement
 import HoldfastRedis
 import HoldfastRuntime
@@ -22,6 +23,7 @@ struct BenchAgents: AsyncParsableCommand {
             Examples:
               holdfast bench agents
               holdfast bench agents --steps 1000 --fsync no --json
+              holdfast bench agents --replicas 2 --nodes 3
             """)
 
     @Option(help: ArgumentHelp("The number of steps in the measured run, 50 to 1000.", valueName: "count"))
@@ -29,6 +31,12 @@ struct BenchAgents: AsyncParsableCommand {
 
     @Option(help: "When the store syncs its writes to disk.")
     var fsync = AppendFsync.always
+
+    @Option(help: ArgumentHelp("Give the store so many replicas, and wait for one at each write.", valueName: "count"))
+    var replicas: Int = 0
+
+    @Option(help: ArgumentHelp("Start so many lock nodes, on which each call leaves its mark.", valueName: "count"))
+    var nodes: Int = 0
 
     @Flag(help: "Measure a graph with a node for the model and a node for the tool.")
     var graph = false
@@ -54,13 +62,20 @@ struct BenchAgents: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let figures = try await withTemporaryCluster(nodes: 0, stores: 1, storeFsync: fsync) { cluster in
+        let figures = try await withTemporaryCluster(nodes: nodes, replicas: replicas, storeFsync: fsync) { cluster in
             let store = try RedisConfiguration(url: cluster.storeURLs[0])
             var load = AgentLoad(steps: steps)
             load.isGraph = graph
-            return try await load.run {
+            if nodes > 0 {
+                let configuration: LockClusterConfiguration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+                _ = try await LockCluster.initialize(configuration)
+                load.locks = try await LockCluster.connect(configuration)
+            }
+            let figures: AgentFigures = try await load.run {
                 RedisClient(store, scripts: JobScripts.all + AgentRuns.scripts)
             }
+            await load.locks?.close()
+            return figures
         }
         func us(_ span: Duration?) -> Double { (Double(span?.nanoseconds ?? 0) / 100).rounded() / 10 }
         let report = Report(

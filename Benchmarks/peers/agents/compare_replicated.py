@@ -1,0 +1,86 @@
+"""Prints what the commit barrier costs jobs, and what a step with barrier and witness costs beside DBOS.
+
+DBOS runs on PostgreSQL with one synchronous standby. The contestants take turns in each round.
+"""
+
+import argparse
+import json
+import os
+import shutil
+import statistics
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Any
+
+HERE = Path(__file__).parent
+
+
+def report(*command: str) -> Any:
+    """Run a command and return the JSON that it prints."""
+    return json.loads(subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout)
+
+
+@contextmanager
+def postgresql() -> Iterator[str]:
+    """Start a primary and a synchronous standby that listen only on socket files, and give the primary's URL."""
+    # PostgreSQL refuses to run as root.
+    user = "nobody" if os.geteuid() == 0 else None
+    with tempfile.TemporaryDirectory() as directory, ExitStack() as servers:
+        if user:
+            shutil.chown(directory, user)
+
+        def run(*command: str) -> None:
+            subprocess.run(command, check=True, stdout=subprocess.DEVNULL, user=user, cwd=directory)
+
+        def start(name: str, options: str) -> None:
+            run("pg_ctl", "start", "-D", name, "-l", f"{name}.log", "-o", f"-k {directory} -h '' {options}")
+            servers.callback(run, "pg_ctl", "stop", "-D", name, "-m", "immediate")
+
+        run("initdb", "-D", "primary", "-U", "bench", "--no-sync")
+        start("primary", "-p 5432 -c synchronous_standby_names='*'")
+        run("pg_basebackup", "-h", directory, "-p", "5432", "-U", "bench", "-D", "standby", "-R", "-c", "fast")
+        start("standby", "-p 5433")
+        yield f"postgresql://bench@/postgres?host={directory}&port=5432"
+
+
+@contextmanager
+def replicated_store(holdfast: str) -> Iterator[str]:
+    """Start a store with two replicas, and give its URL without the barrier."""
+    with tempfile.TemporaryDirectory() as directory:
+        cluster = report(holdfast, "cluster", "up", "--nodes", "0", "--replicas", "2", "--dir", directory, "--json")
+        try:
+            yield cluster["stores"][0].split("?")[0]
+        finally:
+            report(holdfast, "cluster", "down", "--dir", directory, "--json")
+
+
+def main() -> None:
+    """Run all contestants in turn, and print the medians and their ratios."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("holdfast", help="the optimised program")
+    parser.add_argument("--steps", type=int, default=500)
+    parser.add_argument("--jobs", type=int, default=20_000)
+    parser.add_argument("--rounds", type=int, default=3)
+    arguments = parser.parse_args()
+    holdfast, steps = arguments.holdfast, ["--steps", str(arguments.steps)]
+    rounds: list[list[float]] = []
+    for number in range(arguments.rounds):
+        print(f"round {number + 1} of {arguments.rounds}", file=sys.stderr)
+        with replicated_store(holdfast) as store:
+            jobs = [holdfast, "bench", "jobs", "--json", "--jobs", str(arguments.jobs), "--redis"]
+            rates = [report(*jobs, store + option)["drain_per_s"] for option in ("?replicas=1", "")]
+        own = report(holdfast, "bench", "agents", "--json", "--replicas", "2", "--nodes", "3", *steps)
+        with postgresql() as database:
+            peer = report(sys.executable, str(HERE / "dbos_steps.py"), "--database", database, *steps)
+        rounds.append([*rates, own["step_us"]["p50"], peer["p50_us"]])
+    guarded, plain, step, dbos = (statistics.median(column) for column in zip(*rounds, strict=True))
+    print(f"jobs drained per second: {guarded:.0f} with the barrier, {plain:.0f} without: {guarded / plain:.2f}")
+    print(f"a step with an effect: {step:.0f} us with barrier and witness, {dbos:.0f} us in DBOS: {step / dbos:.2f}")
+
+
+if __name__ == "__main__":
+    main()
