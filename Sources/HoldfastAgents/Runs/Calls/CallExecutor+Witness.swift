@@ -16,7 +16,7 @@ extension CallExecutor {
         switch try await witness?.mark(effects, of: run, in: store) {
         case nil: return true
         case .marked(let found)?:
-            if found.isEmpty { return true }
+            if found.isEmpty, !Task.isCancelled { return true }
             questions = found
         case .unavailable(let reason)?:
             if !Task.isCancelled { wait = .until(runtime.wallTime.advanced(by: Self.witnessPause), because: reason) }
