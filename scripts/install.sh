@@ -61,6 +61,7 @@ for service in packaging/systemd/*.service; do
     put 644 "$work/service" "lib/systemd/system/$(basename "$service")"
 done
 put 644 packaging/systemd/services.env share/doc/holdfast/examples/services.env
+put 644 packaging/prometheus/alerts.yml share/doc/holdfast/examples/alerts.yml
 
 put 644 LICENSE share/doc/holdfast/LICENSE
 # Those of the packages that are linked into the program.

@@ -18,7 +18,9 @@ struct ClaimWorker: AsyncParsableCommand {
         var handlers = HandlerRegistry(locks: locks)
         // The customers of this example are on the loopback address, which webhooks may not reach otherwise.
         let hooks = HTTPClient(WebhookDelivery.configuration(allowsInternalAddresses: true))
-        runs.serve(in: &handlers, workflows: try Workflow(try servers.process(client, locks, hooks).graph))
+        let graph: Graph<Claim> = try servers.process(client, locks, hooks).graph
+        runs.serve(in: &handlers, workflows: try Workflow(graph))
+        try await runs.publish(graph)
         let read = ReadDocuments(model: choice.model(http))
         handlers.register(ReadDocuments.name) { (order: ReadDocuments.Order, context) in
             try await read(order, context)
