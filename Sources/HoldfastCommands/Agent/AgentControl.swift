@@ -40,7 +40,7 @@ struct AgentResume: AsyncParsableCommand {
             return try output.done("a worker continues \(id)", ["run": id])
         }
         let outcome = try await AgentServers(connection: connection, say: { _ in }).withHost { host in
-            let runs = host.runs
+            let runs = try host.witnessedRuns()
             guard let info = try await runs.info(id) else {
                 throw CommandFailure("there is no run \(id); 'holdfast agent list' shows the runs")
             }
@@ -144,7 +144,7 @@ struct AgentFork: AsyncParsableCommand {
     func run() async throws {
         try connection.requireServers()
         let outcome: AgentOutcome? = try await AgentServers(connection: connection, say: { _ in }).withHost { host in
-            let runs = host.runs
+            let runs = try host.witnessedRuns()
             let host = detach ? host : try await host.serving(filesOf: id, agents)
             let fork = try await runs.fork(id, at: at, saying: say)
             for call in fork.calls { try output.remark("already done: \(call.tool) \(call.arguments)") }

@@ -117,7 +117,7 @@ struct AgentRun: AsyncParsableCommand {
         return try await AgentServers(connection: connection, say: say).withHost { [order] host in
             let host = host.serving(order.files)
             if order.files == nil { try await host.open(ledger: ledger, say: say) }
-            let runs = host.runs
+            let runs = try host.witnessedRuns()
             let by = ConnectionOptions.person
             let request = try await host.recorded(order.request, id: runID, say)
             if detach {
