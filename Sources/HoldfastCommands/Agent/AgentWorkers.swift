@@ -32,6 +32,8 @@ extension AgentHost {
         _ handlers: HandlerRegistry, _ body: @escaping @Sendable (HandlerRegistry) async throws -> Void
     ) async throws {
         let runs: AgentRuns = try witnessedRuns()
+        // Gateways must refuse these functions before the first run. Each run records its own again.
+        try? await runs.guardFunctions(files?.guardedFunctions ?? [])
         var handlers = handlers
         runs.serve(in: &handlers, agent: agent)
         let complete = handlers
