@@ -1,7 +1,8 @@
-import HoldfastAgents
 import HoldfastWorkflows
 import TestWorld
 import Testing
+
+@testable import HoldfastAgents
 
 /// A step of a workflow happens with what a person has approved, or not at all.
 @Suite("People decide about steps", .timeLimit(.minutes(1))) struct StepApprovalTests {
@@ -45,7 +46,11 @@ import Testing
             let pay = Self.tool("pay", log)
             let workflow = Workflow("test") { (run, _: String) in try await run.call(pay, ["cents": 500]) }
             #expect(try await fixture.runs.run(workflow, "go", id: "r").status == .waiting)
-            try await fixture.decide(.approve(arguments: ["cents": 5000]))
+            let forbidden = RunDecision(.approve(arguments: ["cents": 5000]), by: "eve")
+            let open = try #require(try await fixture.runs.approvals().first)
+            await #expect(throws: RunError.self) { try await fixture.runs.decide(open.id, forbidden) }
+            // An older release stores the answer unchecked, so the worker checks it too.
+            try await fixture.runs.record(forbidden, about: open.id, asked: open.asked)
             #expect(try await fixture.runs.resume("r", workflow).status == .failed)
             #expect(try await fixture.end().reason.contains("arguments.cents"))
             // The question is asked anew, with the arguments of the workflow.
