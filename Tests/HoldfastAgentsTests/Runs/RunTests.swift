@@ -92,7 +92,8 @@ import Testing
             let model = TranscriptModel(.init(say: "done"), .init(say: "at once"))
             let agent = Agent(model: Interrupted(model: model, runs: fixture.runs))
             // The model had answered before it heard of it, so it is asked again.
-            #expect(try await fixture.run(agent).status == .completed)
+            let outcome = try await fixture.run(agent)
+            #expect(outcome.status == .completed)
             #expect(model.requests.last?.suffix(2) == [.assistant(text: "done", calls: []), .user("Hurry.")])
             #expect(try await fixture.end()?.text == "at once")
             await #expect(throws: RunError.self) { try await fixture.runs.say("Too late.", to: "r") }
