@@ -42,10 +42,10 @@ extension Lua {
 
         """
 
-    /// `cancelJob(job, free)` does what ``JobScripts/cancel`` says. The pieces that it needs are inside it, so their
+    /// `cancelJob(job, frees)` does what ``JobScripts/cancel`` says. The pieces that it needs are inside it, so their
     /// names do not collide with those of a script, and they cost nothing unless it is called.
     package static let cancel: String =
-        "local function cancelJob(job, free)\n" + lenient + push + wake + leave + settle + """
+        "local function cancelJob(job, frees)\n" + lenient + push + wake + leave + settle + """
             local hash = P .. ':job:' .. job
             if redis.call('HEXISTS', hash, 'data') == 0 then return { 'missing' } end
             local status, queue = actual(job), field(hash, 'origin')
@@ -61,7 +61,7 @@ extension Lua {
             redis.call('HSET', hash, 'status', 'canceled')
             redis.call('PERSIST', hash)
             redis.call('ZADD', P .. ':canceled:' .. queue, SEC, job)
-            local enqueued, waiting, entries = settle(job, free)
+            local enqueued, waiting, entries = settle(job, frees)
             return { 'canceled', enqueued, waiting, entries }
             end
 
