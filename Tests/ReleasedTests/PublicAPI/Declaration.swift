@@ -14,7 +14,8 @@ struct Declaration: Equatable {
     var tail: Substring = ""
 
     init(_ text: some StringProtocol) {
-        head = Substring(text)
+        // It matters only to subclasses, and no class of ours is open.
+        head = Substring(String(text).replacing("convenience init", with: "init"))
         guard head.contains(/\b(func|init|subscript)\b/), !head.hasPrefix("case "),
             let open = head.firstIndex(of: "("),
             let close = Self.places(in: head[open...], { $0 == ")" && $1 == 0 }).first
