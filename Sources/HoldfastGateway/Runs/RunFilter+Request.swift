@@ -10,7 +10,8 @@ extension RunFilter {
         .optional("agent", .string(length: 1...200)), .optional("thread", .string(length: 1...200)),
         .optional("parent", .string(length: 1...200, description: "The run that started them.")),
         .optional("startedBy", .string(length: 1...200)),
-        .optional("label", .string(length: 1...5000, description: "NAME=VALUE. Separate several with commas.")),
+        // With every member at its longest, the encoded query must still fit into the head of a request.
+        .optional("label", .string(length: 1...1000, description: "NAME=VALUE. Separate several with commas.")),
         .optional("failure", .string(length: 1...40, description: "`key` of one of /v1/failures.")),
         .optional("since", .string(length: 1...40, description: "Changed at or after this day or time (RFC 3339).")),
         .optional("until", .string(length: 1...40, description: "Changed before this day or time.")),
