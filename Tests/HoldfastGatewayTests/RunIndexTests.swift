@@ -88,6 +88,7 @@ import Testing
                     #expect(try await client.ids("/v1/runs?\(query)") == [], "\(query)")
                 }
                 #expect(try await client.get("/runs?q=4711+&agent=&since=").text.contains("1 run matches"))
+                #expect(try await client.get("/?q=4711").text.contains("/runs?q=4711"))
                 #expect(try await client.get("/threads/t").text.contains("Write."))
                 let wrong: JSONValue = ["agent": "mail", "input": "", "labels": ["a=b": "c"]]
                 #expect(try await client.post("/v1/runs", wrong).status == 400)
@@ -102,6 +103,8 @@ import Testing
                 let failures = try await client.get("/v1/failures").json["failures"]?.array ?? []
                 #expect(failures.map { $0["count"] } == [3, 3])
                 let outage = try #require(failures.first { $0["reason"] == "the bank answered 503 at 60" }?["key"])
+                let group = try await client.get("/runs?failure=\(outage.string ?? "")").text
+                #expect(group.contains("the bank answered 503 at 60 ✕"))
                 #expect(try await client.post("/v1/run-batches", ["action": "delete", "filter": [:]]).status == 422)
                 let batch = try await client.post(
                     "/v1/run-batches", ["action": "continue", "filter": ["failure": outage]])

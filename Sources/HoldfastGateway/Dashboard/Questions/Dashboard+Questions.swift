@@ -34,12 +34,13 @@ extension Dashboard {
         let headline: String =
             page.count > 0
             ? "\(page.count.of("call")) \(page.count == 1 ? "waits" : "wait") for your decision"
-            : query.isEmpty ? "Nothing needs you" : "No question matches"
+            : query.isEmpty ? "No question waits" : "No question matches"
+        let runs: PageQuery = PageQuery(query.values.filter { ["q", "agent"].contains($0.key) })
         return Page(
             .questions, page.count > 0 ? .wait : .good, headline, refresh: 2,
             """
             <p class="lead">When an agent may not go on without you, its question appears here.
-            <a href="/runs">See the runs</a></p>
+            <a href="\(runs.address("/runs"))">See the runs\(.when(!runs.isEmpty, " that match"))</a></p>
             <form class="search" id="search" method="get" action="/" role="search">
             \(query.field("q", "Run, label or person", hint: "order=4711", isWide: true))
             \(query.field("agent", "Agent"))\(query.field("tool", "Tool"))<button>Find</button></form>

@@ -45,7 +45,7 @@ extension Dashboard {
         return Page(
             .runs, tone, headline, refresh: 2,
             """
-            \(Self.search(query))
+            \(Self.search(query, reason: await reason(of: query["failure"], caller)))
             \(showsFailures ? try await failures(caller, most: query["show"] == "failed" ? 50 : 3) : "")
             <nav class="filters" id="states" aria-label="Which runs">\(Self.states(query))</nav>
             \(page.runs.isEmpty ? Self.nothing(page, query) : selection(table, query, page))
@@ -74,11 +74,17 @@ extension Dashboard {
         return .empty("There are no such runs." + (query["q"] == nil ? "" : advice))
     }
 
-    private static func search(_ query: PageQuery) -> Markup {
+    /// The reason that a key of failed runs stands for. It may be that of a run which a limited token cannot read.
+    private func reason(of failure: String?, _ caller: Caller) async -> String? {
+        guard let failure, caller.limits.isEmpty else { return nil }
+        return try? await services.runs.failures().first { $0.key == failure }?.reason
+    }
+
+    private static func search(_ query: PageQuery, reason: String?) -> Markup {
         let shown: Set<String> = ["q", "agent", "since", "until"]
         let others: Markup = Markup(query.values.sorted { $0.key < $1.key }) { name, value in
             guard !shown.contains(name), name != "show" else { return "" }
-            let text: String = name == "failure" ? "one reason" : "\(name): \(value)"
+            let text: Markup = name == "failure" ? .cut(reason ?? "one reason", to: 80) : "\(name): \(value)"
             return "<a class=\"tag\" href=\"\(query.setting(name, nil).address("/runs"))\">\(text) ✕</a> "
         }
         let isOpen: Bool = ["agent", "since", "until"].contains { query[$0] != nil }
