@@ -29,6 +29,15 @@ import Testing
         }
     }
 
+    /// A run fails before a call, is resumed, makes the call, and is replaced.
+    @Test func aThreadLearnsWhatAResumedRunDidBeforeItWasReplaced() async throws {
+        try await RedisServer.with { server in
+            let found = try await Self.search(
+                Array(repeating: 924, count: 5).map(SearchPlan.init), nil, server, for: .once)
+            #expect(found == nil)
+        }
+    }
+
     @Test(arguments: SearchMutant.all) func findsTheMutant(_ mutant: SearchMutant) async throws {
         try await RedisServer.with { server in
             let found = try await Self.search((1...2000).map(SearchPlan.init), mutant, server, for: mutant.rule)

@@ -82,7 +82,10 @@ enum RunScripts {
               local earlier = call('LRANGE', line(name), 0, -1)
               earlier[#earlier + 1] = active
               for _, one in ipairs(earlier) do
-                if policy == 'replace' and live(one) then call('HSET', run(one), 'forget', '1') end
+                -- The thread already remembers a resumed run, as it was at its last end. That must not stay.
+                if policy == 'replace' and live(one) and field(thread(name), 'last') ~= one then
+                  call('HSET', run(one), 'forget', '1')
+                end
                 stop(one, ARGV[13])
               end
             end
