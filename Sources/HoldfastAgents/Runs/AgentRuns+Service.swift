@@ -52,7 +52,7 @@ extension AgentRuns.Service {
         }
     }
 
-    /// What executes a run, or else why the run fails.
+    /// The performer of a run, or else the reason why the run fails.
     /// - Throws: `RetryLater` if another worker may be able to execute it.
     private func performer(
         of request: RunRequest, _ record: RunRecord, _ entries: [RunEntry]

@@ -26,7 +26,7 @@ public struct RunQuestion: Sendable, Hashable {
     public var expires: WallTime?
     /// Why the call needs permission, if its tool alone does not say so: it repeats an earlier call.
     public var note: String?
-    /// What the tool does, and the JSON Schema of its arguments. Nil for a question of a workflow.
+    /// The tool's description, and the JSON Schema of its arguments. Nil for a question of a workflow.
     public var description: String?
     public var parameters: JSONValue?
     /// See ``ToolApproval/approvers``.

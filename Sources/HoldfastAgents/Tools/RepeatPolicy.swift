@@ -1,4 +1,4 @@
-/// What happens when a run calls a tool again with equal arguments, as a model does that is caught in a loop.
+/// The policy for a repeated call with equal arguments, which a model makes when it is caught in a loop.
 ///
 /// Equal calls have different idempotency keys, so nothing else keeps them from having one effect each. A call that was
 /// refused does not count. New cases may be added; switch with a default.

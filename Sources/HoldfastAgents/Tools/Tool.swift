@@ -18,7 +18,7 @@ public protocol Tool<Arguments>: Sendable {
     /// How long the other side remembers an idempotency key. After that a person is asked before a call with an unknown
     /// outcome is repeated. The default is 23 hours.
     var keyLifetime: Duration { get }
-    /// What happens when a run calls the tool again with equal arguments. By default the call is made.
+    /// The policy for a repeated call with equal arguments. By default the call is made.
     var onRepeat: RepeatPolicy { get }
 
     /// Performs the call.

@@ -74,7 +74,7 @@ struct DiagnosisReport: Encodable {
     }
 }
 
-/// What `--json` prints if there is a store but no lock nodes.
+/// The output of `--json` if there is a store but no lock nodes.
 struct StoreReport: Encodable {
     var severity: Diagnosis.Severity
     var store: StoreDiagnosis

@@ -1,7 +1,7 @@
 import ArgumentParser
 import HoldfastGateway
 
-/// What a new token is limited to.
+/// The limits of a new token.
 struct TokenLimitOptions: ParsableArguments {
     private static func help(_ what: String) -> ArgumentHelp {
         ArgumentHelp("\(what) May be repeated.", valueName: "name")

@@ -26,7 +26,7 @@ struct Page: Sendable {
     var refresh = 0
     /// The open questions, which the dashboard counts for every page.
     var questions = 0
-    /// Who reads the page.
+    /// The reader of the page.
     var caller: Caller = .anyone
     var content: Markup
 

@@ -50,7 +50,7 @@ struct Endpoint: Sendable {
     var scope: AccessScope?
     /// The part of the documentation that it belongs to. Nil for pages, which are not in the OpenAPI document.
     var group: String?
-    /// What generated clients call it. Nil for routes that are not in the OpenAPI document.
+    /// Its name in generated clients. Nil for routes that are not in the OpenAPI document.
     var name: String?
     var summary: String
     var parameters: [Parameter] = []

@@ -29,7 +29,7 @@ struct CommitBarrier {
     /// A year, in seconds. The key must still exist when the memory is full and it cannot be created.
     private static let lifetime: RedisArgument = "31536000"
 
-    /// What follows each batch.
+    /// The commands that follow each batch.
     let commands: [UInt8]
     private let replicas: Int
     private let timeout: Duration

@@ -1,4 +1,4 @@
-/// What one Sentinel says about the primary.
+/// One Sentinel's report about the primary.
 package struct SentinelReport: Sendable, Hashable {
     package var primary: RedisAddress
     /// Each failover raises this number, so the report with the highest one is the newest.

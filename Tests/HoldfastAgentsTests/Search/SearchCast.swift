@@ -13,6 +13,7 @@ struct SearchCast: Sendable {
     let runs: AgentRuns
 
     // The name is a constant and valid.
+    // Only an invalid name throws, and this one is fixed.
     var queue: Queue { try! Queue("jobs", client: runs.client, keys: world.keys) }
 
     func performer(named name: String) throws -> RunPerformer {

@@ -1,6 +1,6 @@
 import HoldfastRuntime
 
-/// What the lock nodes keep of an attempt of a call with an effect. It holds no arguments, only their digest.
+/// The lock nodes' record of an attempt of a call with an effect. It holds no arguments, only their digest.
 struct CallMark: Sendable, Hashable {
     /// Tells one worker's marks from another's, whatever the store has told them.
     let writer: String

@@ -13,7 +13,7 @@ struct CallOrder: Sendable {
     var conclude: @Sendable (CallReport) -> CallOutcome
 }
 
-/// What is known when a call ends, before its outcome is recorded.
+/// The result of a call that has ended, before its outcome is recorded.
 package enum CallReport: Sendable {
     /// The tool returned this, or the job or run that the call waited for.
     case returned(JSONValue)

@@ -13,7 +13,7 @@ extension CallTable {
         case wait
     }
 
-    /// What happens next to a call that is not running in this worker.
+    /// The next action for a call that is not running in this worker.
     /// - Parameter twin: An earlier equal call, if the tool guards against those.
     func action(for index: Int, _ order: CallOrder, twin: RepeatGuard.Twin?, now: WallTime) -> Action {
         let call: Call = self[index]

@@ -1,4 +1,4 @@
-/// What a run that has not completed tells the run that started it.
+/// The report of a run that has not completed, for the run that started it.
 struct RunEffects: Sendable, Hashable {
     /// The calls that have taken effect, in words.
     var done: [String] = []
@@ -6,7 +6,7 @@ struct RunEffects: Sendable, Hashable {
     var uncertain: [String] = []
 }
 
-/// What the calls of a run have done, for people, models and other runs.
+/// A summary of a run's calls, for people, models and other runs.
 extension CallTable {
     /// The most calls that a list names.
     private static let longestList: Int = 20
@@ -44,14 +44,14 @@ extension CallTable {
 }
 
 extension CallTable.Call {
-    /// What a model reads in place of a result that it will not get.
+    /// The text that a model reads in place of a result that it will not get.
     /// - Parameter call: Nil for a call of an answer that was not accepted.
     static func missingResult(of call: Self?) -> String {
         if call?.attempt ?? 0 == 0 { return "The call was not made: the run ended before it began." }
         return "The call \(CallOutcome.mayHaveActed): the run ended before its result was known."
     }
 
-    /// What a model reads before the result, if the call was not made as it asked.
+    /// The text that a model reads before the result, if the call was not made as it asked.
     var remark: String? {
         guard attempt > 0, let edited else { return nil }
         return "A person changed the arguments of this call to \(edited.text)."

@@ -46,7 +46,7 @@ package struct CallTable: Sendable {
         package var outcome: CallOutcome? { if case .ended(let outcome) = stage { outcome } else { nil } }
     }
 
-    /// Who asks for the calls.
+    /// The caller that asks for the calls.
     enum Caller: Sendable {
         /// A model reads failures and denials, and must never read an unknown outcome.
         case model

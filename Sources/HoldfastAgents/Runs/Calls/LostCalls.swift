@@ -60,7 +60,7 @@ struct LostCalls: Sendable {
         lost[mark.activation, default: []].insert(mark)
     }
 
-    /// What a person must be told before this call is made; nil if it may begin. The caller must record the question.
+    /// The question for a person before this call is made; nil if it may begin. The caller must record the question.
     mutating func question(before call: CallMark) -> String? {
         // A call comes here again only after a person has allowed it.
         answered(call.place)

@@ -65,7 +65,7 @@ struct RunSummary: Sendable {
     }
 }
 
-/// What a run gets from the run that starts it.
+/// The values that a run inherits from the run that starts it.
 struct RunInheritance: Sendable, Hashable {
     /// How many levels of runs may stand below the run.
     var depth: Int

@@ -19,7 +19,7 @@ struct RunMemory: Sendable {
         return try list.map { message throws(RunError) in try Message(RunReader(kind: "memory", json: message)) }
     }
 
-    /// What the thread remembers after a run, as JSON. Nil if the run has no thread, or failed before it began.
+    /// The thread's memory after a run, as JSON. Nil if the run has no thread, or failed before it began.
     func remember(_ run: RunState, _ store: RunStore) async throws(RunError) -> String? {
         guard let request = run.request, request.thread != nil else { return nil }
         if run.loop.messages.isEmpty {

@@ -1,4 +1,4 @@
-/// What became of a change of many runs.
+/// The result of a change of many runs.
 package struct RunBatch: Sendable {
     package enum Action: String, Sendable, CaseIterable {
         case `continue`, cancel, delete

@@ -12,7 +12,7 @@ package struct RunFailure: Sendable, Hashable {
     package let last: WallTime
 }
 
-/// What the runs of an agent have used.
+/// The usage of an agent's runs.
 package struct AgentUsage: Sendable, Hashable {
     package var tokens: TokenUsage = TokenUsage()
     package var cost: Double = 0
@@ -55,7 +55,7 @@ extension AgentRuns {
         return failures.sorted { ($0.count, $0.key) > ($1.count, $1.key) }
     }
 
-    /// What each agent has used since the index began. A run's tokens count when its status changes.
+    /// Each agent's usage since the index began. A run's tokens count when its status changes.
     package func usage() async throws(RunError) -> [String: AgentUsage] {
         try await updateIndex()
         return Self.usage(try await store.send(RedisCommand("HGETALL", RedisArgument("\(store.keys.prefix):hf:usage"))))

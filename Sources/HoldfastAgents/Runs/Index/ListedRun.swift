@@ -8,7 +8,7 @@ public struct ListedRun: Sendable, Hashable {
     public let labels: [String: String]
     /// The person or token that started the run, or its first parent. Nil if that was not recorded.
     public let startedBy: String?
-    /// What the run and the runs below it have cost. Nil if the agent has no price.
+    /// The cost of the run and of the runs below it. Nil if the agent has no price.
     public let cost: Double?
     /// The beginning of the reason, for a run that failed or reached a limit.
     public let reason: String?

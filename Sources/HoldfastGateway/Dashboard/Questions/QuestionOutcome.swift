@@ -1,7 +1,7 @@
 import HoldfastAgents
 import HoldfastRuntime
 
-/// What became of a question that is no longer open.
+/// The outcome of a question that is no longer open.
 enum QuestionOutcome: Sendable {
     case decided(RunDecision, at: WallTime)
     /// It has expired, or its run has ended.

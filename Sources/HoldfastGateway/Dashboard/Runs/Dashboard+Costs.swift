@@ -1,7 +1,7 @@
 import HoldfastAgents
 import HoldfastRuntime
 
-/// What do the agents cost?
+/// The page of the agents' costs.
 extension Dashboard {
     private static let shownDays: Int = 31
 

@@ -2,7 +2,7 @@ import HoldfastAgents
 import HoldfastJobs
 import HoldfastRuntime
 
-/// What do the runs do, and where is the one that I look for?
+/// The page that lists and finds runs.
 extension Dashboard {
     /// The states that a person can choose.
     enum RunView: String, CaseIterable, Sendable {

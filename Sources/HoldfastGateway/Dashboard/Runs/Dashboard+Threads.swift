@@ -1,6 +1,6 @@
 import HoldfastAgents
 
-/// What was said in this conversation?
+/// The page of a thread's conversation.
 extension Dashboard {
     var threadEndpoint: Endpoint {
         page("/threads/{thread}", "The runs of a thread.", parameters: [.init(name: "before", schema: .string())]) {
