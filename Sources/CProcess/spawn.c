@@ -45,6 +45,17 @@ static void name_command(char **environment, pid_t holder) {
     }
 }
 
+// A failure is not reported: the parent tells the guard again, and replaces one that is gone.
+static void tell_guard(int group_guard, char sign, pid_t group) {
+    if (group_guard < 0) return;
+    char line[24];
+    char *start = process_decimal(line + sizeof line, (unsigned long long)group);
+    line[sizeof line - 1] = '\n';
+    *--start = ' ';
+    *--start = sign;
+    cprocess_write(group_guard, start, (size_t)(line + sizeof line - start));
+}
+
 // Runs in the child with all signals blocked. Async-signal-safe calls only.
 _Noreturn void process_become(const struct cprocess_request *request, pid_t parent, int report) {
     if (request->dies_with_parent) {
@@ -57,6 +68,7 @@ _Noreturn void process_become(const struct cprocess_request *request, pid_t pare
     } else if (request->own_group) {
         if (setpgid(0, 0) != 0) process_fail(report, CPROCESS_STAGE_GROUP);
     }
+    tell_guard(request->group_guard, '+', getpid());
     if (request->leaves_terminal) {
         int terminal = open("/dev/tty", O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
         if (terminal >= 0) {
@@ -142,6 +154,8 @@ struct cprocess_started cprocess_start(const struct cprocess_request *request) {
         started.failed = CPROCESS_STAGE_NONE;
         return started;
     }
+    // Once the child is collected, its number may be given to another process.
+    tell_guard(request->group_guard, '-', pid);
     siginfo_t ended;
     while (waitid(P_PID, (id_t)pid, &ended, WEXITED) != 0 && errno == EINTR) {
     }

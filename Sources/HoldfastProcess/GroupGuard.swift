@@ -15,15 +15,33 @@ public actor GroupGuard {
         live=' '
         while read -r sign group; do
             case $sign in
-            +) live="$live$group " ;;
+            +) case $live in *" $group "*) ;; *) live="$live$group " ;; esac ;;
             -) case $live in *" $group "*) live="${live%% "$group" *} ${live#* "$group" }" ;; esac ;;
             esac
         done
         for group in $live; do kill -s KILL -- "-$group" 2>/dev/null; done
         """
 
-    /// Protects a child's group: from now on it does not outlive this process. Processes that the child started earlier
-    /// and that have left its group are not covered.
+    /// Starts a child in a kept group of its own, which is protected before the program runs.
+    ///
+    /// - Throws: `ProcessError` when the child or the guard cannot be started. Nothing is left behind then.
+    public func start(_ command: Command) async throws(ProcessError) -> ChildProcess {
+        var command: Command = command
+        if command.grouping == .shared { command.grouping = .ownGroup }
+        command.keepsGroup = true
+        if shells.last?.isRunning != true { try await startShell() }
+        let child: ChildProcess = try await ChildProcess.start(command, groupGuard: shells.last?.input)
+        do { try await protect(child) } catch {
+            child.killGroup(.kill)
+            _ = await child.wait()
+            child.releaseGroup()
+            throw error
+        }
+        return child
+    }
+
+    /// Protects the group of a child that runs already: from now on it does not outlive this process. Prefer
+    /// ``start(_:)``, which leaves no time in which the group is unprotected.
     ///
     /// - Precondition: The child leads a group that is kept (`Command.keepsGroup`), so that its number cannot be
     ///   reused.
@@ -48,7 +66,11 @@ public actor GroupGuard {
 
     private func tell(_ line: String) async throws(ProcessError) {
         if let input = shells.last?.input, (try? input.offer(Array(line.utf8))) != nil { return }
-        // The first one, or the guard was killed: begin anew, with all that there are now.
+        try await startShell()
+    }
+
+    /// Starts the first guard, or replaces one that was killed, with all groups that there are now.
+    private func startShell() async throws(ProcessError) {
         var command = Command("sh", ["-c", Self.script])
         command.input = .pipe
         command.output = .null

@@ -7,6 +7,8 @@ public final class PipeWriter: Sendable {
 
     init(_ descriptor: Int32) { pipe = Pipe(descriptor, toWrite: true) }
 
+    var descriptor: Int32 { pipe.descriptor }
+
     /// Writes all bytes. Only one task at a time may write.
     ///
     /// - Throws: `ProcessError.closedPipe` when the child has closed its end, or `CancellationError`. Some of the bytes

@@ -18,6 +18,8 @@ struct StartRequest: Sendable {
     var keepsGroup: Bool = false
     var diesWithParent = true
     var leavesTerminal: Bool = false
+    /// The input of a ``GroupGuard``'s shell; -1 for none.
+    var groupGuard: Int32 = -1
     var supervision: cprocess_supervision?
 
     /// - Throws: `ProcessError.nulByte` for what no process can receive.
@@ -52,7 +54,7 @@ struct StartRequest: Sendable {
                             directory: directory == nil ? nil : names[1],
                             streams: (streams[0], streams[1], streams[2]), own_group: grouping == .ownGroup,
                             own_session: grouping == .ownSession, leaves_terminal: leavesTerminal,
-                            dies_with_parent: diesWithParent,
+                            dies_with_parent: diesWithParent, group_guard: groupGuard,
                             supervision: supervision)
                         return cprocess_start(&request)
                     }

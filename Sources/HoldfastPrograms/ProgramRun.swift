@@ -34,13 +34,10 @@ struct ProgramRun: Sendable {
     func run() async throws -> Ending {
         var command = command
         (command.input, command.output, command.error) = (.pipe, .pipe, .pipe)
-        command.grouping = .ownGroup
         command.leavesTerminal = true
-        command.keepsGroup = true
-        let child = try await ChildProcess.start(command)
+        let child = try await guardian.start(command)
         let ending: Result<Ending, any Error>
         do {
-            try await guardian.protect(child)
             ending = .success(try await attend(child))
         } catch {
             // Only a cancelled program is asked: one that writes without end does not listen, and must not go on.

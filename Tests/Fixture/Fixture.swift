@@ -44,6 +44,12 @@ struct Fixture {
                 exit(1)
             }
             withExtendedLifetime(watch) { announce([child.pid, Int32(pid) ?? 0]) }
+        case "guarded-from-the-start":
+            // The child stops this process with its first command, so this process can do nothing more for it.
+            let watch = GroupGuard()
+            let script = "kill -s STOP $PPID; sleep 1000 & echo $$; echo $!; echo ready; wait"
+            _ = try await watch.start(Command("sh", ["-c", script])).wait()
+            withExtendedLifetime(watch) {}
         case "lease":
             try await hold(Array(arguments.dropFirst()))
         case "collect-orphans":

@@ -50,6 +50,13 @@ struct OrphanTests {
         }
     }
 
+    @Test func aGroupIsGuardedBeforeItsProgramRuns() async throws {
+        for child in try await survivorsOfAKilledParent(["guarded-from-the-start"], expecting: 2) {
+            try await child.waitForEnd()
+            #expect(!child.isAlive)
+        }
+    }
+
     /// The control: the child dies with its parent, and what it has started lives on.
     @Test func whatAnUnguardedChildHasStartedLivesOn() async throws {
         let children = try await survivorsOfAKilledParent(["guarded", "--unguarded"], expecting: 2)

@@ -27,6 +27,7 @@ struct cprocess_request {
     bool own_session;               // leads a session of its own, away from any terminal
     bool leaves_terminal;           // has no controlling terminal, even within this session
     bool dies_with_parent;          // SIGKILL as soon as the calling *thread* ends
+    int group_guard;                // gets the line "+ GROUP" before the program runs, "- GROUP" if it cannot; -1: none
     const struct cprocess_supervision *supervision;  // NULL: none
 };
 

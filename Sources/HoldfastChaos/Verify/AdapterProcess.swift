@@ -16,7 +16,7 @@ struct AdapterProcess {
 
     let process: ChildProcess
     /// Ends also what a shell started in the adapter's group, and what is stopped: even when this process is killed.
-    private let guardian = GroupGuard()
+    private let guardian: GroupGuard
     private let runtime: any Runtime
     private var answers: PipeLines.Iterator
     private var asked = 0
@@ -34,20 +34,14 @@ struct AdapterProcess {
         command.input = .pipe
         command.output = .pipe
         command.error = .file(log)
-        // So that what a shell started is stopped and killed with it.
-        command.grouping = .ownGroup
-        command.keepsGroup = true
-        let adapter = try AdapterProcess(try await ChildProcess.start(command), runtime)
-        do { try await adapter.guardian.protect(adapter.process) } catch {
-            await adapter.stop()
-            throw error
-        }
-        return adapter
+        let guardian: GroupGuard = GroupGuard()
+        return try AdapterProcess(try await guardian.start(command), guardian, runtime)
     }
 
-    private init(_ process: ChildProcess, _ runtime: any Runtime) throws {
+    private init(_ process: ChildProcess, _ guardian: GroupGuard, _ runtime: any Runtime) throws {
         guard let output = process.output else { throw ChaosError("the adapter has no standard output") }
         self.process = process
+        self.guardian = guardian
         self.runtime = runtime
         answers = output.lines().makeAsyncIterator()
     }

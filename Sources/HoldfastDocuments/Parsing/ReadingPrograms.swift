@@ -115,14 +115,13 @@ struct ReadingPrograms: Sendable {
         // LibreOffice works in a child of its own.
         (command.grouping, command.keepsGroup) = (.ownGroup, true)
         let child: ChildProcess
-        do { child = try await ChildProcess.start(command) } catch {
+        // The time limit would die with this process.
+        let guardian: GroupGuard = GroupGuard()
+        do { child = try await limit == nil ? ChildProcess.start(command) : guardian.start(command) } catch {
             guard case .executableNotFound = error else { throw error }
             throw DocumentError(.missingProgram, "\(program) reads such files and is not here: install \(package)")
         }
         defer { child.releaseGroup() }
-        // The time limit would die with this process.
-        let guardian: GroupGuard = GroupGuard()
-        if limit != nil { try? await guardian.protect(child) }
         let deadline: Instant? = limit.map { runtime.now.advanced(by: $0) }
         async let _: Void = Self.kill(child, at: deadline, runtime)
         let outcome = try await withThrowingTaskGroup(of: String.self) { group in

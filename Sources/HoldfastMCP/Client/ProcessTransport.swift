@@ -28,17 +28,9 @@ final class ProcessTransport: Transport {
     ) async throws(MCPError) -> ProcessTransport {
         var command = command
         (command.input, command.output, command.error) = (.pipe, .pipe, .pipe)
-        command.grouping = .ownGroup
         command.leavesTerminal = true
-        command.keepsGroup = true
         do throws(ProcessError) {
-            let child = try await ChildProcess.start(command)
-            do throws(ProcessError) { try await guardian.protect(child) } catch {
-                await child.terminateGroup(grace: .zero, runtime: runtime)
-                child.releaseGroup()
-                throw error
-            }
-            return ProcessTransport(child, guardian, limits, runtime)
+            return ProcessTransport(try await guardian.start(command), guardian, limits, runtime)
         } catch {
             throw MCPError(.unreachable, "the MCP server cannot be started: \(error)", mayHaveActed: false)
         }
