@@ -55,7 +55,7 @@ lanes=('HoldfastCommandsTests|HoldfastChaosTests|HoldfastDocumentsTests'
     'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|HoldfastAgentFilesTests|ReleasedTests')
 # The two lanes of slow suites: those that run loads under faults, and those that run other projects' programs.
 loads='HoldfastCommandsTests\.Verify[A-Za-z]*Tests|HoldfastChaosTests\.(ChaosCommand|Demo)Tests'
-loads+='|HoldfastLocksTests\.SoakTests'
+loads+='|HoldfastLocksTests\.SoakTests|HoldfastCommandsTests\.TutorialTests'
 peers='HoldfastJobsTests\.(Dashboard|Interop|Producer|RQToday)Tests|HoldfastMCPTests\.PythonPeerTests'
 peers+='|HoldfastAgentFilesTests\.CeleryThrough[A-Za-z]*Tests'
 peers+='|HoldfastGatewayTests\.OpenAPITests/theGatewayDoesWhatTheDocumentSays'

@@ -1,0 +1,11 @@
+import Testing
+
+/// The commands of docs/tutorial.md print what the page shows, which includes the number of payments.
+@Suite(.timeLimit(.minutes(5))) struct TutorialTests {
+    @Test func eachRunPaysOnce() async throws {
+        let session = try await PageSession(page: "docs/tutorial.md")
+        #expect(session.missingLines == [], "\(session.output)")
+        // The first run waits for a person.
+        #expect(session.failures == [77], "\(session.output)")
+    }
+}
