@@ -1,6 +1,6 @@
 /// How the page looks, by day and by night, on a desk and on a phone.
-enum HTMLStyle {
-    static let sheet = """
+package enum HTMLStyle {
+    package static let sheet = """
         :root{--paper:#fbfaf7;--card:#fff;--ink:#1d2330;--soft:#667085;--line:#e6e2d9;--good:#1f7a4d;--bad:#b3261e;
         --doubt:#b87a00;--fault:#e3a008;--work:#8fb3dd;--c0:#3b6fb6;--c1:#2a9d8f;--c2:#7b5ea7;--c3:#c2557a;--c4:#5b8c3a;
         --c5:#4b7a99;--c6:#8a6d3b;--c7:#59616f}

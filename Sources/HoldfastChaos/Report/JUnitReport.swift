@@ -1,7 +1,7 @@
 import HoldfastHistory
 
 /// Verdicts in the XML that CI servers read: a suite for each run, a case for each guarantee.
-enum JUnitReport {
+package enum JUnitReport {
     /// - Parameter gaps: What had to happen in one of the runs, but did not.
     static func text(_ results: [ChaosResult], _ hunts: [MutantHunt], gaps: [String] = []) -> String {
         var lines = [#"<?xml version="1.0" encoding="UTF-8"?>"#, "<testsuites>"]
@@ -65,7 +65,7 @@ enum JUnitReport {
     }
 
     /// For text and attributes; what XML cannot hold is left out.
-    static func escape(_ text: String) -> String {
+    package static func escape(_ text: String) -> String {
         text.unicodeScalars.reduce(into: "") { escaped, scalar in
             switch scalar {
             case "&": escaped += "&amp;"

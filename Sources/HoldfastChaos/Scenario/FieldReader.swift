@@ -1,9 +1,9 @@
 import HoldfastRuntime
-import HoldfastYAML
+package import HoldfastYAML
 
 /// Reads the fields of one mapping of a YAML file. Every complaint names line and field; a field that nobody asked for
 /// is a complaint too.
-struct FieldReader {
+package struct FieldReader {
     private let file: String
     private let path: String
     private let mapping: [FileNode.Member]
@@ -11,7 +11,7 @@ struct FieldReader {
     private var read: Set<String> = []
 
     /// - Parameter path: Where the mapping stands, such as `faults[2]`; empty for the whole file.
-    init(_ node: FileNode, file: String, path: String) throws(ChaosError) {
+    package init(_ node: FileNode, file: String, path: String) throws(ChaosError) {
         guard case .mapping(let mapping) = node.content else {
             throw Self.complaint(file, node.line, path, "fields are expected here")
         }
@@ -30,27 +30,27 @@ struct FieldReader {
     private func value(_ field: String) -> FileNode? { mapping.first { $0.name == field }?.value }
 
     /// A complaint about a field.
-    func complaint(_ field: String, _ text: String) -> ChaosError {
+    package func complaint(_ field: String, _ text: String) -> ChaosError {
         Self.complaint(file, value(field)?.line ?? line, name(field), text)
     }
 
-    mutating func node(_ field: String) -> FileNode? {
+    package mutating func node(_ field: String) -> FileNode? {
         read.insert(field)
         return value(field)
     }
 
-    mutating func text(_ field: String) throws(ChaosError) -> String? {
+    package mutating func text(_ field: String) throws(ChaosError) -> String? {
         guard let node = node(field) else { return nil }
         guard let text = node.text else { throw complaint(field, "a text is expected") }
         return text
     }
 
-    mutating func required(_ field: String) throws(ChaosError) -> String {
+    package mutating func required(_ field: String) throws(ChaosError) -> String {
         guard let text = try text(field) else { throw complaint(field, "is missing") }
         return text
     }
 
-    mutating func number(_ field: String, in range: ClosedRange<Int>) throws(ChaosError) -> Int? {
+    package mutating func number(_ field: String, in range: ClosedRange<Int>) throws(ChaosError) -> Int? {
         guard let text = try text(field) else { return nil }
         guard let number = Int(text), range.contains(number) else {
             throw complaint(field, "a number from \(range.lowerBound) to \(range.upperBound) is expected, not \(text)")
@@ -58,7 +58,7 @@ struct FieldReader {
         return number
     }
 
-    mutating func span(_ field: String) throws(ChaosError) -> Duration? {
+    package mutating func span(_ field: String) throws(ChaosError) -> Duration? {
         guard let text = try text(field) else { return nil }
         return try span(text, of: field)
     }
@@ -87,7 +87,7 @@ struct FieldReader {
     }
 
     /// A list of texts; one alone need not be written as a list.
-    mutating func list(_ field: String) throws(ChaosError) -> [String]? {
+    package mutating func list(_ field: String) throws(ChaosError) -> [String]? {
         guard let node = node(field) else { return nil }
         if let text = node.text { return [text] }
         guard case .sequence(let sequence) = node.content else { throw complaint(field, "a list is expected") }
@@ -109,13 +109,13 @@ struct FieldReader {
     }
 
     /// The mapping in a field.
-    mutating func fields(_ field: String) throws(ChaosError) -> FieldReader? {
+    package mutating func fields(_ field: String) throws(ChaosError) -> FieldReader? {
         guard let node = node(field) else { return nil }
         return try FieldReader(node, file: file, path: name(field))
     }
 
     /// The mappings in a list.
-    mutating func records(_ field: String) throws(ChaosError) -> [FieldReader] {
+    package mutating func records(_ field: String) throws(ChaosError) -> [FieldReader] {
         guard let node = node(field) else { return [] }
         guard case .sequence(let sequence) = node.content else { throw complaint(field, "a list is expected") }
         var readers: [FieldReader] = []
@@ -126,7 +126,7 @@ struct FieldReader {
     }
 
     /// - Throws: A complaint about the first field that was not asked for.
-    func finish() throws(ChaosError) {
+    package func finish() throws(ChaosError) {
         guard let unknown = mapping.first(where: { !read.contains($0.name) }) else { return }
         let known = read.sorted().joined(separator: ", ")
         throw Self.complaint(file, unknown.line, name(unknown.name), "there is no such field; known here: \(known)")
