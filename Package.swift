@@ -195,6 +195,12 @@ let package = Package(
                 .product(name: "Algorithms", package: "swift-algorithms"),
             ]),
         module(
+            "HoldfastCrashTesting",
+            [
+                "HoldfastAgentFiles", "HoldfastAgents", "HoldfastChaos", "HoldfastHTTP", "HoldfastHistory",
+                "HoldfastProcess", "HoldfastRuntime", "HoldfastYAML", nioCore, nioHTTP1, nioPosix,
+            ]),
+        module(
             "HoldfastCommands",
             [
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastDocuments",
@@ -202,7 +208,7 @@ let package = Package(
                 "HoldfastMCP",
                 "HoldfastMeasurement", "HoldfastMetrics", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
                 "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces", arguments, log, metrics,
-                tracing,
+                tracing, "HoldfastCrashTesting",
             ]),
         .executableTarget(name: "HoldfastMain", dependencies: ["HoldfastCommands"], swiftSettings: strict),
 
@@ -308,7 +314,7 @@ let package = Package(
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastChaos", "HoldfastCommands",
                 "HoldfastDocuments", "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJobs",
                 "HoldfastLocks", "HoldfastMCP", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources",
-                "HoldfastRuntime", "HoldfastTraces",
+                "HoldfastRuntime", "HoldfastTraces", "HoldfastCrashTesting",
             ], path: "Tests/Parsers", swiftSettings: strict),
 
         tests("TidyTests", []),
@@ -414,6 +420,12 @@ let package = Package(
                 "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastMain",
                 "RedisFixture", "TestWorld", nioCore, nioPosix,
+            ]),
+        tests(
+            "HoldfastCrashTestingTests",
+            [
+                "HoldfastAgents", "HoldfastChaos", "HoldfastCrashTesting", "HoldfastHistory", "HoldfastMain",
+                "HoldfastProcess", "HoldfastRuntime", "LocalHTTPServer", "TestWorld",
             ]),
         tests("HoldfastTests", ["Holdfast", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs"]),
         tests(

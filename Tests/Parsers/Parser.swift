@@ -16,7 +16,7 @@ package struct Parser: Sendable {
         (self.name, self.samples, self.check) = (name, samples, check)
     }
 
-    package static let all = redis + http + json + jobs + typed + files + documents + models + services
+    package static let all = redis + http + json + jobs + typed + files + documents + models + services + crashTests
 }
 
 /// What is read in one piece and byte by byte must be the same.

@@ -26,6 +26,8 @@ struct VerifyCommand: AsyncParsableCommand {
             it. Nothing that was acknowledged may be lost, and no effect may happen twice. All keys begin with \
             rq:verify- and are deleted at the end. Lock nodes are optional; they keep the witness's marks.
 
+            'holdfast verify agent' crash-tests your own agent instead, in any language, and needs no servers.
+
             Exit status: 0 every guarantee held, 1 a guarantee was violated, 2 there is no verdict: the result is \
             undecided, the nodes are not safe, the run failed or the command line is wrong, 69 the nodes do not answer.
 
@@ -35,7 +37,8 @@ struct VerifyCommand: AsyncParsableCommand {
               holdfast verify --nodes rediss://a,rediss://b,rediss://c --tls-ca ca.pem
               holdfast verify --nodes redis://a,redis://b,redis://c \\
                 --adapter 'python3 chaos/adapters/redlock_py.py'
-            """)
+            """,
+        subcommands: [VerifyAgent.self, VerifyAgentProcess.self])
 
     @Option(help: ArgumentHelp("How long the clients run under faults.", valueName: "seconds"))
     var seconds = SecondsArgument(20)
@@ -45,9 +48,6 @@ struct VerifyCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("The maximum number of increments per second, of all clients.", valueName: "count"))
     var rate = 100
-
-    @Option(help: ArgumentHelp("The seed of the random faults.", valueName: "number"))
-    var seed: UInt64 = 1
 
     @Option(
         help: ArgumentHelp(
@@ -62,12 +62,7 @@ struct VerifyCommand: AsyncParsableCommand {
             valueName: "command"))
     var adapter: String?
 
-    @Option(help: ArgumentHelp("Write the verdicts to this file as JUnit XML.", valueName: "file"), completion: .file())
-    var junit: String?
-
-    @Option(
-        help: ArgumentHelp("Write the report to this file as one HTML page.", valueName: "file"), completion: .file())
-    var html: String?
+    @OptionGroup var common: VerifyOptions
 
     @Option(
         help: ArgumentHelp("Write the history to this file, one JSON event per line.", valueName: "file"),
@@ -94,10 +89,17 @@ struct VerifyCommand: AsyncParsableCommand {
         if adapter?.isEmpty == true { throw ValidationError("--adapter needs a command line.") }
     }
 
+    /// Whether an option was given that only the test of locks and stores has.
+    var hasOptionsForLocks: Bool {
+        let texts: [String?] = [adapter, history, connection.nodes, connection.store, connection.dir]
+        return failover || force || faults != nil || texts.contains { $0 != nil }
+            || (seconds.count, clients, rate) != (20, 4, 100)
+    }
+
     func run() async throws { try await judging(verify) }
 
     private func verify() async throws {
-        try OutputFile.check([junit, html, history].compactMap(\.self))
+        try OutputFile.check([common.junit, common.html, history].compactMap(\.self))
         if failover { return try finish(try await verifyStore()) }
         let nodes = try connection.nodeConfigurations()
         let urls = try connection.nodeURLs()
@@ -117,7 +119,7 @@ struct VerifyCommand: AsyncParsableCommand {
         options.clients = clients
         options.seconds = seconds.count
         options.rate = rate
-        options.seed = seed
+        options.seed = common.seed
         options.adapter = adapter
         if let faults { options.faults = faults.kinds }
         options.tls = try connection.tls.provider(for: servers)
@@ -165,18 +167,14 @@ struct VerifyCommand: AsyncParsableCommand {
     }
 
     private func finish(_ outcome: ChaosRun.Outcome) throws {
-        // A full disk must not hide the verdict, and an output that fails must not cost the others.
-        let shown = Result {
+        let files: [(path: String?, text: () throws -> String)] = [
+            (common.junit, { outcome.junit }), (common.html, { outcome.page(command: repetition) }),
+            (history, { try outcome.history.text() }),
+        ]
+        try conclude(outcome.result.verdict, files: files) {
             if output.json { return try Output.standard.json(outcome.result) }
             try ChaosTable.write(outcome.result, quiet: output.quiet)
         }
-        let written: [Result<Void, any Error>] = [
-            Result { if let junit { try OutputFile.write(outcome.junit, to: junit) } },
-            Result { if let html { try OutputFile.write(outcome.page(command: repetition), to: html) } },
-            Result { if let history { try OutputFile.write(try outcome.history.text(), to: history) } },
-        ]
-        for result in written + [shown] { try result.get() }
-        if outcome.result.verdict != .valid { throw ArgumentParser.ExitCode(outcome.result.verdict.exitStatus) }
     }
 
     private var adapterLine: String? {
@@ -193,7 +191,7 @@ struct VerifyCommand: AsyncParsableCommand {
         if adapterLine != nil { words.append("--adapter \"$HOLDFAST_ADAPTER\"") }
         words.append("--nodes \"$HOLDFAST_NODES\"")
         if connection.storeURL() != nil { words.append("--store \"$HOLDFAST_STORE\"") }
-        words.append("--seconds \(seconds.count) --clients \(clients) --rate \(rate) --seed \(seed)")
+        words.append("--seconds \(seconds.count) --clients \(clients) --rate \(rate) --seed \(common.seed)")
         if let faults { words.append("--faults \(faults.kinds.map(\.rawValue).joined(separator: ","))") }
         if force { words.append("--force") }
         return words.joined(separator: " ")

@@ -1,0 +1,56 @@
+package import HoldfastAgents
+package import HoldfastYAML
+
+/// A tool of an agent file that a crash test replaces by a request to its stand-in service.
+package struct StandInTool: Sendable {
+    /// The variable with the address of that service.
+    package static let variable: String = "HOLDFAST_STAND_IN_SERVICE"
+
+    package let name: String
+    package let isPure: Bool
+    /// Whether the file says that the other side recognises idempotency keys.
+    package let knowsKeys: Bool
+}
+
+extension AgentDescription {
+    package var standInTools: [StandInTool] {
+        (tools ?? []).filter(\.hasStandIn).map { tool in
+            StandInTool(
+                name: tool.name ?? "", isPure: tool.effect == "pure",
+                knowsKeys: tool.effect == "idempotent" || tool.effect == "fenced")
+        }
+    }
+
+    /// The script of the file's model, if that is a scripted one.
+    package var script: String? { model.script }
+
+    /// The same agent without a way to the outside. Programs, requests, jobs and tasks become requests to the stand-in
+    /// service, with their effects, locks and approvals. Tools that work only on the store stay, and all others go.
+    ///
+    /// - Parameters:
+    ///   - modelURL: The address of the stand-in model.
+    ///   - scope: Precedes the names of locks, so that runs side by side do not meet.
+    package func withStandIns(modelURL: String, scope: String) -> AgentDescription {
+        var agent: AgentDescription = self
+        agent.model = ModelDescription(name: "stand-in", baseURL: modelURL, api: model.api, stream: model.stream)
+        agent.tools = tools?.compactMap { tool in
+            guard tool.hasStandIn else { return (tool.values ?? tool.locks) != nil || tool.jobs != nil ? tool : nil }
+            var tool: ToolDescription = tool
+            (tool.command, tool.job, tool.celery, tool.broker, tool.results) = (nil, nil, nil, nil, nil)
+            (tool.headers, tool.query, tool.styles, tool.bodyType, tool.variables) = (nil, nil, nil, nil, nil)
+            tool.http = "POST ${\(StandInTool.variable)}/\(tool.name ?? "")"
+            tool.lock = tool.lock?.map { "\(scope)/\($0)" }
+            return tool
+        }
+        return agent
+    }
+}
+
+extension ToolDescription {
+    fileprivate var hasStandIn: Bool { command != nil || (http ?? job ?? celery) != nil }
+}
+
+extension FileNode {
+    /// The value as JSON, with the types that agent files give to plain words.
+    package var json: JSONValue { FormCheck.json(self) }
+}

@@ -1,0 +1,34 @@
+import HoldfastCrashTesting
+import HoldfastHistory
+
+/// The progress of a crash test: a bar on a terminal, a line a run in a pipe.
+struct CrashView {
+    private let view: LiveView = LiveView()
+    private let palette: Palette = Palette(for: .standard)
+
+    /// A watcher cannot throw; a full disk shows when the verdict is written.
+    func show(_ progress: CrashTest.Progress) {
+        switch progress {
+        case .planned(let runs, let boundaries, let jobs):
+            try? view.note("Found \(boundaries) boundaries. Making \(runs) runs with faults, \(jobs) at a time.")
+        case .judged(let run, let done, let total):
+            let filled: Int = 30 * done / total
+            let bar: String = String(repeating: "█", count: filled) + String(repeating: "░", count: 30 - filled)
+            let word: String = run.outcome.style(run.outcome.rawValue, palette)
+            try? view.show(
+                ["\(bar) \(done)/\(total)  \(run.name): \(word)"], plain: "\(done)/\(total) \(run.name): \(word)")
+        }
+    }
+
+    func clear() { try? view.clear() }
+}
+
+extension Outcome {
+    var style: Style {
+        switch verdict {
+        case .valid: self == .right ? .green : .cyan
+        case .invalid: .red
+        case .unknown: .yellow
+        }
+    }
+}

@@ -1,0 +1,52 @@
+/// What a crash test needs to know about a program: its commands, its model and its effects.
+package struct CrashFile: Sendable {
+    struct Model: Sendable {
+        /// The variables that get the address of the stand-in model.
+        var variables: [String] = ["OPENAI_BASE_URL", "OPENAI_API_BASE", "ANTHROPIC_BASE_URL"]
+        /// The path of the script.
+        var script: String = ""
+        /// Tools that change nothing. The model may call them once more when it is asked again.
+        var lookups: Set<String> = []
+        /// Arguments of free text, which the model words differently when it is asked again.
+        var vary: Set<String> = []
+    }
+
+    /// The file, as the user named it.
+    package var path: String
+    /// The working directory of all commands.
+    var directory: String
+    var commands: [Role: String]
+    var model: Model?
+    var routes: [Route] = []
+    /// Commands that print how often each effect has happened.
+    var counts: [String] = []
+    /// More variables for all commands.
+    package var variables: [String: String] = [:]
+    /// The exit status with which the program says that it waits for a person.
+    var waitStatus: Int32 = 77
+    /// How long a command may take.
+    var timeout: Duration = .seconds(120)
+    /// How long a second copy may need to take a run over, for example until a lease ends.
+    var takeover: Duration = .seconds(10)
+    /// Remarks for the report.
+    var notes: [String] = []
+
+    /// The path of the model's script; nil for a program without a model.
+    package var scriptPath: String? { model?.script }
+
+    /// The variables whose requests reach real services.
+    package var forwardedVariables: [String] { Set(routes.filter { $0.forward != nil }.map(\.variable)).sorted() }
+
+    /// Whether the commands can tell runs apart, so that several may go at once.
+    var separatesRuns: Bool {
+        ([commands[.start] ?? ""] + counts).allSatisfy { $0.contains("{run}") || $0.contains("{dir}") }
+    }
+}
+
+/// The commands of a crash file, by the names of their fields.
+enum Role: String, Sendable, CaseIterable {
+    case start, resume, approve, cancel, setup, teardown
+
+    /// Whether the command is a part of the program under test, and so gets the addresses of the stand-ins.
+    var isProgram: Bool { self != .setup && self != .teardown }
+}

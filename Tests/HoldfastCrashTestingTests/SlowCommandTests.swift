@@ -1,0 +1,119 @@
+import Foundation
+import HoldfastAgents
+import HoldfastProcess
+import LocalHTTPServer
+import TestWorld
+import Testing
+
+@testable import HoldfastCrashTesting
+
+/// `holdfast verify agent`, as its user runs it.
+@Suite("The command of crash tests", .serialized, .timeLimit(.minutes(10)))
+struct SlowCommandTests {
+    private static let program = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
+        .appending(path: "holdfast").path
+
+    private func verify(_ arguments: String..., in folder: String, variables: [String: String] = [:]) async throws
+        -> (status: HoldfastProcess.ExitStatus, output: String, error: String)
+    {
+        try await Payer.run([Self.program, "verify", "agent"] + arguments, in: folder, variables: variables)
+    }
+
+    private func write(_ text: String, to path: String) throws {
+        try text.write(toFile: path, atomically: false, encoding: .utf8)
+    }
+
+    @Test func theFirstFileFindsALoopWithoutAJournal() async throws {
+        try await withTemporaryDirectory { folder in
+            #expect(try await verify("--new", in: folder).status == .exited(0))
+            #expect(try await verify("--new", in: folder).error.contains("exists already"))
+            let first = try String(contentsOfFile: folder + "/crash.yml", encoding: .utf8)
+            let program = "exec \(try await Payer.program()) start {dir} no-journal"
+            try write(first.replacing(/python app.py (start|resume) .*/, with: program), to: folder + "/crash.yml")
+            try write(Payer.script([Payer.transfer("<b>&", 5)]).json, to: folder + "/plan.json")
+
+            let test = try await verify(
+                "--only", "kill-after", "--seed", "7", "--html", "p", "--junit", "j", in: folder)
+            let repetition = "holdfast verify agent crash.yml --seed 7 --only kill-after@effect-1"
+            #expect(test.status == .exited(1), "\(test)")
+            #expect(test.output.contains(repetition) && test.output.contains("17 of 20 runs were left out"))
+            #expect(test.output.hasSuffix("2 of 4 runs went wrong.\n"))
+            for name in ["p", "j"] {
+                let text = try String(contentsOfFile: "\(folder)/\(name)", encoding: .utf8)
+                #expect(text.contains(repetition) && text.contains("&lt;b&gt;&amp;") && !text.contains("<b>&"))
+            }
+            let count = "import xml.etree.ElementTree as e; print(len(e.parse('j').findall('.//failure')))"
+            #expect(try await Payer.run(["python3", "-c", count], in: folder).output == "2\n")
+
+            let again = try await verify("--seed", "7", "--only", "kill-after@model-2", "--json", in: folder)
+            let report = try JSONValue(text: again.output)
+            #expect(report["verdict"] == "invalid" && report["runs"]?[1]?["outcome"] == "twice")
+
+            #expect(try await verify("--only", "explode", in: folder).error.contains("Its faults are kill-before"))
+            #expect(try await verify("--seconds", "9", in: folder).status == .exited(2))
+        }
+    }
+
+    @Test func aScriptIsRecordedWithoutTheKey() async throws {
+        try await withTemporaryDirectory { folder in
+            let yaml = try await Payer.yaml().replacing(
+                "start: exec", with: "start: test $OPENAI_API_KEY = sk-real && exec")
+            try write(yaml, to: folder + "/crash.yml")
+            let recording = try await LocalHTTPServer.run { request, responder in
+                let call = ModelReply.Call(id: "a", tool: "transfer", arguments: #"{"to": "ann", "amount": 5}"#)
+                let isFirst = try JSONValue(bytes: request.body)["messages"]?.array?.count == 1
+                let reply = isFirst ? ModelReply(id: "1", calls: [call]) : ModelReply(id: "2", text: "Paid.")
+                let status = request.path == "/v1/chat/completions" ? 200 : 404
+                try await responder.answer(status, [], reply.chatCompletion(model: "m").text)
+            } _: { server in
+                try await verify("--record", server.url + "/v1", in: folder, variables: ["OPENAI_API_KEY": "sk-real"])
+            }
+            #expect(recording.status == .exited(0), "\(recording)")
+            #expect(
+                try ScriptedModel(path: folder + "/plan.json")
+                    == Payer.script([.init("transfer", ["to": "ann", "amount": 5])]))
+            #expect(
+                try await verify("--record", "http://127.0.0.1:9", in: folder).error.contains("has a script already"))
+            // A test gives the program no real key.
+            let test = try await verify(in: folder, variables: ["OPENAI_API_KEY": "sk-real"])
+            #expect(test.status == .exited(2) && test.output.contains("never asked the stand-in model"))
+        }
+    }
+
+    @Test func anAgentFileNeedsNoCrashFileAndReachesNothingReal() async throws {
+        try await withTemporaryDirectory { folder in
+            let seen = Log<String>()
+            let test = try await LocalHTTPServer.run { request, responder in
+                seen.add(request.path)
+                try await responder.answer(200, [], "{}")
+            } _: { server in
+                let agent = """
+                    name: clerk
+                    model: anthropic:any
+                    tools:
+                      - name: refund
+                        description: Refunds.
+                        http: POST \(server.url)/orders/{order}/refund
+                        headers: {Authorization: "Bearer ${UNSET_TOKEN}"}
+                        arguments: {order: string}
+                        effect: idempotent
+                        lock: order/{order}
+                        approve: always
+                      - {name: mail, description: Mails., command: touch mailed}
+                      - {name: log, description: Logs., command: touch logged, on_unknown: repeat}
+                    """
+                try write(agent, to: folder + "/clerk.yml")
+                let script = Payer.script([.init("refund", ["order": "7"])], [.init("mail")], [.init("log")])
+                try write(script.json, to: folder + "/plan.json")
+                let only =
+                    "lose-answer@effect-1,lose-answer@effect-2,lose-answer@effect-3,approve-twice,cancel@effect-2"
+                return try await verify(
+                    "clerk.yml", "--model", "scripted:plan.json", "--only", only, "--json", in: folder)
+            }
+            let outcomes = try JSONValue(text: test.output)["runs"]?.array?.map { $0["outcome"]?.string ?? "" }
+            #expect(outcomes == ["right", "right", "keys", "waits", "right", "twice"], "\(test)")
+            #expect(seen.all.isEmpty)
+            #expect(try FileManager.default.contentsOfDirectory(atPath: folder).sorted() == ["clerk.yml", "plan.json"])
+        }
+    }
+}
