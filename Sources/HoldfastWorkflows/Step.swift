@@ -16,7 +16,7 @@ public struct StepLimits: Sendable {
 
 /// A step that runs beside others, see ``WorkflowRun/all(_:)``.
 public struct Step<Value: Codable & Sendable>: Sendable {
-    let order: StepOrder
+    private(set) var order: StepOrder
 
     /// - Parameters:
     ///   - effect: What happens if the step is executed twice. It decides what follows if the worker dies in the middle
@@ -30,6 +30,29 @@ public struct Step<Value: Codable & Sendable>: Sendable {
             try JSONValue(encoding: try await body(context))
         }
         order = StepOrder(tool, retry: limits.retry)
+    }
+
+    /// A step that is undone if the run fails or is cancelled later.
+    /// - Parameters:
+    ///   - undoEffect: What happens if `undo` is executed twice.
+    ///   - undo: Gets the result of the step. It is a step itself, with the same limits and a key of its own.
+    public init(
+        _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), limits: StepLimits = StepLimits(),
+        undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
+        _ body: @escaping @Sendable (ToolContext) async throws -> Value,
+        undo: @escaping @Sendable (Value, ToolContext) async throws -> Void
+    ) {
+        self.init(name, effect, limits: limits, body)
+        order.undo = { result in
+            Step<NoResult>("undo \(name)", undoEffect, limits: limits) { context in
+                let value: Value
+                do { value = try result.decoded() } catch {
+                    throw ToolError.refused("the recorded result of \(name) is no \(Value.self): \(error)")
+                }
+                try await undo(value, context)
+                return NoResult()
+            }.order
+        }
     }
 }
 

@@ -1,5 +1,5 @@
 public import HoldfastAgents
-import HoldfastRuntime
+package import HoldfastRuntime
 
 /// A run of a workflow, while a worker executes it.
 ///
@@ -59,6 +59,38 @@ public struct WorkflowRun: Sendable {
         _ body: @escaping @Sendable () async throws -> Void
     ) async throws {
         try await step(name, effect, limits: limits) { (_: ToolContext) in try await body() }
+    }
+
+    /// Executes a step that is undone if the run fails or is cancelled later.
+    ///
+    /// The finished steps are undone from the last to the first. Each `undo` is a step itself, with a key of its own.
+    /// - Parameters:
+    ///   - undoEffect: What happens if `undo` is executed twice.
+    ///   - undo: Gets the result of the step.
+    @discardableResult
+    public func step<Value: Codable & Sendable>(
+        _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), limits: StepLimits = StepLimits(),
+        undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
+        _ body: @escaping @Sendable (ToolContext) async throws -> Value,
+        undo: @escaping @Sendable (Value, ToolContext) async throws -> Void
+    ) async throws -> Value {
+        try await perform(Step(name, effect, limits: limits, undoEffect: undoEffect, body, undo: undo).order)
+    }
+
+    /// Executes a step without a result that is undone if the run fails or is cancelled later.
+    @_disfavoredOverload
+    public func step(
+        _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), limits: StepLimits = StepLimits(),
+        undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
+        _ body: @escaping @Sendable (ToolContext) async throws -> Void,
+        undo: @escaping @Sendable (ToolContext) async throws -> Void
+    ) async throws {
+        let _: NoResult = try await step(name, effect, limits: limits, undoEffect: undoEffect) { context in
+            try await body(context)
+            return NoResult()
+        } undo: { _, context in
+            try await undo(context)
+        }
     }
 
     /// Executes steps at the same time, eight at most, and returns their results in the order of `steps`.
@@ -133,7 +165,7 @@ extension CallOutcome {
 }
 
 extension StepOrder {
-    static func question<Result: Encodable & SendableMetatype>(
+    package static func question<Result: Encodable & SendableMetatype>(
         _ name: String, about details: JSONValue, expires: Duration?,
         result: @escaping @Sendable (PersonsAnswer) throws -> Result
     ) -> StepOrder {
@@ -147,7 +179,7 @@ extension StepOrder {
         return order
     }
 
-    static func pause(_ name: String, for span: Duration, _ runtime: any Runtime) -> StepOrder {
+    package static func pause(_ name: String, for span: Duration, _ runtime: any Runtime) -> StepOrder {
         let tool = AnyTool(name: name, description: name, effect: .pure) { arguments, _ in
             let end = WallTime(microseconds: arguments["until"]?.integer ?? 0)
             if runtime.wallTime < end { throw ToolWait.until(end) }

@@ -99,12 +99,29 @@ struct Claim: GraphState {
         }
     }
 
+    @Test func aStepIsUndone() async throws {
+        try await WorkflowFixture.with { fixture in
+            let bank = Bank()
+            let purchase = Workflow("purchase") { (run, order: Order) in
+                try await run.step("charge", undoEffect: .idempotent) { _ in
+                    try await bank.payment(for: order.id)
+                } undo: { cents, step in
+                    try await bank.payBack(cents, for: order.id, key: step.idempotencyKey)
+                }
+                throw ToolError.refused("sold out")
+            }
+            let info = try await fixture.runs.run(purchase, Order(id: "7"), id: "r")
+            #expect(info.status == .failed)
+            #expect(await bank.paid == ["r:2:0": 900])
+        }
+    }
+
     @Test func theGuideShowsThisCode() throws {
         let source = Self.squeezed(try String(contentsOf: URL(filePath: #filePath), encoding: .utf8))
         let guide = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/workflows.md")
         let pieces = try String(contentsOf: guide.standardized, encoding: .utf8).components(separatedBy: "```")
         let blocks = pieces.filter { $0.hasPrefix("swift\n") }.map { Self.squeezed(String($0.dropFirst(6))) }
-        #expect(blocks.count == 6)
+        #expect(blocks.count == 7)
         for block in blocks { #expect(source.contains(block), "not compiled:\n\(block)") }
     }
 

@@ -63,13 +63,15 @@ extension AgentRuns.Service {
         } catch {
             if Task.isCancelled { throw CancellationError() }
             // Any worker can end a cancelled run, also if none can serve its agent any more.
-            if record.isCancelled { return (.placeholder(for: entries), "\(error)") }
+            // Only the code of a workflow can undo its steps, though.
+            let canEnd: Bool = !entries.haveUndoableSteps
+            if record.isCancelled, canEnd { return (.placeholder(for: entries), "\(error)") }
             guard error is RetryLater else { return (.placeholder(for: entries), "\(error)") }
             let watchers = RunTextStream(record.run, runs.store)
             watchers.explain("a worker says: \(error)")
             try? await watchers.flush()
             // A cancellation may have come while this job was running, and then has not replaced it.
-            if try await runs.store.isCancelled(record.run) { return (.placeholder(for: entries), "\(error)") }
+            if canEnd, try await runs.store.isCancelled(record.run) { return (.placeholder(for: entries), "\(error)") }
             throw error
         }
     }

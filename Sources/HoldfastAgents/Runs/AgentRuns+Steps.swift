@@ -4,7 +4,7 @@ extension AgentRuns {
         var state = StepState()
         for entry in try await entries(of: run) { state.apply(entry.event, at: entry.at) }
         guard let request = state.request else { throw .damaged("the journal does not begin with a request") }
-        return (request, state.calls.steps)
+        return (request, Array(state.forward))
     }
 
     /// Creates a request from the first steps of a workflow's run.
@@ -15,7 +15,14 @@ extension AgentRuns {
         guard (0...ended.count).contains(step) else {
             throw .invalid("the run \(run) has \(ended.count) ended steps: it cannot be forked after step \(step)")
         }
-        var copied = ended.prefix(step).map { $0.map { CallTable.Call(wanted: $0.wanted, stage: $0.stage) } }
+        var copied = ended.prefix(step).map { position in
+            position.map { call in
+                // Only the run that took a step may undo it.
+                var wanted: ToolCall = call.wanted
+                wanted.isUndoable = false
+                return CallTable.Call(wanted: wanted, stage: call.stage)
+            }
+        }
         if !changes.isEmpty {
             guard let last = copied.last?.last, case .succeeded(.array(let own))? = last.outcome else {
                 throw .invalid("there is no state after step \(step) of the run \(run) that could be changed")

@@ -83,6 +83,9 @@ package struct CallTable: Sendable {
         (open, fatal) = (calls.count { $0.outcome == nil }, nil)
     }
 
+    /// Lets calls begin although the run was cancelled: those that undo its steps.
+    mutating func forgetCancellation() { cancellation = nil }
+
     mutating func apply(_ event: RunEvent, at time: WallTime) {
         switch event {
         case .called(let place, let attempt): change(place) { $0.begin(attempt, at: time) }

@@ -10,6 +10,8 @@ package actor StepDriver {
         /// The worker stops, or has lost the run.
         case interrupted
         case cancelled(String)
+        /// The run has begun to undo its steps.
+        case undoing
         /// The code asks for other steps than those that the run has recorded. The run fails.
         case changed(RunError)
         /// The run has reached a limit.
@@ -22,6 +24,7 @@ package actor StepDriver {
 
     package nonisolated let run: String
     package nonisolated let runtime: any Runtime
+    private nonisolated let leaseEnd: @Sendable () -> Instant
     /// Nil while steps are executed, or results written.
     private var runner: StepRunner?
     private var halt: Halt?
@@ -36,10 +39,19 @@ package actor StepDriver {
         self.runner = runner
         run = runner.executor.run
         runtime = runner.executor.runtime
+        leaseEnd = runner.executor.journal.activation.leaseEnd
     }
 
+    /// Whether this worker still has the lease of the run.
+    package nonisolated var hasLease: Bool { runtime.now < leaseEnd() }
+
+    /// The recorded steps that the code must ask for next. Empty if its next steps are new.
+    package var expected: [ToolCall] { runner?.unfinished.map(\.wanted) ?? [] }
+
+    /// - Parameter writesAtOnce: Whether the store has the outcomes before they are returned. Code that keeps its own
+    ///   checkpoints needs that, because it does not ask for these steps again.
     /// - Returns: the outcomes of the steps. Nil if the code asks for them while other steps are executed.
-    package func perform(_ orders: [StepOrder]) async throws(Halt) -> [CallOutcome]? {
+    package func perform(_ orders: [StepOrder], writesAtOnce: Bool = false) async throws(Halt) -> [CallOutcome]? {
         if let halt { throw halt }
         if isPerforming { return nil }
         isPerforming = true
@@ -50,6 +62,9 @@ package actor StepDriver {
         defer { self.runner = runner }
         do throws(Halt) {
             let outcomes: [CallOutcome] = try await runner.perform(orders)
+            if writesAtOnce {
+                do throws(RunError) { try await runner.executor.commit() } catch { throw .failed(error) }
+            }
             ended += 1
             if runner.executor.journal.hasPending { results.continuation.yield(ended) }
             return outcomes
@@ -70,6 +85,7 @@ package actor StepDriver {
 
     /// Executes the code of the workflow until the run is over or waits.
     func drive(_ program: RunProgram, mistake: String?) async throws(RunError) -> RunExit {
+        defer { program.left() }
         guard var runner, let request = runner.executor.state.request else { return .interrupted }
         self.runner = nil
         try await runner.executor.begin()
@@ -81,7 +97,7 @@ package actor StepDriver {
             end = await execute(program, request)
         }
         guard let runner = self.runner else { preconditionFailure("the code has ended, and with it all steps") }
-        return try await finish(runner, end)
+        return try await finish(runner, end, isRepairable: mistake != nil)
     }
 
     /// Lets an interrupted run wait until somebody resumes it.
@@ -108,9 +124,11 @@ package actor StepDriver {
         }
     }
 
-    private func finish(_ runner: StepRunner, _ end: RunEnd) async throws(RunError) -> RunExit {
+    private func finish(_ runner: StepRunner, _ end: RunEnd, isRepairable: Bool) async throws(RunError) -> RunExit {
         var runner = runner
         var end = end
+        var isRepairable: Bool = isRepairable
+        defer { self.runner = runner }
         switch halt {
         case .waits: return .waiting
         case .interrupted where runner.executor.isLeaving: return .interrupted
@@ -120,21 +138,21 @@ package actor StepDriver {
         case .failed(let error): throw error
         case .cancelled(let reason): end = RunEnd(cancelledBecause: reason)
         case .stopped(let reason): end = RunEnd(.stopped, reason: reason)
-        case .changed(let error): end = RunEnd(.failed, reason: "\(error)")
+        case .undoing: break
+        case .changed(let error): (end, isRepairable) = (RunEnd(.failed, reason: "\(error)"), true)
         case nil:
             // A worker that stops cancels the code, which may then fail for this reason alone.
             if Task.isCancelled, end.status != .completed {
                 try await runner.executor.commit()
-                self.runner = runner
                 return .interrupted
             }
             // The code has ended before steps that are recorded.
             if end.status == .completed, let step = runner.unreached {
                 let error = RunError.changed(run: run, step: step.number, recorded: step.names, wanted: nil)
-                end = RunEnd(.failed, reason: "\(error)")
+                (end, isRepairable) = (RunEnd(.failed, reason: "\(error)"), true)
             }
         }
-        return .over(try await runner.finish(end))
+        return try await runner.finish(end, isRepairable: isRepairable)
     }
 
     /// Writes results that no other write takes along.
@@ -157,6 +175,8 @@ package actor StepDriver {
 package struct RunProgram: Sendable {
     /// Returns how the run ends. The end is ignored if the run waits, or another worker continues it.
     package var body: @Sendable (StepDriver, RunRequest) async -> RunEnd
+    /// Called when the worker leaves the run, after the steps that undo others.
+    package var left: @Sendable () -> Void = {}
 
     package init(body: @escaping @Sendable (StepDriver, RunRequest) async -> RunEnd) { self.body = body }
 }

@@ -11,6 +11,10 @@ package struct StepOrder: Sendable {
     /// Whether an earlier execution decides the arguments. Otherwise other arguments are a change of the workflow.
     package var keepsFirstArguments = false
     package var conclude: Conclusion
+    /// Tells the step from others of its name, for code that asks for its steps in any order.
+    package var key: String?
+    /// Makes the step that undoes this one, from its result.
+    package var undo: (@Sendable (JSONValue) -> StepOrder)?
 
     package init(
         _ tool: AnyTool, _ arguments: JSONValue = .object([:]), retry: RetryPolicy = .steps,
@@ -22,7 +26,12 @@ package struct StepOrder: Sendable {
         self.conclude = conclude
     }
 
-    var call: ToolCall { ToolCall(id: "", tool: tool.name, arguments: arguments.text) }
+    /// The step as the journal will have it.
+    package var call: ToolCall {
+        var call: ToolCall = ToolCall(id: key ?? "", tool: tool.name, arguments: arguments.text)
+        call.isUndoable = undo != nil
+        return call
+    }
 
     /// - Parameter recorded: The step as the journal has it.
     func order(for recorded: ToolCall) -> CallOrder {
@@ -43,7 +52,8 @@ package struct StepOrder: Sendable {
 
     /// Whether the journal's step is this one.
     func matches(_ recorded: ToolCall) -> Bool {
-        recorded.tool == tool.name && (keepsFirstArguments || recorded.arguments == arguments.text)
+        recorded.tool == tool.name && recorded.id == key ?? ""
+            && (keepsFirstArguments || recorded.arguments == arguments.text)
     }
 }
 
@@ -51,6 +61,12 @@ extension CallReport {
     package struct Failure: Error, CustomStringConvertible {
         package let description: String
     }
+
+    private static let expiry: String = "nobody allowed the step in time"
+    private static let denial: String = "a person refused the step: "
+
+    /// Whether a step failed with this message because it did not get a person's permission.
+    package static func isDenial(_ message: String) -> Bool { message == expiry || message.hasPrefix(denial) }
 
     /// The result of a step whose result is recorded as it is.
     package var value: JSONValue {
@@ -60,9 +76,9 @@ extension CallReport {
             case .failed(let message): throw Failure(description: message)
             case .decided(let decision):
                 guard case .deny(let reason)? = decision?.verdict else {
-                    throw Failure(description: "nobody allowed the step in time")
+                    throw Failure(description: Self.expiry)
                 }
-                throw Failure(description: "a person refused the step: \(reason)")
+                throw Failure(description: Self.denial + reason)
             }
         }
     }

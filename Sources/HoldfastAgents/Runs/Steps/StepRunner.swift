@@ -7,26 +7,32 @@ struct StepRunner: Sendable {
     /// The number of the steps that the workflow has asked for, recorded ones included.
     private var position = 0
     /// The orders of the last position, while it has open steps.
-    private var orders: [CallOrder] = []
+    var orders: [CallOrder] = []
     /// Whether all steps with a name were pure, as far as the workflow has asked for them here.
     private var purity: [String: Bool] = [:]
+    /// Makes the steps that undo those at these places.
+    private(set) var undos: [CallPlace: @Sendable (JSONValue) -> StepOrder] = [:]
 
     init(_ executor: CallExecutor<StepState>) { self.executor = executor }
 
-    private var steps: [[CallTable.Call]] { executor.state.calls.steps }
+    private var steps: ArraySlice<[CallTable.Call]> { executor.state.forward }
 
     /// Returns the recorded outcomes of these steps, or executes them.
     mutating func perform(_ wanted: [StepOrder]) async throws(StepDriver.Halt) -> [CallOutcome] {
         if position < steps.count {
             try check(wanted, against: steps[position].map(\.wanted))
         } else {
+            if executor.state.undoing != nil { throw .undoing }
             if let reason = executor.state.calls.cancellation { throw .cancelled(reason) }
             if executor.journal.isFull { throw .stopped(RunJournal.fullReason) }
             executor.record(.planned(wanted.map(\.call)))
         }
         position += 1
         for tool in wanted.map(\.tool) { purity[tool.name] = tool.effect == .pure && purity[tool.name] != false }
-        if position == steps.count, executor.state.calls.open > 0 {
+        for (index, order) in wanted.enumerated() { undos[CallPlace(step: position, index: index)] = order.undo }
+        if executor.state.undoing != nil {
+            if steps[position - 1].contains(where: { $0.outcome == nil }) { throw .undoing }
+        } else if position == steps.count, executor.state.calls.open > 0 {
             orders = zip(wanted, executor.state.calls.current).map { $0.order(for: $1.wanted) }
             let progress: CallExecutor<StepState>.Progress
             do { progress = try await executor.execute(orders, width: Self.mostAtOnce) } catch { throw .failed(error) }
@@ -56,10 +62,20 @@ struct StepRunner: Sendable {
         return (position + 1, steps[position].map(\.wanted.tool).joined(separator: ", "))
     }
 
-    mutating func finish(_ end: RunEnd) async throws(RunError) -> RunStatus {
+    /// Undoes the run's steps if its end calls for that, and ends it.
+    /// - Parameter isRepairable: Whether the run failed for a reason outside of it, and can go on after a repair.
+    mutating func finish(_ wanted: RunEnd, isRepairable: Bool) async throws(RunError) -> RunExit {
         let purity: [String: Bool] = purity
+        // A cancellation may arrive until the end is written.
         while true {
-            if let status = try await executor.finish(end, orders, isPure: { purity[$0] == true }) { return status }
+            var end: RunEnd = wanted
+            if let cause = causeOfUndo(wanted, isRepairable: isRepairable) {
+                end = cause
+                if let exit = try await undo(&end) { return exit }
+            }
+            if let status = try await executor.finish(end, orders, isPure: { purity[$0] == true }) {
+                return .over(status)
+            }
         }
     }
 

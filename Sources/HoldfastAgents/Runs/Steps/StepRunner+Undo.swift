@@ -1,0 +1,107 @@
+/// Undoes the finished steps of a run that has failed or was cancelled, from the last to the first.
+///
+/// Each undo is a step of its own behind those of the workflow, so the rules for calls hold for it too.
+extension StepRunner {
+    /// The end for which steps are undone. Nil if the run ends without that.
+    func causeOfUndo(_ wanted: RunEnd, isRepairable: Bool) -> RunEnd? {
+        if let undoing = executor.state.undoing { return undoing.end }
+        if let reason = executor.state.calls.cancellation { return RunEnd(cancelledBecause: reason) }
+        return wanted.status == .failed && !isRepairable ? wanted : nil
+    }
+
+    /// Executes the undos that the journal does not have yet, and adds to `end` what became of them.
+    /// - Returns: how the worker leaves the run if it cannot end it now.
+    mutating func undo(_ end: inout RunEnd) async throws(RunError) -> RunExit? {
+        let finished: [(place: CallPlace, call: ToolCall, result: JSONValue)] = undoable
+        guard !finished.isEmpty else { return nil }
+        let first: Int = executor.state.forward.count
+        for (number, step) in finished.enumerated() {
+            let order: StepOrder = undos[step.place]?(step.result) ?? Self.missingUndo(of: step.call)
+            if first + number == executor.state.calls.steps.count {
+                var call: ToolCall = ToolCall(id: "", tool: order.tool.name, arguments: step.call.arguments)
+                call.undoneFor = number == 0 ? end : nil
+                closeQuestions()
+                executor.record(.planned([call]))
+            }
+            if executor.state.calls.steps[first + number][0].outcome == nil {
+                orders = [order.order(for: executor.state.calls[0].wanted)]
+                if case .left(let exit) = try await executor.execute(orders, width: 1) { return exit }
+            }
+            switch executor.state.calls.steps[first + number][0].outcome {
+            case .failed(let message)?, .unknown(let message)?:
+                let names: String = finished[number...].map(\.call.tool).joined(separator: ", ")
+                let failure: String = "Not undone: \(names). Resume the run to try again. The undo failed: \(message)"
+                end = RunEnd(.failed, reason: "\(end.reason)\n\(failure)")
+                return nil
+            case .succeeded?, nil: break
+            }
+        }
+        end.reason += "\nUndone: \(finished.map(\.call.tool).joined(separator: ", "))."
+        if !uncertain.isEmpty {
+            end.reason += " Not undone, although it \(CallOutcome.mayHaveActed): \(uncertain.joined(separator: ", "))."
+        }
+        return nil
+    }
+
+    /// An answer could no longer reach its step, because only the last position has open calls.
+    private mutating func closeQuestions() {
+        for place in executor.state.calls.openQuestions {
+            let outcome: CallOutcome =
+                executor.state.calls[place.index].hadUnknownOutcome
+                ? .unknown("the run ended before a person had found out") : .failed("the run ended without an answer")
+            executor.record(.ended(place, outcome, spent: TokenUsage()), mark: "\(place)")
+        }
+    }
+
+    /// The steps that have succeeded and can be undone, the last one first.
+    private var undoable: [(place: CallPlace, call: ToolCall, result: JSONValue)] {
+        var found: [(place: CallPlace, call: ToolCall, result: JSONValue)] = []
+        for (position, calls) in executor.state.forward.enumerated() {
+            for (index, call) in calls.enumerated() where call.wanted.isUndoable {
+                guard case .succeeded(let result)? = call.outcome else { continue }
+                found.append((CallPlace(step: position + 1, index: index), call.wanted, result))
+            }
+        }
+        return found.reversed()
+    }
+
+    /// The steps with an undo whose outcome nobody knows.
+    private var uncertain: [String] {
+        executor.state.forward.joined().filter { call in
+            if case .succeeded? = call.outcome { return false }
+            return call.wanted.isUndoable && (call.outcome?.mayHaveTakenEffect ?? (call.attempt > 0))
+        }.map(\.wanted.tool)
+    }
+
+    /// Stands in if the code has not reached a recorded step this time, or no longer has its undo.
+    private static func missingUndo(of call: ToolCall) -> StepOrder {
+        let name: String = "undo \(call.tool)"
+        return StepOrder(
+            AnyTool(name: name, description: name, effect: .unprotected(onUnknown: .askHuman)) { _, _ in
+                throw ToolError.refused("this worker's code has not asked for the step \(call.tool) with its undo")
+            })
+    }
+}
+
+/// A step has no use for the field that a model's server gets back, so the journal keeps these marks there.
+extension ToolCall {
+    var isUndoable: Bool {
+        get { echo?["undoable"]?.bool == true }
+        set { echo = newValue ? ["undoable": true] : .none }
+    }
+
+    /// For the first step that undoes another one: why the run ends.
+    var undoneFor: RunEnd? {
+        get {
+            guard let status = echo?["status"]?.string.flatMap(RunStatus.init(rawValue:)) else { return nil }
+            return RunEnd(status, reason: echo?["reason"]?.string ?? "")
+        }
+        set { echo = newValue.map { ["status": .string($0.status.rawValue), "reason": .string($0.reason)] } }
+    }
+}
+
+extension [RunEntry] {
+    var haveUndoableSteps: Bool {
+        contains { if case .planned(let calls) = $0.event { calls.contains(where: \.isUndoable) } else { false } }
+    }
+}
