@@ -1,5 +1,6 @@
 import HoldfastAgents
 import HoldfastHTTP
+import HoldfastProcess
 import HoldfastRuntime
 import Testing
 

@@ -3,6 +3,7 @@
 @testable import HoldfastGateway
 import HoldfastHTTP
 @testable import HoldfastMCP
+import HoldfastProcess
 
 extension Parser {
     /// Messages of other programs.
@@ -44,7 +45,7 @@ extension Parser {
 
     private static func messages(_ bytes: [UInt8]) -> String? {
         func lines(_ pieces: [ArraySlice<UInt8>]) -> [[UInt8]]? {
-            var splitter = HoldfastMCP.LineSplitter(limit: 4000)
+            var splitter = HoldfastProcess.LineSplitter(limit: 4000)
             return try? pieces.flatMap { try splitter.feed(Array($0)) }
         }
         for line in lines([bytes[...]]) ?? [] {

@@ -158,7 +158,7 @@ public struct AgentWorkshop: Sendable {
 
     private func scope(of tool: ToolDescription, timeLimit: Duration) throws -> LockScope {
         LockScope(
-            locks: locks, names: try (tool.lock ?? []).map { try Template($0) }, timeLimit: timeLimit, runtime: runtime)
+            locks: locks, names: try (tool.lock ?? []).map { try Template($0) }, timeLimit: timeLimit)
     }
 }
 

@@ -1,14 +1,11 @@
 import HoldfastAgents
 import HoldfastLocks
-import HoldfastRuntime
-import Synchronization
 
 /// Holds a tool's locks around its calls.
 struct LockScope: Sendable {
     let locks: LockCluster
     let names: [Template]
     let timeLimit: Duration
-    let runtime: any Runtime
 
     /// - Throws: What `body` throws; `ToolWait` if others hold the locks, so that the run waits without a worker.
     func run(
@@ -19,17 +16,7 @@ struct LockScope: Sendable {
         let filled = try names.map { template throws(ToolError) in
             try template.filled(argument: arguments.word, variable: { _ throws(ToolError) in "" })
         }
-        let hasBegun = Atomic(false)
-        do {
-            return try await locks.withLocks(Set(filled).sorted(), wait: .upTo(timeLimit / 4)) { lease in
-                hasBegun.store(true, ordering: .sequentiallyConsistent)
-                return try await body(lease)
-            }
-        } catch let error as LockError {
-            if hasBegun.load(ordering: .sequentiallyConsistent) { throw ToolError.outcomeUnknown(error.sentence) }
-            if case .invalid(let sentence) = error { throw ToolError.refused(sentence) }
-            throw Postponement.of(context, after: nil, because: error.sentence, runtime)
-        }
+        return try await locks.withLocks(filled, for: context, timeLimit: timeLimit, body)
     }
 }
 

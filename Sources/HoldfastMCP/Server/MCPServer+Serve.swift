@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastProcess
 import HoldfastRuntime
 import Synchronization
 

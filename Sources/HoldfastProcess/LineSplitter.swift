@@ -1,19 +1,19 @@
 /// Cuts a stream of bytes into lines.
-struct LineSplitter: Sendable {
+package struct LineSplitter: Sendable {
     /// A line longer than the splitter allows.
-    struct TooLong: Error, Sendable, Hashable, CustomStringConvertible {
-        let limit: Int
-        var description: String { "a line is longer than \(limit) bytes" }
+    package struct TooLong: Error, Sendable, Hashable, CustomStringConvertible {
+        package let limit: Int
+        package var description: String { "a line is longer than \(limit) bytes" }
     }
 
     private let limit: Int
     private var line: [UInt8] = []
 
     /// - Parameter limit: The most bytes in a line.
-    init(limit: Int) { self.limit = limit }
+    package init(limit: Int) { self.limit = limit }
 
     /// The lines that these bytes complete, without empty ones.
-    mutating func feed(_ bytes: [UInt8]) throws(TooLong) -> [[UInt8]] {
+    package mutating func feed(_ bytes: [UInt8]) throws(TooLong) -> [[UInt8]] {
         var lines: [[UInt8]] = []
         var rest = bytes[...]
         while let end = rest.firstIndex(of: UInt8(ascii: "\n")) {

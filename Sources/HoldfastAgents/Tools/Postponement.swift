@@ -1,16 +1,15 @@
-import HoldfastAgents
-import HoldfastRuntime
+package import HoldfastRuntime
 
 /// Puts off a call that had no effect yet. The run waits without a worker, and makes the call again with the same key.
-enum Postponement {
+package enum Postponement {
     /// After so many attempts the model is told instead.
-    static let mostAttempts = 20
+    package static let mostAttempts = 20
     private static let longest = Duration.seconds(3600)
 
     /// - Parameters:
     ///   - pause: What the other side asked for; nil doubles the pause with each attempt, up to a minute.
     ///   - mayHaveActed: Whether the other side may have acted on this attempt all the same.
-    static func of(
+    package static func of(
         _ context: ToolContext, after pause: Duration?, because reason: String, mayHaveActed: Bool = false,
         _ runtime: any Runtime
     ) -> any Error {
