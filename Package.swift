@@ -135,12 +135,19 @@ let package = Package(
             ]),
         module("HoldfastWorkflows", ["HoldfastAgents", "HoldfastJobs", "HoldfastRuntime"]),
         module(
+            "HoldfastBridge",
+            [
+                "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
+                "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
+            ]),
+        module(
             "HoldfastCelery",
             ["CRabbitMQ", "HoldfastAgents", "HoldfastDigest", "HoldfastRedis", "HoldfastRedisTLS", "HoldfastRuntime"]),
         module(
             "HoldfastAgentFiles",
             [
-                "HoldfastAgents", "HoldfastCelery", "HoldfastDocuments", "HoldfastHTTP", "HoldfastJobs",
+                "HoldfastAgents", "HoldfastBridge",
+                "HoldfastCelery", "HoldfastDocuments", "HoldfastHTTP", "HoldfastJobs",
                 "HoldfastLocks", "HoldfastMCP", "HoldfastPrograms", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastResources", "HoldfastRuntime", "HoldfastYAML",
             ]),
@@ -203,7 +210,8 @@ let package = Package(
         module(
             "HoldfastCommands",
             [
-                "HoldfastAgentFiles", "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastDocuments",
+                "HoldfastAgentFiles", "HoldfastAgents", "HoldfastBridge",
+                "HoldfastChaos", "HoldfastCluster", "HoldfastDocuments",
                 "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastMCP",
                 "HoldfastMeasurement", "HoldfastMetrics", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
@@ -313,8 +321,8 @@ let package = Package(
             dependencies: [
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastChaos", "HoldfastCommands",
                 "HoldfastDocuments", "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJobs",
-                "HoldfastLocks", "HoldfastMCP", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources",
-                "HoldfastRuntime", "HoldfastTraces", "HoldfastCrashTesting",
+                "HoldfastLocks", "HoldfastMCP", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
+                "HoldfastResources", "HoldfastRuntime", "HoldfastTraces", "HoldfastCrashTesting",
             ], path: "Tests/Parsers", swiftSettings: strict),
 
         tests("TidyTests", []),

@@ -38,7 +38,7 @@ public struct HoldfastCommand: AsyncParsableCommand {
             ClusterCommand.self, WorkerCommand.self, PoolCommand.self, EnqueueCommand.self, InfoCommand.self,
             JobCommand.self, QueueCommand.self, FailedCommand.self, LimitsCommand.self, WorkersCommand.self,
             CronCommand.self, LockCommand.self, LocksCommand.self, MCPCommand.self, ServeCommand.self,
-            BenchCommand.self,
+            BridgeCommand.self, BenchCommand.self,
         ])
 
     public init() {}

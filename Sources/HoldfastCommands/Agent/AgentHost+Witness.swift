@@ -1,11 +1,16 @@
 import HoldfastAgents
+import HoldfastLocks
 import HoldfastRuntime
 
 extension AgentHost {
+    func witnessedRuns() throws(CommandFailure) -> AgentRuns { try runs.witnessed(by: locks) }
+}
+
+extension AgentRuns {
     /// The runs for a process that executes them, with the witness as `HOLDFAST_WITNESS` sets it: `off`, or how long
     /// marks stay.
-    func witnessedRuns() throws(CommandFailure) -> AgentRuns {
-        var runs: AgentRuns = runs
+    func witnessed(by locks: LockCluster?) throws(CommandFailure) -> AgentRuns {
+        var runs: AgentRuns = self
         runs.witness = EffectWitness(locks: locks)
         switch GivenVariable.text("HOLDFAST_WITNESS") {
         case nil, "": break

@@ -15,6 +15,8 @@ struct WorkerCommand: AsyncParsableCommand {
             second signal, or when --grace is over, it gives them back to their queues. After the third signal it ends \
             immediately.
 
+            --python runs RQ's jobs as they are, in Python processes that import the application once.
+
             --handler runs a program, in any language, for the jobs of one function. The program's exit status \
             decides: 0 success; 65 failure, never retry; 75 run again in 30 s without using up a retry; anything else \
             failure. The last part of its standard error is recorded as the reason. Its environment has \
@@ -28,6 +30,7 @@ struct WorkerCommand: AsyncParsableCommand {
               holdfast worker default --metrics-port 9464
               holdfast worker default --deliver-webhooks
               holdfast worker agents --agents ./agents/ --dir ./cluster
+              holdfast worker default --python shop
               holdfast worker default --handler tasks.add='./add.py'
             """)
 
@@ -44,10 +47,13 @@ struct WorkerCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
+        try await options.python.serving(try options.registry(ProgramHandlers()), options, connection, work)
+    }
+
+    private func work(_ handlers: HandlerRegistry) async throws {
         var configuration = options.configuration(name: name)
         configuration.logsEvents = summary || output.logsEvents
         let names = try options.queueNames()
-        let handlers = try options.registry(ProgramHandlers())
         let keys = try RQKeys.configured()
         let report = WorkerReport(output, summaryOnly: summary)
         let endpoint = metrics.endpoint()

@@ -72,6 +72,7 @@ struct WorkerOptions: ParsableArguments {
             "Also index documents that 'holdfast documents add --detach' left to workers, in the queue 'documents'."))
     var documents = false
 
+    @OptionGroup var python: PythonOptions
     @OptionGroup var library: LibraryOptions
     @OptionGroup var webhooks: WebhookOptions
 
@@ -153,6 +154,6 @@ struct WorkerOptions: ParsableArguments {
         if burst { arguments.append("--burst") }
         if agents { arguments.append("--agents") }
         if documents { arguments += ["--documents", "--library", library.directory] }
-        return arguments + webhooks.arguments
+        return arguments + python.arguments + webhooks.arguments
     }
 }

@@ -81,11 +81,16 @@ struct ConnectionOptions: ParsableArguments {
     ///
     /// - Throws: `RedisError` for an invalid URL, `CommandFailure` when the store is not given.
     func storeConfiguration(variable: (String) -> String? = GivenVariable.text) throws -> RedisConfiguration {
-        if let url = storeURL(variable: variable) { return try RedisConfiguration(url: url) }
+        try RedisConfiguration(url: requiredStoreURL(variable: variable))
+    }
+
+    /// - Throws: `CommandFailure` when the store is not given.
+    func requiredStoreURL(variable: (String) -> String? = GivenVariable.text) throws -> String {
+        if let url = storeURL(variable: variable) { return url }
         guard let url = try runningCluster("store", option: "--store", variable).storeURLs.first else {
             throw CommandFailure("the cluster has no store; give its URL with --store", code: .unavailable)
         }
-        return try RedisConfiguration(url: url)
+        return url
     }
 
     /// The lock nodes and the store, for a command that needs only one of them. A directory is not asked for the one

@@ -23,6 +23,13 @@ package struct UnsuitedWorker: Error, CustomStringConvertible {
     package init(_ reason: String) { description = reason }
 }
 
+/// The failure of a function in another language, with the text that this language gives it.
+package struct ForeignFailure: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(_ reason: String) { description = reason }
+}
+
 /// Returns the job to the front of its queue, because its worker stops. This counts neither as a retry nor as a crash.
 package struct HandBack: Error {
     package init() {}

@@ -14,6 +14,8 @@ public struct HandlerRegistry: Sendable {
     var deliversWebhooks = false
     /// Queues of callbacks at which workers wait for jobs. They look at the others once a second.
     package var urgent: Set<QueueName> = []
+    /// Runs the jobs of whole modules, whose functions have no handlers of their own.
+    package var interpreter: Interpreter?
     /// The lock nodes for ``JobContext/withLock(_:ttl:wait:_:)``. The worker does not close the cluster.
     public var locks: LockCluster?
 
@@ -90,7 +92,8 @@ public struct HandlerRegistry: Sendable {
     /// - Throws: ``UnsuitedWorker`` if there is none.
     func body(for function: String) throws(UnsuitedWorker) -> Body {
         if let body = bodies[function] { return body }
-        let known = functions.prefix(20).joined(separator: ", ")
+        if let interpreter, interpreter.serves(function) { return interpreter.body }
+        let known = (functions + (interpreter?.modules ?? []).map { $0 + ".*" }).prefix(20).joined(separator: ", ")
         throw UnsuitedWorker(
             "this worker has no handler for the function \(function.prefix(200)). It has handlers for: "
                 + "\(known.isEmpty ? "none" : known)")

@@ -110,17 +110,17 @@ public struct JobPayload: Sendable, Hashable {
 
     /// Reads the field `data` of a record, compressed or not.
     /// - Throws: ``JobsError`` with `pickled` or `tooLarge`.
-    init(field: [UInt8]) throws(JobsError) {
+    init(field: [UInt8], allowsPickle: Bool = false) throws(JobsError) {
         let inflated = Zlib.inflate(field, limit: Self.maximumBytes)
         if inflated == .tooLarge || field.count > Self.maximumBytes {
             throw JobsError(.tooLarge, "the job's arguments have more than \(Self.maximumBytes) bytes")
         }
         if case .bytes(let bytes) = inflated { json = bytes } else { json = field }
-        if Pickle.begins(json) {
+        if !allowsPickle, Pickle.begins(json) {
             throw JobsError(
                 .pickled,
                 "the job was enqueued with RQ's pickle serializer, which only Python can read: enqueue it with "
-                    + "Queue(..., serializer='json')")
+                    + "Queue(..., serializer='json'), or run it with 'holdfast worker --python MODULE --allow-pickle'")
         }
     }
 

@@ -31,8 +31,9 @@ extension Worker {
 
     private func callHandler(_ execution: Execution) async -> Outcome {
         do {
-            let payload = try JobPayload(field: execution.data)
-            let function = try payload.function()
+            let payload = try JobPayload(
+                field: execution.data, allowsPickle: handlers.interpreter?.allowsPickle == true)
+            let function = try handlers.interpreter?.function(of: payload) ?? payload.function()
             let body = try handlers.body(for: function)
             let meta = UnsavedMeta(address: execution.address)
             let context = JobContext(
@@ -57,6 +58,8 @@ extension Worker {
         } catch let error as PermanentFailure {
             return .failure(reason: error.description, retry: .never)
         } catch let error as UnsuitedWorker {
+            return .failure(reason: error.description, retry: .policy)
+        } catch let error as ForeignFailure {
             return .failure(reason: error.description, retry: .policy)
         } catch let error as JobsError where [.pickled, .unreadable, .tooLarge].contains(error.code) {
             return .failure(reason: error.message, retry: .never)

@@ -1,0 +1,114 @@
+import HoldfastAgents
+package import HoldfastProcess
+package import HoldfastRuntime
+import Synchronization
+
+/// Processes that stay alive between calls. One that has died, or whose call was cancelled, is replaced by the next
+/// call. All of them die with this process.
+package final class WarmPool: Sendable {
+    /// No function has been called.
+    package struct NotStarted: Error, CustomStringConvertible {
+        package let description: String
+    }
+
+    /// The process ended in the middle of a call.
+    struct Crash: Error, CustomStringConvertible {
+        let description: String
+    }
+
+    private static let longestStart: Duration = .seconds(120)
+
+    private let command: Command
+    private let killAfter: Duration
+    private let runtime: any Runtime
+    private let guardian: GroupGuard
+    private let places: AsyncSemaphore
+    private let idle: Mutex<[WarmProcess]> = Mutex([])
+
+    /// - Parameters:
+    ///   - size: The most processes. Further calls wait.
+    ///   - killAfter: How long a function may clean up after SIGTERM.
+    package init(_ command: Command, size: Int, killAfter: Duration, guardian: GroupGuard, runtime: any Runtime) {
+        (self.command, self.killAfter, self.guardian, self.runtime) = (command, killAfter, guardian, runtime)
+        places = AsyncSemaphore(permits: size)
+    }
+
+    /// What the processes say at their start. It starts one if there is none.
+    /// - Throws: ``NotStarted``
+    func greeting() async throws -> Fields { try await withProcess { $0.greeting } }
+
+    /// - Throws: ``NotStarted``, ``Crash``, `CancellationError`.
+    func call(_ event: JSONValue, serve: (Fields) async throws -> JSONValue) async throws -> Fields {
+        try await withProcess { try await $0.call(event, serve: serve) }
+    }
+
+    /// Lets the idle processes end in order, so that they can flush what they have buffered.
+    package func close() async {
+        let processes: [WarmProcess] = idle.withLock { exchange(&$0, with: []) }
+        for process in processes { process.child.input?.close() }
+        let deadline: Instant = runtime.now.advanced(by: killAfter)
+        for process in processes {
+            _ = await runtime.race(until: deadline) { try? await process.child.waitUnlessCancelled() }
+            await end(process.child)
+        }
+    }
+
+    private func withProcess<Value>(_ body: (inout WarmProcess) async throws -> Value) async throws -> Value {
+        guard await places.waitUnlessCancelled() else { throw NotStarted(description: "all Python processes are busy") }
+        defer { places.signal() }
+        var process: WarmProcess = try await take()
+        do {
+            let value: Value = try await body(&process)
+            idle.withLock { [process] in $0.append(process) }
+            return value
+        } catch {
+            let status: ExitStatus = await end(process.child, hasEnded: error is WarmProcess.Broken)
+            guard let broken = error as? WarmProcess.Broken else { throw error }
+            throw Crash(description: "the Python process \(broken.reason ?? "ended during the call: \(status)")")
+        }
+    }
+
+    private func take() async throws(NotStarted) -> WarmProcess {
+        while let process = idle.withLock({ $0.popLast() }) {
+            if process.child.isRunning { return process }
+            await end(process.child)
+        }
+        let child: ChildProcess
+        do { child = try await guardian.start(command) } catch {
+            throw NotStarted(description: "Python cannot be started: \(error). HOLDFAST_PYTHON names the interpreter")
+        }
+        let raced: Raced<Result<WarmProcess, any Error>> = await runtime.race(
+            until: runtime.now.advanced(by: Self.longestStart)
+        ) {
+            var process: WarmProcess = WarmProcess(child)
+            do { try await process.greet() } catch { return .failure(error) }
+            return .success(process)
+        }
+        do { return try raced.value.get() } catch {
+            let status: ExitStatus = await end(child, hasEnded: error is WarmProcess.Broken)
+            throw NotStarted(description: reason(error, status))
+        }
+    }
+
+    private func reason(_ error: any Error, _ status: ExitStatus) -> String {
+        if error is CancellationError { return "Python has not imported the modules in time" }
+        guard let broken = error as? WarmProcess.Broken else { return "\(error)" }
+        return "\(command.executable) \(broken.reason ?? "ended at its start: \(status)"). It needs the package: "
+            + "'pip install holdfast-agents'. HOLDFAST_PYTHON names another interpreter"
+    }
+
+    /// - Parameter hasEnded: Whether it has closed its output. Then a signal would only hide its own exit status.
+    @discardableResult
+    private func end(_ child: ChildProcess, hasEnded: Bool = false) async -> ExitStatus {
+        if hasEnded {
+            _ = await runtime.race(until: runtime.now.advanced(by: .seconds(1))) {
+                try? await child.waitUnlessCancelled()
+            }
+        }
+        child.input?.close()
+        let status: ExitStatus = await child.terminateGroup(grace: killAfter, runtime: runtime)
+        await guardian.release(child)
+        child.releaseGroup()
+        return status
+    }
+}

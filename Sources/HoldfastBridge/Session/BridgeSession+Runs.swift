@@ -1,0 +1,113 @@
+import HoldfastAgents
+import HoldfastRuntime
+
+/// Starting, watching and answering runs.
+extension BridgeSession {
+    private static let journalPage: Int = 200
+
+    func startRun(_ fields: Fields) async throws -> JSONValue {
+        let started: AgentRuns.Started = try await servers.runs().start(
+            try fields.runRequest(), id: try fields.optionalText("run"), policy: try fields.threadPolicy(), by: person)
+        return .string(started.id)
+    }
+
+    /// The state of a run, with its end or its questions. Null if there is no such run.
+    func describe(_ run: String) async throws -> JSONValue {
+        let runs: AgentRuns = try await servers.runs()
+        guard let info = try await runs.info(run) else { return .null }
+        let end: RunEnd? = info.status.isOver ? try await runs.end(of: run) : nil
+        return [
+            "id": .string(info.id), "name": .string(info.agent), "status": .string(info.status.rawValue),
+            "thread": .text(info.thread), "reason": .text(end?.reason), "result": .text(end?.text),
+            "questions": info.status == .waiting ? try await questions(of: run) : [],
+        ]
+    }
+
+    /// Waits until a run is over or needs a person.
+    func waitForRun(_ fields: Fields) async throws -> JSONValue {
+        let (run, runs): (String, AgentRuns) = (try fields.text("run"), try await servers.runs())
+        let deadline: Instant = try fields.span("timeout").map(runtime.now.advanced) ?? Instant(nanoseconds: .max)
+        while true {
+            let last: Int = try await runs.newestEntry(of: run)?.number ?? 0
+            let report: JSONValue = try await describe(run)
+            if report["reason"] != .null || report["questions"] != [] || runtime.now >= deadline { return report }
+            // The question of a child writes nothing to this journal.
+            _ = await runtime.race(until: min(deadline, runtime.now.advanced(by: .seconds(1)))) {
+                try? await runs.follow(run, after: last) { if case .waiting = $0.event { false } else { true } }
+            }
+            try Task.checkCancellation()
+        }
+    }
+
+    /// A page of a run's journal. With `wait` it is empty only if the run is over.
+    func journal(_ fields: Fields) async throws -> JSONValue {
+        let (run, runs): (String, AgentRuns) = (try fields.text("run"), try await servers.runs())
+        let after: Int = Int(max(0, try fields.optionalInteger("after") ?? 0))
+        let waits: Bool = fields.flag("wait") ? try await runs.info(run)?.status.isOver == false : false
+        var entries: [RunEntry] = try await runs.entries(of: run, after: after, limit: Self.journalPage)
+        if entries.isEmpty, waits {
+            try await runs.follow(run, after: after) { _ in false }
+            entries = try await runs.entries(of: run, after: after, limit: Self.journalPage)
+        }
+        return .array(
+            entries.map { entry in
+                [
+                    "number": .integer(Int64(entry.number)), "at": .number(entry.at.seconds),
+                    "kind": .string(entry.event.kind), "data": entry.event.json,
+                ]
+            })
+    }
+
+    func cancelRun(_ fields: Fields) async throws -> JSONValue {
+        let reason: String = try fields.optionalText("reason") ?? ""
+        return .bool(try await servers.runs().cancel(try fields.text("run"), reason: reason, by: person))
+    }
+
+    func reopenRun(_ fields: Fields) async throws -> JSONValue {
+        try await servers.runs().reopen(try fields.text("run"), by: person)
+        return .null
+    }
+
+    func questions(of run: String?) async throws -> JSONValue {
+        .array(try await servers.runs().approvals(of: run, limit: 1000).map(\.json))
+    }
+
+    func decide(_ fields: Fields) async throws -> JSONValue {
+        let verdict: RunDecision.Verdict
+        switch try fields.text("verdict") {
+        case "approve": verdict = .approve(arguments: fields["arguments"])
+        case "deny": verdict = .deny(reason: try fields.optionalText("reason") ?? "")
+        case "settle": verdict = .settle(result: fields["result"] ?? .null)
+        default: throw BridgeError(.invalid, "verdict must be approve, deny or settle")
+        }
+        try await servers.runs().decide(
+            try fields.text("question"), asked: try fields.optionalInteger("asked").map(WallTime.init(microseconds:)),
+            RunDecision(verdict, by: try fields.optionalText("by") ?? person))
+        return .null
+    }
+}
+
+extension Fields {
+    func runRequest() throws(BridgeError) -> RunRequest {
+        RunRequest(agent: try text("name"), input: try text("input"), thread: try optionalText("thread"))
+    }
+
+    func threadPolicy() throws(BridgeError) -> AgentRuns.ThreadPolicy {
+        guard let policy = AgentRuns.ThreadPolicy(rawValue: try optionalText("on_busy") ?? "reject") else {
+            throw BridgeError(.invalid, "on_busy must be reject, queue, interrupt or replace")
+        }
+        return policy
+    }
+}
+
+extension RunApproval {
+    fileprivate var json: JSONValue {
+        var (reason, message): (String, String?) = ("permission", question.note)
+        if case .unknownOutcome(let text) = question.reason { (reason, message) = ("unknown", text) }
+        return [
+            "id": .string(id), "run": .string(run), "asked": .integer(asked.microseconds),
+            "tool": .string(question.tool), "arguments": question.arguments, "reason": .string(reason),
+            "message": .string(message ?? ""),
+        ]
+    }
+}

@@ -1,0 +1,157 @@
+import HoldfastAgents
+import HoldfastProcess
+package import HoldfastRuntime
+import Synchronization
+
+/// Serves one program in another language, in the protocol of docs/reference/bridge.md.
+///
+/// The leases that the session holds belong to that program: they end when it ends, and when it is paused for as long
+/// as they last.
+package final class BridgeSession: Sendable {
+    /// What the kernel says of the client's process.
+    package enum ClientState: Sendable {
+        case running, paused, ended
+    }
+
+    private static let mostRequests: Int = 10_000
+    private static let watchInterval: Duration = .milliseconds(200)
+
+    let servers: BridgeServers
+    let runtime: any Runtime
+    let peer: Peer = Peer()
+    let executions: RemoteExecutions = RemoteExecutions()
+    /// Stands in the journal for what the client decides.
+    let person: String
+    private let release: String
+    private let requests: Mutex<[Int64: OpenRequest]> = Mutex([:])
+
+    package init(servers: BridgeServers, release: String, person: String, runtime: any Runtime) {
+        (self.servers, self.release, self.person, self.runtime) = (servers, release, person, runtime)
+    }
+
+    /// Serves until the input or the client ends, and then gives up all locks and runs.
+    /// - Throws: ``BridgeError`` for input that is not of the protocol.
+    package func run(
+        read: @escaping @Sendable () async throws -> [UInt8]?,
+        write: @escaping @Sendable ([UInt8]) async throws -> Void,
+        client: @escaping @Sendable () -> ClientState
+    ) async throws {
+        let failure: (any Error)? = await withTaskGroup(of: (any Error)?.self) { group in
+            group.addTask {
+                do { try await self.receive(read) } catch { return error }
+                return nil
+            }
+            group.addTask {
+                try? await self.peer.run(write)
+                return nil
+            }
+            group.addTask {
+                await self.watch(client)
+                return nil
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
+        }
+        try await runtime.shielded {
+            let open: [OpenRequest] = self.requests.withLock { Array($0.values) }
+            for request in open { request.cancel() }
+            for request in open { await request.end() }
+            await self.servers.close()
+        }
+        if let failure { throw failure }
+    }
+
+    func request(_ id: Int64) -> OpenRequest? { requests.withLock { $0[id] } }
+
+    private func receive(_ read: () async throws -> [UInt8]?) async throws {
+        var splitter: LineSplitter = LineSplitter(limit: Fields.longestMessage)
+        while let bytes = try await read() {
+            do {
+                for line in try splitter.feed(bytes) { try dispatch(Fields(try JSONValue(bytes: line))) }
+            } catch {
+                throw BridgeError(.invalid, "the client has sent something that is no message: \(error)")
+            }
+        }
+    }
+
+    /// Handles at once what must keep its order, and starts a task for everything else.
+    private func dispatch(_ message: Fields) throws(BridgeError) {
+        let operation: String = try message.text("op")
+        switch operation {
+        case "answer": peer.answered(message)
+        case "steps": try executions.ask(message, peer)
+        case "end": try executions.end(message, peer)
+        case "stop": request(try message.integer("id"))?.stop()
+        case "cancel": request(try message.integer("id"))?.cancel()
+        default: try start(operation, OpenRequest(id: try message.integer("id"), message))
+        }
+    }
+
+    private func start(_ operation: String, _ request: OpenRequest) throws(BridgeError) {
+        let (isNew, count): (Bool, Int) = requests.withLock { ($0[request.id] == nil, $0.count) }
+        guard isNew else { throw BridgeError(.invalid, "the id \(request.id) is in use") }
+        guard count < Self.mostRequests else {
+            return peer.fail(request.id, BridgeError(.unavailable, "\(count) requests are open: wait for some of them"))
+        }
+        requests.withLock { $0[request.id] = request }
+        request.start(on: runtime) {
+            let result: Result<JSONValue, any Error>
+            do { result = .success(try await self.perform(operation, request)) } catch { result = .failure(error) }
+            self.requests.withLock { $0[request.id] = nil }
+            if request.isExpired {
+                return self.peer.fail(
+                    request.id, BridgeError(.leaseLost, "the process was paused until its lease ended"))
+            }
+            switch result {
+            case .success(let value): self.peer.reply(to: request.id, value)
+            case .failure(let error): self.peer.fail(request.id, BridgeError(error))
+            }
+        }
+    }
+
+    private func perform(_ operation: String, _ request: OpenRequest) async throws -> JSONValue {
+        let fields: Fields = request.fields
+        switch operation {
+        case "hello":
+            try fields.checkVersion(of: try fields.optionalText("client") ?? "the client")
+            return ["protocol": .integer(Fields.version), "release": .string(release)]
+        case "lock": return try await lock(request)
+        case "lock.check": return try checkLock(fields)
+        case "value.read": return try await readValue(fields)
+        case "value.write": return try await writeValue(fields)
+        case "map.write": return try await map(fields).write(fields)
+        case "map.read": return try await map(fields).read(fields)
+        case "map.range": return try await map(fields).range(fields)
+        case "run.start": return try await startRun(fields)
+        case "run.info": return try await describe(try fields.text("run"))
+        case "run.wait": return try await waitForRun(fields)
+        case "run.journal": return try await journal(fields)
+        case "run.cancel": return try await cancelRun(fields)
+        case "run.reopen": return try await reopenRun(fields)
+        case "run.questions": return try await questions(of: try fields.optionalText("run"))
+        case "run.decide": return try await decide(fields)
+        case "run.execute": return try await execute(request)
+        case "run.check": return .bool(try await executions.isOwner(fields.integer("execution")))
+        case "serve": return try await serve(request)
+        default:
+            throw BridgeError(
+                .version, "holdfast \(release) does not know the request \(operation): install a newer release of it")
+        }
+    }
+
+    /// Asks the kernel, and needs no heartbeats: a client that computes for a long time has not failed.
+    private func watch(_ client: () -> ClientState) async {
+        var pausedSince: Instant?
+        while (try? await runtime.sleep(for: Self.watchInterval)) != nil {
+            switch client() {
+            case .ended: return
+            case .running: pausedSince = nil
+            case .paused:
+                let since: Instant = pausedSince ?? runtime.now
+                pausedSince = since
+                let span: Duration = since.duration(to: runtime.now)
+                for request in requests.withLock({ Array($0.values) }) { request.clientIsPaused(for: span) }
+            }
+        }
+    }
+}

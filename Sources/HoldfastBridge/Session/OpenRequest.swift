@@ -1,0 +1,51 @@
+import HoldfastLocks
+import HoldfastRuntime
+import Synchronization
+
+/// A request that has no reply yet.
+final class OpenRequest: Sendable {
+    private struct State {
+        var task: OwnedTask?
+        var lease: Lease?
+        var longestPause: Duration?
+        var isExpired: Bool = false
+    }
+
+    let id: Int64
+    let fields: Fields
+    private let stopping: OneShot<Void> = OneShot()
+    private let state: Mutex<State> = Mutex(State())
+
+    init(id: Int64, _ fields: Fields) { (self.id, self.fields) = (id, fields) }
+
+    /// The lease of a lock that this request holds.
+    var lease: Lease? { state.withLock { $0.lease } }
+    /// Whether it was cancelled because the client was paused for too long.
+    var isExpired: Bool { state.withLock { $0.isExpired } }
+
+    func start(on runtime: any Runtime, _ body: @escaping @Sendable () async -> Void) {
+        state.withLock { $0.task = runtime.own(body) }
+    }
+
+    /// From now on the request holds something that a client loses if it is paused for `span`.
+    func hold(for span: Duration, _ lease: Lease? = nil) {
+        state.withLock { ($0.longestPause, $0.lease) = (span, lease) }
+    }
+
+    func clientIsPaused(for span: Duration) {
+        let expires: Bool = state.withLock { state in
+            if let longest = state.longestPause, span >= longest { state.isExpired = true }
+            return state.isExpired
+        }
+        if expires { cancel() }
+    }
+
+    func stop() { stopping.resolve(()) }
+
+    /// Returns when the client asks for an orderly end, or the task is cancelled.
+    func stopped() async { await stopping.value { stopping.resolve(()) } }
+
+    func cancel() { state.withLock { $0.task }?.cancel() }
+
+    func end() async { await state.withLock { $0.task }?.end() }
+}

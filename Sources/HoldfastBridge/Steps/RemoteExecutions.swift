@@ -1,0 +1,52 @@
+import HoldfastAgents
+import Synchronization
+
+/// The executions of a session, by the numbers that the client's messages name.
+final class RemoteExecutions: Sendable {
+    private struct State {
+        var last: Int64 = 0
+        var open: [Int64: RemoteExecution] = [:]
+    }
+
+    private let state: Mutex<State> = Mutex(State())
+
+    /// - Returns: its number, which no other execution gets.
+    func add(_ execution: RemoteExecution) -> Int64 {
+        state.withLock { state in
+            state.last += 1
+            state.open[state.last] = execution
+            return state.last
+        }
+    }
+
+    func remove(_ execution: RemoteExecution) {
+        state.withLock { $0.open = $0.open.filter { $0.value !== execution } }
+        execution.leave()
+    }
+
+    func isOwner(_ number: Int64) async throws -> Bool {
+        try await state.withLock { $0.open[number] }?.isOwner() == true
+    }
+
+    func ask(_ message: Fields, _ peer: Peer) throws(BridgeError) {
+        var steps: [(request: Int64, fields: Fields)] = []
+        for step in (message["steps"]?.array ?? []).map(Fields.init) { steps.append((try step.integer("id"), step)) }
+        if let execution = try execution(of: message) { return execution.ask(steps) }
+        for step in steps { peer.fail(step.request, .suspended) }
+    }
+
+    func end(_ message: Fields, _ peer: Peer) throws(BridgeError) {
+        let request: Int64 = try message.integer("id")
+        guard let execution = try execution(of: message) else { return peer.reply(to: request, .null) }
+        let failure: String? = try message.optionalText("failure")
+        let end: RunEnd =
+            failure.map { RunEnd(.failed, reason: $0) }
+            ?? RunEnd(.completed, reason: "completed", text: message["result"]?.string ?? "null")
+        execution.end(end, by: request)
+    }
+
+    private func execution(of message: Fields) throws(BridgeError) -> RemoteExecution? {
+        let number: Int64 = try message.integer("execution")
+        return state.withLock { $0.open[number] }
+    }
+}

@@ -1,0 +1,106 @@
+import HoldfastAgents
+
+/// Reads the fields of a message. A field that is null counts as missing.
+struct Fields: Sendable {
+    /// The version of the protocol. It changes only when a message changes its meaning; fields may be added.
+    static let version: Int64 = 1
+    /// The most bytes of a message: a job's 16 MiB in base64, and some room.
+    static let longestMessage: Int = 32 << 20
+
+    let json: JSONValue
+
+    init(_ json: JSONValue) { self.json = json }
+
+    subscript(name: String) -> JSONValue? {
+        guard let value = json[name], value != .null else { return .none }
+        return value
+    }
+
+    func text(_ name: String) throws(BridgeError) -> String {
+        guard let text = self[name]?.string else { throw Self.wrong(name, "a text") }
+        return text
+    }
+
+    func optionalText(_ name: String) throws(BridgeError) -> String? { self[name] == nil ? nil : try text(name) }
+
+    func texts(_ name: String) throws(BridgeError) -> [String] {
+        guard let value = self[name] else { return [] }
+        guard let list = value.array, list.allSatisfy({ $0.string != nil }) else {
+            throw Self.wrong(name, "a list of texts")
+        }
+        return list.compactMap(\.string)
+    }
+
+    func textsByName(_ name: String) throws(BridgeError) -> [String: String] {
+        guard let value = self[name] else { return [:] }
+        guard let members = value.object, members.values.allSatisfy({ $0.string != nil }) else {
+            throw Self.wrong(name, "an object of texts")
+        }
+        return members.compactMapValues(\.string)
+    }
+
+    func integer(_ name: String) throws(BridgeError) -> Int64 {
+        guard let number = self[name]?.integer else { throw Self.wrong(name, "a whole number") }
+        return number
+    }
+
+    func optionalInteger(_ name: String) throws(BridgeError) -> Int64? { self[name] == nil ? nil : try integer(name) }
+
+    func flag(_ name: String) -> Bool { self[name]?.bool == true }
+
+    /// A span that is given in seconds.
+    func span(_ name: String) throws(BridgeError) -> Duration? {
+        guard let value = self[name] else { return nil }
+        guard let seconds = value.real, (0...1e9).contains(seconds) else {
+            throw Self.wrong(name, "0 to 1000000000 seconds")
+        }
+        return .seconds(seconds)
+    }
+
+    func effect() throws(BridgeError) -> ToolEffect {
+        switch try optionalText("effect") {
+        case "pure": return .pure
+        case "idempotent": return .idempotent
+        case "unprotected", nil: return .unprotected(onUnknown: .askHuman)
+        case "unprotected-fail": return .unprotected(onUnknown: .fail)
+        case "unprotected-repeat": return .unprotected(onUnknown: .repeat)
+        default: throw Self.wrong("effect", "pure, idempotent, unprotected, unprotected-fail or unprotected-repeat")
+        }
+    }
+
+    /// The result in an answer to a call.
+    /// - Throws: `ToolError`. Only a refusal says that nothing happened.
+    func result() throws(ToolError) -> JSONValue {
+        guard let error = self["error"] else { return json["ok"] ?? .null }
+        let message: String = error["message"]?.string ?? "the call failed"
+        throw error["code"]?.string == "refused" ? .refused(message) : .outcomeUnknown(message)
+    }
+
+    /// - Throws: if the other side speaks another version.
+    func checkVersion(of other: String) throws(BridgeError) {
+        guard self["protocol"]?.integer != Self.version else { return }
+        throw BridgeError(
+            .version,
+            "\(other) speaks version \(self["protocol"]?.text ?? "0") of the protocol, and the program holdfast "
+                + "version \(Self.version): install the same release of both")
+    }
+
+    private static func wrong(_ name: String, _ wanted: String) -> BridgeError {
+        BridgeError(.invalid, "\(name) must be \(wanted)")
+    }
+}
+
+extension JSONValue {
+    var real: Double? {
+        switch self {
+        case .integer(let value): Double(value)
+        case .number(let value): value
+        default: nil
+        }
+    }
+
+    /// The value as a line of the protocol.
+    var line: [UInt8] { bytes + [UInt8(ascii: "\n")] }
+
+    static func text(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
+}

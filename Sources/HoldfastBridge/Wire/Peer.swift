@@ -1,0 +1,63 @@
+import HoldfastAgents
+import HoldfastRuntime
+import Synchronization
+
+/// The client of a session. Sending never waits, so a client that is paused holds up no clean-up.
+final class Peer: Sendable {
+    private struct Calls {
+        var last: Int64 = 0
+        var open: [Int64: OneShot<Fields?>] = [:]
+    }
+
+    private let outbox: Mutex<[UInt8]> = Mutex([])
+    private let hasOutput: WakeUp = WakeUp()
+    private let calls: Mutex<Calls> = Mutex(Calls())
+
+    /// Writes what is sent, until the task is cancelled.
+    func run(_ write: ([UInt8]) async throws -> Void) async throws {
+        while !Task.isCancelled {
+            await hasOutput.wait()
+            let bytes: [UInt8] = outbox.withLock { exchange(&$0, with: []) }
+            if !bytes.isEmpty { try await write(bytes) }
+        }
+    }
+
+    func reply(to request: Int64, _ value: JSONValue) { send(["id": .integer(request), "ok": value]) }
+
+    func fail(_ request: Int64, _ error: BridgeError) { send(["id": .integer(request), "error": error.json]) }
+
+    func tell(_ event: String, to request: Int64, _ fields: [String: JSONValue] = [:]) {
+        var fields: [String: JSONValue] = fields
+        (fields["id"], fields["event"]) = (.integer(request), .string(event))
+        send(.object(fields))
+    }
+
+    /// Has the client execute a function, and returns its result.
+    /// - Throws: `ToolError`; `CancellationError`, after the client was told to abort the call.
+    func attempt(for request: Int64, _ fields: [String: JSONValue]) async throws -> JSONValue {
+        try Task.checkCancellation()
+        let answer: OneShot<Fields?> = OneShot()
+        let number: Int64 = calls.withLock { calls in
+            calls.last += 1
+            calls.open[calls.last] = answer
+            return calls.last
+        }
+        defer { calls.withLock { $0.open[number] = nil } }
+        tell("attempt", to: request, fields.merging(["call": .integer(number)]) { $1 })
+        if let given = await answer.value(onCancel: { answer.resolve(nil) }) { return try given.result() }
+        tell("abort", to: request, ["call": .integer(number)])
+        throw CancellationError()
+    }
+
+    /// Passes an answer to its call. One that comes too late is dropped.
+    func answered(_ answer: Fields) {
+        guard let number = answer["call"]?.integer else { return }
+        calls.withLock { $0.open[number] }?.resolve(answer)
+    }
+
+    private func send(_ message: JSONValue) {
+        let line: [UInt8] = message.line
+        outbox.withLock { $0 += line }
+        hasOutput.signal()
+    }
+}

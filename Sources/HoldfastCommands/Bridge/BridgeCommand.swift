@@ -1,0 +1,69 @@
+import ArgumentParser
+import Glibc
+import HoldfastAgents
+import HoldfastBridge
+import HoldfastJobs
+import HoldfastLocks
+import HoldfastProcess
+import HoldfastRedis
+import HoldfastRuntime
+
+struct BridgeCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "bridge", abstract: "Serve locks and durable runs to a program in another language.",
+        discussion: """
+            A library, such as the Python package holdfast-agents, starts this command as its child and talks to it \
+            over standard input and output, in lines of JSON. docs/reference/bridge.md describes the messages.
+
+            The locks and runs belong to the parent process. They are free at once when it ends, and after their lease \
+            when it is paused. This command ends with its input, and ignores SIGTERM so that the parent can stop in \
+            order.
+
+            Examples:
+              holdfast bridge --dir ./cluster
+              holdfast bridge --nodes redis://a,redis://b,redis://c --store redis://s
+            """)
+
+    @OptionGroup var connection: ConnectionOptions
+
+    func run() async throws {
+        let (input, output): (StandardInput, StandardOutput) = (try StandardInput(), try StandardOutput())
+        Interruption.current?.ignore { $0 == .terminate }
+        let parent: Int32 = getppid()
+        let session: BridgeSession = BridgeSession(
+            servers: servers, release: Version.release, person: ConnectionOptions.person, runtime: LiveRuntime())
+        try await session.run(read: { try await input.read() }, write: output.write) {
+            // A fork of the parent may keep the input open after the parent's end.
+            if getppid() != parent { return .ended }
+            return ProcessStat(pid: parent)?.isStopped == true ? .paused : .running
+        }
+    }
+
+    private var servers: BridgeServers {
+        BridgeServers { [connection] in
+            let nodes: [RedisConfiguration] = try Self.explained { try connection.nodeConfigurations() }
+            return try await LockCluster.connect(
+                LockClusterConfiguration(nodes: nodes), transport: try connection.transport(to: nodes))
+        } runs: { [connection] in
+            let store: RedisConfiguration = try Self.explained { try connection.storeConfiguration() }
+            let keys: RQKeys = try RQKeys.configured()
+            let client: RedisClient = RedisClient(
+                store, scripts: JobScripts.all + AgentRuns.scripts, transport: try connection.transport(to: [store]))
+            do { try await keys.checkServer(of: client) } catch {
+                await client.close()
+                throw error
+            }
+            return AgentRuns(client, keys: keys)
+        } witness: { [connection] runs, servers in
+            let hasNodes: Bool = try Self.explained { try connection.knownServers().nodes != nil }
+            let locks: LockCluster? = hasNodes ? try await servers.locks() : nil
+            return try Self.explained { try runs.witnessed(by: locks) }
+        }
+    }
+
+    private static func explained<Value>(_ body: () throws -> Value) throws -> Value {
+        do { return try body() } catch let failure as CommandFailure {
+            throw BridgeError(failure.code == .usage ? .invalid : .unavailable, failure.sentence)
+        }
+    }
+}

@@ -1,0 +1,57 @@
+import ArgumentParser
+import HoldfastBridge
+import HoldfastJobs
+import HoldfastProcess
+import HoldfastRuntime
+
+/// The options of a worker for jobs that are Python functions.
+struct PythonOptions: ParsableArguments {
+    @Option(
+        name: .customLong("python"),
+        help: ArgumentHelp(
+            "Run the jobs of this Python module or package, such as shop.tasks. Repeatable. The interpreter is "
+                + "HOLDFAST_PYTHON, or python3, and needs the package holdfast-agents.", valueName: "module"))
+    var modules: [String] = []
+
+    @Flag(
+        help: ArgumentHelp(
+            "With --python: also run pickled jobs, RQ's default. Then anyone who can write to the queue can run "
+                + "anything as this user."))
+    var allowPickle: Bool = false
+
+    func validate() throws {
+        if allowPickle, modules.isEmpty { throw ValidationError("Give --allow-pickle together with --python.") }
+        if let wrong = modules.first(where: { !PythonCommand.isModule($0) }) {
+            throw ValidationError("--python takes the name of a module, such as shop.tasks, and not '\(wrong)'.")
+        }
+    }
+
+    /// The same options again, for a worker process.
+    var arguments: [String] { modules.flatMap { ["--python", $0] } + (allowPickle ? ["--allow-pickle"] : []) }
+
+    /// Runs `body` with handlers that pass the jobs of the modules to Python, and ends its processes afterwards.
+    func serving(
+        _ handlers: HandlerRegistry, _ worker: WorkerOptions, _ connection: ConnectionOptions,
+        _ body: (HandlerRegistry) async throws -> Void
+    ) async throws {
+        guard !modules.isEmpty else { return try await body(handlers) }
+        var variables: [String: String] = connection.variables
+        variables["HOLDFAST_JOB_STORE"] = try connection.requiredStoreURL()
+        let pool: WarmPool = WarmPool(
+            PythonCommand.host(modules: modules, variables: variables), size: max(1, worker.concurrency),
+            killAfter: worker.killAfter.duration, guardian: GroupGuard(), runtime: LiveRuntime())
+        var handlers: HandlerRegistry = handlers
+        do {
+            try await PythonJobs(pool, modules: modules, allowsPickle: allowPickle).register(in: &handlers)
+            try await body(handlers)
+        } catch {
+            await pool.close()
+            throw error
+        }
+        await pool.close()
+    }
+}
+
+extension WarmPool.NotStarted: ExplainedFailure {
+    var exitCode: ExitCode { .unavailable }
+}
