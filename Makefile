@@ -23,7 +23,7 @@ FORMATTED := Sources Tests Package.swift $(wildcard Benchmarks Examples)
 .PHONY: help setup build demo chaos-smoke chaos chaos-long test test-jobs-long test-servers check-released
 .PHONY: record-release fuzz compare-rq model format lint install package bench bench-locks bench-jobs bench-agents
 .PHONY: bench-documents bench-gateway other-locks soak clean test-llm test-slow test-quick search-calls failovers
-.PHONY: bench-waiting
+.PHONY: bench-waiting test-python
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -65,7 +65,7 @@ test-quick: setup ## for everyday work: the rules for code, parsers, and a few s
 	@scripts/test.sh $(foreach suites,$(QUICK),--filter '^$(suites)')
 
 # scripts/test.sh makes these side by side, because each leaves a processor idle at times.
-.PHONY: test-programs test-packages test-model
+.PHONY: test-programs test-packages test-python-packages test-model
 test-programs:
 	@scripts/build.sh --build-tests
 
@@ -75,8 +75,15 @@ test-packages:
 	@scripts/celery-venv.sh
 	@scripts/api-venv.sh
 
+test-python-packages:
+	@scripts/python-venv.sh
+
 test-model:
 	@JOBS=1 docs/model/run.sh --short
+
+test-python: setup ## the types and tests of the Python package (a part of `make test-slow`)
+	@scripts/build.sh --product holdfast
+	@scripts/python-tests.sh
 
 test-llm: setup-tools ## test the clients of models with a real one: URL=…/v1 MODEL=NAME, or FOLDER=PATH with a .gguf
 	@scripts/test-llm.sh
@@ -128,7 +135,7 @@ install: setup-tools ## install the program, its manual, completions and service
 	$(SWIFT) build $(SHIPPED) --product holdfast
 	@scripts/install.sh "$$($(SWIFT) build $(SHIPPED) --show-bin-path)/holdfast" "$(PREFIX)" "$(DESTDIR)"
 
-package: setup-tools ## make a .deb and a .tar.gz in dist
+package: setup-tools ## make a .deb, a .tar.gz and a wheel for Python in dist
 	$(SWIFT) build $(SHIPPED) --product holdfast
 	@scripts/package.sh "$$($(SWIFT) build $(SHIPPED) --show-bin-path)/holdfast"
 

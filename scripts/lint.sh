@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Checks our scripts: shellcheck, ruff, and mypy for Python outside of tests. scripts/older-than-lint.txt names those that
 # are left out. The linters of Python are installed into .build/lint-venv.
+# python-tests.sh checks the types of clients/python.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 environment=.build/lint-venv
@@ -11,7 +12,7 @@ new() { # patterns of git: the files that are checked
 }
 mapfile -t shell < <(new '*.sh' .ci)
 mapfile -t python < <(new '*.py')
-mapfile -t typed < <(new '*.py' ':!Tests')
+mapfile -t typed < <(new '*.py' ':!Tests' ':!clients' ':!Benchmarks/other-agents')
 
 status=0
 check() { # how many files, command …: nothing to check is well

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Makes dist/holdfast_VERSION_ARCH.deb and dist/holdfast-VERSION-linux-ARCH.tar.gz: scripts/package.sh PROGRAM
+# Makes a .deb, a .tar.gz and the wheel of the Python package in dist: scripts/package.sh PROGRAM
 #
-# The .deb is for the release of Debian that it is made on: it depends on that one's libraries.
+# All are for the release of Debian that they are made on: the program needs that one's libraries.
 set -euo pipefail
 program="$(realpath "$1")"
 cd "$(dirname "$0")/.."
@@ -28,6 +28,10 @@ scripts/install.sh "$program" /usr/local "$work/archive"
 (cd "$work/archive/usr/local" && find . -type f -printf '%P\n' | sort) |
     tar --create --directory "$work/archive/usr/local" --files-from - --owner 0 --group 0 --numeric-owner \
         --mtime "@$SOURCE_DATE_EPOCH" | gzip -9n >"$archive"
+
+scripts/python-packages.sh .build/wheel-venv hatchling==1.33.0
+HOLDFAST_WHEEL_PROGRAM="$work/archive/usr/local/bin/holdfast" .build/wheel-venv/bin/pip --quiet \
+    --disable-pip-version-check wheel --no-index --no-build-isolation --wheel-dir dist ./clients/python
 
 # Debian's own places for the same files.
 scripts/install.sh "$program" /usr "$work/deb"

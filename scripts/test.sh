@@ -2,7 +2,7 @@
 # Builds and runs the tests. The last line says how many ran; the exit status is that of the tests.
 #
 #   scripts/test.sh                      the model and all tests but the slow ones (`make test`)
-#   scripts/test.sh --slow               the chaos battery, the slow tests, and other servers (`make test-slow`)
+#   scripts/test.sh --slow               the chaos battery, the slow tests, Python, and other servers (`make test-slow`)
 #   scripts/test.sh --filter TidyTests   the tests that these arguments choose, as for `swift test`
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -17,7 +17,7 @@ case "${1:-}" in
         ;;
     --slow)
         battery=slow
-        make --no-print-directory --jobs=2 test-programs test-packages
+        make --no-print-directory --jobs=2 test-programs test-packages test-python-packages
         scripts/chaos.sh smoke --quiet
         ;;
     *)
@@ -75,12 +75,13 @@ case "$battery" in
     slow)
         start lane 0 --filter "^($loads)"
         start lane 1 --filter "^($peers)"
+        start scripts/python-tests.sh >"$output/python" 2>&1
         start scripts/other-servers.sh short >"$output/servers" 2>&1
         ;;
     chosen) lane 0 "$@" || status=$? ;;
 esac
 for job in "${jobs[@]}"; do wait "$job" || status=$?; done
-[[ "$battery" != slow ]] || cat "$output/servers"
+[[ "$battery" != slow ]] || cat "$output/servers" "$output/python"
 
 # What failed, once more: where it happened is thousands of lines above.
 awk '

@@ -61,7 +61,7 @@ struct PythonExampleTests {
         let guide = try String(contentsOfFile: "\(Examples.package)/docs/python.md", encoding: .utf8)
         let example = try String(
             contentsOfFile: "\(Examples.package)/Examples/python/openai_agent.py", encoding: .utf8)
-        let block = try #require(guide.components(separatedBy: "```").first { $0.hasPrefix("python\n") })
+        let block = try #require(guide.components(separatedBy: "```").first { $0.contains("@locked(") })
         #expect(example.contains(block.dropFirst("python\n".count)))
     }
 

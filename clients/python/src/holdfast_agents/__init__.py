@@ -1,0 +1,91 @@
+"""Locks with fencing tokens, durable workflows, tools and jobs. The rules live in the program `holdfast`."""
+
+from ._program import RELEASE
+from .calls import Call, add_step_hook, call, current_call
+from .client import AsyncClient, Client, OnBusy, default_client, set_default_client
+from .cluster import LocalCluster
+from .durable import run_async, run_sync
+from .errors import (
+    Disconnected,
+    Error,
+    Invalid,
+    LeaseLost,
+    LockBusy,
+    NotFound,
+    NotStorable,
+    OtherRequest,
+    ProgramNotFound,
+    Refused,
+    RunBusy,
+    RunFailed,
+    RunWaiting,
+    StaleToken,
+    StepFailed,
+    Suspended,
+    ThreadBusy,
+    Unavailable,
+    VersionMismatch,
+    WrongState,
+)
+from .locks import Lease, current_lease, lock
+from .maps import AsyncMap, Map
+from .reports import Answer, Question, RunInfo
+from .runs import Run, SyncRun, current_run
+from .steps import Step
+from .tools import Effect, Tool, tool
+from .workflows import Workflow, serve, serve_async, workflow
+
+__version__ = RELEASE
+__all__ = [
+    "Answer",
+    "AsyncClient",
+    "AsyncMap",
+    "Call",
+    "Client",
+    "Disconnected",
+    "Effect",
+    "Error",
+    "Invalid",
+    "Lease",
+    "LeaseLost",
+    "LocalCluster",
+    "LockBusy",
+    "Map",
+    "NotFound",
+    "NotStorable",
+    "OnBusy",
+    "OtherRequest",
+    "ProgramNotFound",
+    "Question",
+    "Refused",
+    "Run",
+    "RunBusy",
+    "RunFailed",
+    "RunInfo",
+    "RunWaiting",
+    "StaleToken",
+    "Step",
+    "StepFailed",
+    "Suspended",
+    "SyncRun",
+    "ThreadBusy",
+    "Tool",
+    "Unavailable",
+    "VersionMismatch",
+    "Workflow",
+    "WrongState",
+    "add_step_hook",
+    "call",
+    "current_call",
+    "current_lease",
+    "current_run",
+    "default_client",
+    "lock",
+    "run_async",
+    "run_sync",
+    "serve",
+    "serve_async",
+    "set_default_client",
+    "tool",
+    "workflow",
+]

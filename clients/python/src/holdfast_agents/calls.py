@@ -1,0 +1,54 @@
+"""What a step, a tool or a job knows about its call."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+from typing import Any, Literal
+
+from .errors import WrongState
+
+
+@dataclass(frozen=True)
+class Call:
+    """One attempt of a step, a tool or a job."""
+
+    name: str
+    key: str
+    """The idempotency key. It is the same in every attempt, also after a crash."""
+    attempt: int
+    run: str
+    """The id of the run, or of the job."""
+    token: int | None
+    """The fencing token of the call's lock. Without a lock, a step has that of its run and a job that of the job."""
+    arguments: Any = None
+    """The arguments as JSON, as a person may have changed them."""
+    result: Any = None
+    """In an undo: the result of the step that it undoes."""
+    context: dict[str, str] = field(default_factory=dict, repr=False)
+    """The values and secrets that the run was started with."""
+
+
+StepHook = Callable[[Literal["before", "after", "recorded"], Call], None]
+
+current: ContextVar[Call | None] = ContextVar("holdfast_call", default=None)
+hooks: list[StepHook] = []
+
+
+def current_call() -> Call | None:
+    """Return the call that this code runs in, or None."""
+    return current.get()
+
+
+def call() -> Call:
+    """Return the call that this code runs in."""
+    if (found := current.get()) is None:
+        raise WrongState("hf.call() works only inside a step, a tool or a job that Holdfast has called")
+    return found
+
+
+def add_step_hook(hook: StepHook) -> Callable[[], None]:
+    """Have `hook` called around each step of this process, for crash tests. Returns the function that removes it."""
+    hooks.append(hook)
+    return lambda: hooks.remove(hook)

@@ -1,0 +1,171 @@
+"""The exceptions of the package."""
+
+from __future__ import annotations
+
+import shlex
+import traceback
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from .reports import Question
+
+_LONGEST_TRACEBACK = 16_000
+
+
+class Error(Exception):
+    """The base of all errors of this package."""
+
+
+class ProgramNotFound(Error):
+    """The program `holdfast` is missing, or cannot start."""
+
+
+class VersionMismatch(Error):
+    """This package and the program `holdfast` do not speak the same protocol."""
+
+
+class Unavailable(Error):
+    """The servers are not known, or do not answer."""
+
+
+class Invalid(Error, ValueError):
+    """A name or an option cannot be used."""
+
+
+class NotFound(Error, LookupError):
+    """The run or the question does not exist."""
+
+
+class WrongState(Error):
+    """The state of the run or the question does not allow this."""
+
+
+class NotStorable(Error, TypeError):
+    """A value has no form in JSON, so it cannot be recorded."""
+
+
+class LockBusy(Error, TimeoutError):
+    """Another client still holds the lock."""
+
+
+class LeaseLost(Error):
+    """The lease of a lock, a run or a job has ended. Another process may have it now."""
+
+
+class Disconnected(LeaseLost):
+    """The `holdfast` child of this process has ended, and with it all leases. The next request starts another one."""
+
+
+class StaleToken(LeaseLost):
+    """A later holder has used the value or the map. Nothing was written."""
+
+
+class OtherRequest(Error):
+    """The id belongs to a run with another name, input or thread."""
+
+
+class RunBusy(Error):
+    """Another process executes the run."""
+
+
+class ThreadBusy(Error):
+    """The thread has an active run, whose id is `run`."""
+
+    def __init__(self, message: str, run: str) -> None:
+        super().__init__(message, run)
+        self.run = run
+
+    def __str__(self) -> str:
+        return f"{self.args[0]}. To take that run up, call it with its id; 'holdfast agent cancel' ends it"
+
+
+class RunFailed(Error):
+    """The run has ended without a result."""
+
+    def __init__(self, run: str, status: str, reason: str) -> None:
+        super().__init__(run, status, reason)
+        self.run, self.status, self.reason = run, status, reason
+
+    def __str__(self) -> str:
+        return f"the run {self.run} is {self.status}: {self.reason}"
+
+
+class RunWaiting(Error):
+    """The run waits for a person. Answer its questions, and call it again with the same id."""
+
+    def __init__(self, run: str, questions: list[Question]) -> None:
+        super().__init__(run, questions)
+        self.run, self.questions = run, questions
+
+    def __str__(self) -> str:
+        if not self.questions:
+            return f"the run {self.run} waits: call it again with the same id"
+        first = self.questions[0]
+        about = f"{first.tool} may have taken effect" if first.reason == "unknown" else f"{first.tool} needs permission"
+        return (
+            f"the run {self.run} waits for a person: {about}. Answer in the dashboard or with 'holdfast agent approve "
+            f"{shlex.quote(first.id)}', and call it again with the same id"
+        )
+
+
+class StepFailed(Error):
+    """A step has failed. That is recorded, so the code gets the same error when it is executed again."""
+
+    def __init__(self, step: str, message: str, may_have_taken_effect: bool, denied: bool = False) -> None:
+        super().__init__(step, message, may_have_taken_effect, denied)
+        self.step, self.message = step, message
+        self.may_have_taken_effect, self.denied = may_have_taken_effect, denied
+
+    def __str__(self) -> str:
+        doubt = ", and may have taken effect" if self.may_have_taken_effect else ""
+        return f"the step {self.step} failed{doubt}: {self.message}"
+
+
+class Refused(Exception):
+    """Raise this in a step, a tool or a job to say that it did nothing. Any class of this name will do."""
+
+
+class Suspended(BaseException):
+    """This process must leave the run now: it waits, was cancelled, or has another owner.
+
+    This is no `Exception`, so that it gets past handlers that would show it to a model. Let it pass.
+    """
+
+
+_BY_CODE: dict[str, type[Error]] = {
+    "version": VersionMismatch,
+    "invalid": Invalid,
+    "unavailable": Unavailable,
+    "not_found": NotFound,
+    "wrong_state": WrongState,
+    "other_request": OtherRequest,
+    "run_busy": RunBusy,
+    "lock_busy": LockBusy,
+    "lease_lost": LeaseLost,
+    "stale_token": StaleToken,
+    "disconnected": Disconnected,
+}
+
+
+def from_reply(error: dict[str, Any]) -> Error:
+    """Make the exception for the `error` of a reply."""
+    if error["code"] == "thread_busy":
+        return ThreadBusy(error["message"], error["run"])
+    return _BY_CODE.get(error["code"], Error)(error["message"])
+
+
+def describe(error: BaseException) -> str:
+    """Write an exception for a journal. Lists show only the first line, so the traceback follows it."""
+    summary = f"{type(error).__name__}: {error}".partition("\n")[0][:500]
+    return _storable(f"{summary}\n{''.join(traceback.format_exception(error))[-_LONGEST_TRACEBACK:]}".rstrip())
+
+
+def to_answer(error: BaseException) -> dict[str, str]:
+    """Make the `error` of an answer. Only a refusal says that nothing happened."""
+    if any(kind.__name__ == "Refused" for kind in type(error).__mro__):
+        return {"code": "refused", "message": _storable(str(error)) or "the call was refused"}
+    return {"code": "failed", "message": describe(error)}
+
+
+def _storable(text: str) -> str:
+    return text.encode(errors="backslashreplace").decode()

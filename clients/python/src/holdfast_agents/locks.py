@@ -1,0 +1,126 @@
+"""Locks with fencing tokens, and the values that they protect."""
+
+from __future__ import annotations
+
+from contextvars import ContextVar
+from types import TracebackType
+from typing import Any
+
+from ._blocking import CancelScope, finish
+from ._connection import Request, result
+from ._values import from_text, to_text
+from .client import Client, default_client
+from .errors import Invalid, LeaseLost
+
+_current: ContextVar[Lease | None] = ContextVar("holdfast_lease", default=None)
+
+
+def current_lease() -> Lease | None:
+    """Return the lease of the innermost `with hf.lock(…)`, or None."""
+    return _current.get()
+
+
+class Lease:
+    """The right to use a lock. Send `token` with every write, so that the other side can refuse a former holder."""
+
+    def __init__(self, request: Request, names: tuple[str, ...], token: int, ttl: float) -> None:
+        self._request, self.names, self.name, self.token, self.ttl = request, names, names[0], token, ttl
+
+    @property
+    def lost(self) -> bool:
+        """Whether the lease is known to have ended."""
+        return self._request.is_aborted(0)
+
+    def check(self) -> float:
+        """Return the seconds for which the lease is valid without a renewal, or raise `LeaseLost`."""
+        return finish(self._check(True))
+
+    async def acheck(self) -> float:
+        """Like `check`."""
+        return await self._check(False)
+
+    def read(self, name: str | None = None) -> Any:
+        """Read the value with the lock's name, or None, and fence off all earlier holders."""
+        return finish(self._read(True, name))
+
+    async def aread(self, name: str | None = None) -> Any:
+        """Like `read`."""
+        return await self._read(False, name)
+
+    def write(self, value: Any, name: str | None = None, *, key: str | None = None) -> int:
+        """Replace the value, or raise `StaleToken`. Returns the number of the write; the same `key` writes once."""
+        return finish(self._write(True, value, name, key))
+
+    async def awrite(self, value: Any, name: str | None = None, *, key: str | None = None) -> int:
+        """Like `write`."""
+        return await self._write(False, value, name, key)
+
+    async def _check(self, blocks: bool) -> float:
+        return float(await self._request.connection.call(blocks, "lock.check", lock=self._request.id))
+
+    async def _read(self, blocks: bool, name: str | None) -> Any:
+        text = await self._request.connection.call(blocks, "value.read", name=name or self.name, token=self.token)
+        return None if text is None else from_text(text)
+
+    async def _write(self, blocks: bool, value: Any, name: str | None, key: str | None) -> int:
+        fields = {"name": name or self.name, "value": to_text(value, "the value"), "token": self.token, "key": key}
+        return int(await self._request.connection.call(blocks, "value.write", **fields))
+
+
+class lock:
+    """Holds one or several locks in a `with` or `async with` block. They are not reentrant.
+
+    The lease lasts `ttl` seconds and is renewed while this process runs. If it is lost, an `async with` block is
+    cancelled, and both kinds raise `LeaseLost` at their end. `LockBusy` is raised after `wait` seconds; None waits
+    without a limit.
+    """
+
+    def __init__(self, *names: str, ttl: float = 10.0, wait: float | None = 60.0, client: Client | None = None) -> None:
+        if not names:
+            raise Invalid("a lock needs a name")
+        self._names, self._ttl, self._wait, self._client = names, ttl, wait, client
+        # Threads and tasks may share this object, as they would share a threading.Lock.
+        self._held: dict[Lease, tuple[Lease | None, CancelScope | None]] = {}
+
+    def __enter__(self) -> Lease:
+        return finish(self._acquire(True))
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: TracebackType | None) -> None:
+        finish(self._release(True, error))
+
+    async def __aenter__(self) -> Lease:
+        return await self._acquire(False)
+
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: TracebackType | None) -> None:
+        await self._release(False, error)
+
+    async def _acquire(self, blocks: bool) -> Lease:
+        connection = (self._client or default_client())._child.connection()
+        request = connection.request("lock", names=self._names, ttl=self._ttl, wait=self._wait)
+        try:
+            message = await request.receive(blocks)
+        except BaseException:
+            request.cancel()
+            raise
+        result(message)
+        lease = Lease(request, self._names, message["token"], self._ttl)
+        scope = None if blocks else CancelScope()
+        if scope is not None:
+            request.watch(0, scope.cancel)
+        self._held[lease] = (_current.get(), scope)
+        _current.set(lease)
+        return lease
+
+    async def _release(self, blocks: bool, error: BaseException | None) -> None:
+        current = _current.get()
+        # A fixture or a generator may end the block in another context than it began in.
+        lease = current if current is not None and current in self._held else next(iter(self._held))
+        outer, scope = self._held.pop(lease)
+        _current.set(outer)
+        request = lease._request
+        request.unwatch(0)
+        is_interrupted = scope is not None and scope.close(error)
+        request.stop()
+        reply = await request.reply(blocks)
+        if is_interrupted or error is None or isinstance(error, Exception) and not isinstance(error, LeaseLost):
+            result(reply)

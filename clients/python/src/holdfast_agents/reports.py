@@ -1,0 +1,75 @@
+"""What the store says about runs."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, Literal
+
+from ._values import from_text
+
+
+@dataclass(frozen=True)
+class Question:
+    """A question that waits for a person."""
+
+    id: str
+    run: str
+    tool: str
+    arguments: Any
+    reason: Literal["permission", "unknown"]
+    """Whether the call needs permission, or has begun and may have taken effect."""
+    message: str
+    asked: int
+    """Microseconds since 1970. An answer counts for this question only, and for no later one about the same call."""
+
+    @classmethod
+    def _read(cls, fields: dict[str, Any]) -> Question:
+        return cls(**{name: fields[name] for name in cls.__dataclass_fields__})
+
+
+@dataclass(frozen=True)
+class RunInfo:
+    """The state of a run."""
+
+    id: str
+    name: str
+    status: Literal["pending", "queued", "running", "waiting", "completed", "stopped", "failed", "cancelled"]
+    thread: str | None
+    reason: str | None
+    """Why the run has ended; None before its end."""
+    text: str | None
+    """The result as it is stored."""
+    questions: list[Question]
+
+    @property
+    def result(self) -> Any:
+        """The result, read as JSON if it is JSON."""
+        return None if self.text is None else from_text(self.text)
+
+    @classmethod
+    def _read(cls, fields: dict[str, Any]) -> RunInfo:
+        questions = [Question._read(question) for question in fields["questions"]]
+        return cls(
+            fields["id"],
+            fields["name"],
+            fields["status"],
+            fields["thread"],
+            fields["reason"],
+            fields["result"],
+            questions,
+        )
+
+
+@dataclass(frozen=True)
+class Answer:
+    """A person's answer to `run.ask`. It is true if the person has approved."""
+
+    approved: bool
+    details: Any = None
+    """What the question was about, as the person may have changed it."""
+    reason: str = ""
+    by: str = ""
+    expired: bool = False
+
+    def __bool__(self) -> bool:
+        return self.approved

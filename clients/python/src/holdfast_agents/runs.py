@@ -1,0 +1,128 @@
+"""A run, as its own code sees it."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable
+from contextvars import ContextVar
+from typing import Any
+
+from ._blocking import blocking
+from ._execution import Execution
+from ._values import from_text, to_json, to_text
+from .client import Client
+from .reports import Answer
+from .steps import OPTIONS, Step
+from .tools import Effect
+
+current: ContextVar[Run | None] = ContextVar("holdfast_run", default=None)
+
+
+def current_run() -> Run | None:
+    """Return the run whose code this is, or None. Blocking code uses its attribute `sync`."""
+    return current.get()
+
+
+class _View:
+    def __init__(self, execution: Execution, client: Client, checkpoints: bool) -> None:
+        self._execution, self.client, self.checkpoints = execution, client, checkpoints
+        self.id: str = execution.event["run"]
+        self.thread: str | None = execution.event["thread"]
+        self.token: int = execution.event["token"]
+        """A fencing token. Each later owner of this run, and of its thread, has a larger one."""
+
+    @property
+    def input(self) -> Any:
+        return from_text(self._execution.event["input"])
+
+    @property
+    def suspended(self) -> bool:
+        """Whether this process has left the run. All steps raise `Suspended` then."""
+        return self._execution.is_suspended
+
+
+class Run(_View):
+    """Records steps, so that each has its effect once although the code is executed again after a crash or a wait."""
+
+    def __init__(self, execution: Execution, client: Client, checkpoints: bool, blocks: bool = False) -> None:
+        super().__init__(execution, client, checkpoints)
+        self._blocks, self.aio = blocks, self
+
+    @functools.cached_property
+    def sync(self) -> SyncRun:
+        """The same run, for blocking code."""
+        return SyncRun(self)
+
+    async def step(self, function: Callable[..., Any], /, *args: Any, **keywords: Any) -> Any:
+        """Call a function once, and return its recorded result from then on. Raises `StepFailed`.
+
+        The keywords of `Step.options` are options of the step. All others go to the function.
+        """
+        options = {name: keywords.pop(name) for name in OPTIONS if name in keywords}
+        return await self.perform(Step(function, *args, **keywords).options(**options))
+
+    async def perform(self, step: Step) -> Any:
+        """Like `step`."""
+        return (await self._execution.perform([step], self._blocks))[0]
+
+    async def all(self, *steps: Step) -> list[Any]:
+        """Execute steps at the same time, eight at most. Raises the first failure when all have ended."""
+        return await self._execution.perform(list(steps), self._blocks)
+
+    async def ask(
+        self, name: str, details: Any = None, *, expires: float | None = None, key: str | None = None
+    ) -> Answer:
+        """Ask a person, and wait for the answer without a process. After `expires` seconds it is no."""
+        fields = await self._wait("question", name, key, arguments=to_json(details, "the details"), expires=expires)
+        return Answer(**{name: fields[name] for name in Answer.__dataclass_fields__ if name in fields})
+
+    async def sleep(self, seconds: float, *, name: str = "sleep", key: str | None = None) -> None:
+        """Wait without a worker. The first execution decides when the wait ends."""
+        await self._wait("sleep", name, key, seconds=max(0.0, seconds))
+
+    async def job(
+        self,
+        function: str | Callable[..., Any],
+        arguments: dict[str, Any] | None = None,
+        *,
+        queue: str = "default",
+        effect: Effect = "unprotected",
+        timeout: float | None = None,
+        key: str | None = None,
+    ) -> Any:
+        """Enqueue a job with these keyword arguments, and wait for its result without a worker."""
+        name = function if isinstance(function, str) else f"{function.__module__}.{function.__qualname__}"
+        keywords = to_json(arguments or {}, f"the arguments of {name}")
+        return await self._wait(
+            "job", name[-200:], key, function=name, arguments=keywords, queue=queue, effect=effect, timeout=timeout
+        )
+
+    async def child(self, name: str, input: Any = None, *, key: str | None = None) -> Any:
+        """Start a run of an agent or a workflow for the workers, and wait for its result without a worker."""
+        arguments = {"input": to_text(input, "the input")}
+        return from_text(await self._wait("run", name, key, agent=name, arguments=arguments))
+
+    async def check(self) -> None:
+        """Raise `Suspended` unless this process still owns the run."""
+        await self._execution.check(self._blocks)
+
+    async def _wait(self, kind: str, name: str, key: str | None, **fields: Any) -> Any:
+        return await self._execution.wait({"kind": kind, "name": name, "key": key, **fields}, self._blocks)
+
+
+class SyncRun(_View):
+    """The blocking form of `Run`, which is its attribute `aio`."""
+
+    def __init__(self, run: Run) -> None:
+        super().__init__(run._execution, run.client, run.checkpoints)
+        self.aio, self.sync = run, self
+        self._twin = Run(run._execution, run.client, run.checkpoints, blocks=True)
+
+    step = blocking(Run.step)
+    perform = blocking(Run.perform)
+    all = blocking(Run.all)
+    ask = blocking(Run.ask)
+    sleep = blocking(Run.sleep)
+    job = blocking(Run.job)
+    child = blocking(Run.child)
+    check = blocking(Run.check)

@@ -1,0 +1,63 @@
+import os
+import signal
+import subprocess
+import sys
+import uuid
+from pathlib import Path
+
+import pytest
+from support import Ledger
+
+import holdfast_agents as hf
+
+HERE = Path(__file__).parent
+
+
+@pytest.fixture(scope="session")
+def cluster():
+    # The servers would outlive a test run that is ended from outside.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    with pytest.MonkeyPatch.context() as patch, hf.LocalCluster(nodes=3) as local:
+        for name in ("HOLDFAST_NODES", "HOLDFAST_STORE"):
+            patch.delenv(name, raising=False)
+        patch.setenv("HOLDFAST_DIR", local.directory)
+        patch.setenv("HOLDFAST_PYTHON", sys.executable)
+        yield local
+
+
+@pytest.fixture
+def client(cluster):
+    return hf.default_client()
+
+
+@pytest.fixture
+def name():
+    return f"test-{uuid.uuid4().hex[:12]}"
+
+
+@pytest.fixture
+def effects(tmp_path, monkeypatch):
+    """The ledger outside of Holdfast, which the applications in `apps` write to."""
+    monkeypatch.setenv("LEDGER", str(tmp_path / "ledger"))
+    return Ledger()
+
+
+@pytest.fixture
+def launch(cluster, effects):
+    """Starts programs in the folder `apps`, and kills those that are left at the end of the test."""
+    processes = []
+
+    def start(*command, **variables):
+        paths = [str(HERE), str(HERE.parent / "src")]
+        environment = os.environ | variables | {"PYTHONPATH": os.pathsep.join(paths)}
+        process = subprocess.Popen(
+            command, cwd=HERE / "apps", env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        )
+        processes.append(process)
+        return process
+
+    yield start
+    for process in processes:
+        process.send_signal(signal.SIGKILL)
+        process.wait()
+        process.stdout.close()

@@ -1,0 +1,20 @@
+"""The code of docs/python.md."""
+
+import re
+from pathlib import Path
+
+GUIDE = (Path(__file__).parents[3] / "docs/python.md").read_text()
+
+
+def code(heading):
+    return re.search(rf"^## {heading}\n.*?```python\n(.*?)```", GUIDE, re.DOTALL | re.MULTILINE)[1]
+
+
+def test_the_lock(client):
+    exec(code("Locks"), {})
+    assert client.read("stock/chairs") == 9
+
+
+def test_the_workflow(client, capsys):
+    exec(code("Workflows"), {})
+    assert capsys.readouterr().out == "reserved\ncharged with the key order-7:3:0\nreceipt\n"

@@ -1,0 +1,147 @@
+"""RQ's own producer, and `holdfast worker --python`."""
+
+import json
+import signal
+import subprocess
+from pathlib import Path
+
+import pytest
+from redis import Redis
+from rq import Callback, Queue, Retry
+from support import PATIENCE, eventually, state
+
+import holdfast_agents as hf
+from holdfast_agents._program import find_program
+
+
+@pytest.fixture(scope="module")
+def redis(cluster):
+    status = json.loads(subprocess.check_output([find_program(), "cluster", "status", "--json"]))
+    with Redis.from_url(status["stores"][0]) as connection:
+        yield connection
+
+
+@pytest.fixture
+def queue(redis, name):
+    return Queue(name, connection=redis, serializer="json")
+
+
+@pytest.fixture
+def worker(launch, name):
+    def start(*options, module="shop", **variables):
+        return launch(find_program(), "worker", name, "--python", module, "--concurrency", "1", *options, **variables)
+
+    return start
+
+
+def ended(job):
+    eventually(lambda: job.get_status() in ("finished", "failed"))
+    result = job.latest_result()
+    return result.return_value if job.get_status() == "finished" else result.exc_string
+
+
+def test_jobs_run_unchanged_in_one_warm_process(queue, worker, effects):
+    worker(DJANGO_SETTINGS_MODULE="shop.settings")
+    first = ended(queue.enqueue("shop.tasks.pid"))
+    assert ended(queue.enqueue("shop.tasks.add", 2**70, b=1)) == 2**70 + 1
+    assert ended(queue.enqueue("shop.tasks.model_name")) == "ContentType"
+    assert ended(queue.enqueue("shop.tasks.later")) == "now"
+
+    job = queue.enqueue("shop.tasks.look_at_itself", meta={"given": 1})
+    assert ended(job) == [job.id, queue.name, "shop.tasks.look_at_itself", True]
+    assert job.get_meta() == {"given": 1, "seen": 2}
+
+    failure = ended(queue.enqueue("shop.tasks.fail"))
+    assert failure.startswith("Traceback")
+    assert 'raise KeyError("customer 7")' in failure
+
+    assert "its result cannot be stored" in ended(queue.enqueue("shop.tasks.unstorable", retry=Retry(2)))
+    assert effects.lines("unstorable") == ["unstorable"]
+    assert ended(queue.enqueue("shop.tasks.pid")) == first
+
+
+def test_callbacks_get_rqs_arguments(queue, worker, effects):
+    worker()
+    good = queue.enqueue("shop.tasks.add", 1, 2, on_success=Callback("shop.tasks.succeeded"))
+    bad = queue.enqueue("shop.tasks.fail", on_failure=Callback("shop.tasks.failed"))
+    eventually(lambda: len(effects.lines()) == 2)
+    assert sorted(effects.lines()) == [f"failed {bad.id} KeyError 'customer 7'", f"succeeded {good.id} 1 3"]
+
+
+def test_a_process_that_dies_or_hangs_is_replaced(queue, worker, effects):
+    worker("--kill-after", "1s")
+    assert "ended during the call" in ended(queue.enqueue("shop.tasks.crash"))
+    for ignores in (False, True):
+        ended(queue.enqueue("shop.tasks.pid"))
+        assert "took longer" in ended(queue.enqueue("shop.tasks.hang", ignores, job_timeout=2))
+        eventually(lambda: state(effects.lines("hangs")[-1].split()[1]) in "XZ")
+    assert ended(queue.enqueue("shop.tasks.add", 1)) == 1
+    assert effects.lines("Job") == ["JobTimeoutException"]
+
+
+def test_only_the_named_modules_are_run(queue, worker, tmp_path):
+    worker(module="shop.tasks")
+    for function in ("os.mkdir", "shop.tasks.os.mkdir", "shop.tasks.add.__globals__.get"):
+        assert "has no handler" in ended(queue.enqueue(function, str(tmp_path / "made")))
+    assert not (tmp_path / "made").exists()
+
+
+def test_pickles_run_only_if_the_operator_allows_them(redis, name, worker, effects, monkeypatch):
+    monkeypatch.syspath_prepend(Path(__file__).parent / "apps")
+    from shop.tasks import Basket
+
+    queue, careful = Queue(name, connection=redis), worker()
+    assert "--allow-pickle" in ended(queue.enqueue(Basket([1]).distinct))
+    careful.terminate()
+    assert careful.wait(PATIENCE) == 0
+
+    worker("--allow-pickle")
+    assert ended(queue.enqueue(Basket([1, 1, 2]).distinct)) == {1, 2}
+    job = queue.enqueue("shop.tasks.look_at_itself", meta={"given": 1})
+    assert ended(job)[0] == job.id
+    assert job.get_meta() == {"given": 1, "seen": 2}
+    job = queue.enqueue("shop.tasks.add", (1,), (2,), on_success=Callback("shop.tasks.succeeded"))
+    assert eventually(effects.lines) == [f"succeeded {job.id} (1,) (1, 2)"]
+
+
+def test_the_job_of_a_killed_worker_runs_again_and_its_process_dies(queue, worker, effects):
+    first = worker("--lease", "3s")
+    job = queue.enqueue("shop.tasks.outlive_lease")
+    pid = eventually(lambda: effects.lines("waits"))[0].split()[1]
+    first.kill()
+    eventually(lambda: state(pid) in "XZ")
+    worker()
+    assert ended(job) == "second"
+
+
+def test_a_frozen_worker_overwrites_neither_result_nor_meta(queue, worker, effects):
+    first = worker("--lease", "3s", "--kill-after", "1m")
+    job = queue.enqueue("shop.tasks.outlive_lease")
+    pid = eventually(lambda: effects.lines("waits"))[0].split()[1]
+    first.send_signal(signal.SIGSTOP)
+    worker()
+    assert ended(job) == "second"
+    effects.add("go on")
+    first.send_signal(signal.SIGCONT)
+    eventually(lambda: effects.lines("saved first") or state(pid) in "XZ")
+    first.terminate()
+    first.wait(PATIENCE)
+    assert (ended(job), job.get_meta()) == ("second", {"by": "second"})
+
+
+def test_an_application_that_cannot_be_imported_fails_no_job(queue, worker):
+    job = queue.enqueue("missing.add")
+    process = worker(module="missing")
+    assert "No module named 'missing'" in process.communicate(timeout=PATIENCE)[0]
+    assert (process.returncode, job.get_status()) == (69, "queued")
+
+
+def test_a_workflow_waits_for_jobs(worker, name):
+    worker()
+
+    def code(run):
+        with pytest.raises(hf.StepFailed, match="no funds") as failed:
+            run.job("shop.tasks.refuse", queue=name)
+        return [failed.value.may_have_taken_effect, run.job("shop.tasks.add", {"a": 1, "b": 2}, queue=name)]
+
+    assert hf.run_sync("jobs", code) == [False, 3]

@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# Checks the types of the Python package, and runs its tests with the debug build or with HOLDFAST_PROGRAM.
+# Arguments go to pytest, and leave out the types: scripts/python-tests.sh -k lock
+set -euo pipefail
+cd "$(dirname "$0")/.."
+scripts/python-venv.sh
+python="$PWD/.build/python-venv/bin/python"
+HOLDFAST_PROGRAM="${HOLDFAST_PROGRAM:-$("${SWIFT:-swift}" build --show-bin-path)/holdfast}"
+export HOLDFAST_PROGRAM PYTHONPATH="$PWD/clients/python/src"
+export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=
+cd clients/python
+# Here, and not in lint.sh, because only this environment has the frameworks and their types.
+(($# > 0)) || "$python" -m mypy --no-error-summary
+exec "$python" -m pytest --quiet "$@"
