@@ -76,7 +76,7 @@ extension AgentRuns {
             isOwn = false
             switch attachment {
             case .attached:
-                try await work(on: own, service)
+                try await work(for: run, on: own, service)
                 guard try await standing(run).status == .waiting else { continue }
                 if try await waitsForPerson(run) { return try await standing(run) }
                 try await serveAlarms(until: run)
@@ -117,9 +117,15 @@ extension AgentRuns {
         return try await !approvals(of: run, limit: 1).isEmpty
     }
 
-    /// Serves the private queue of a run until the run is over or waits.
-    private func work(on own: QueueName, _ service: Service) async throws {
-        try await serve(own, service) { _ in }
+    /// Serves the private queue of a run until the run is over or waits, or another process has taken it.
+    private func work(for run: String, on own: QueueName, _ service: Service) async throws {
+        let question: RedisCommand = RedisCommand("HGET", RedisArgument(store.key("run", run)), "queue")
+        try await serve(own, service) { [self] stop in
+            // While this process is paused, another may move the run. Its job then never ends here.
+            while (try? await client.runtime.sleep(for: .seconds(1))) != nil {
+                if let queue = try? await store.send(question), queue.text != own.text { return stop() }
+            }
+        }
         _ = try await store.send(
             RedisCommand("SREM", RedisArgument(store.keys.queues), RedisArgument(store.keys.queue(own))))
     }
