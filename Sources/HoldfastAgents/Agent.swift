@@ -20,6 +20,12 @@ public struct Agent: Sendable {
     public var memory = AgentMemory()
     /// The price of the model, for ``AgentLimits/cost``.
     public var price: ModelPrice?
+    /// How many durable runs of this agent all workers together execute at once.
+    public var concurrency: RunConcurrency = RunConcurrency()
+    /// How often the durable runs of all workers together may ask the model.
+    public var modelRate: ModelRate?
+    /// Frees what the tools hold for a durable run that has ended.
+    package var release: (@Sendable (_ run: String) async -> Void)?
     let runtime: any Runtime
     private let logger: Logger
 
@@ -82,12 +88,11 @@ public struct Agent: Sendable {
     /// - Returns: nil when the time limit of the run passes first.
     private func ask(_ loop: inout AgentLoop, _ deadline: Instant) async throws(AgentError) -> ModelResponse? {
         while true {
-            let request = request(loop.messages)
+            let request = request(loop.messages, loop, attachments: loop.attachments)
             let model = model
             let raced = await runtime.race(until: deadline) { () async -> Result<ModelResponse, ModelError> in
                 do throws(ModelError) {
-                    return .success(
-                        try await AgentSpans.system.chat { () throws(ModelError) in try await model.complete(request) })
+                    return .success(try await AgentSpans.system.complete(request, by: model, onText: nil))
                 } catch {
                     return .failure(error)
                 }
@@ -106,8 +111,9 @@ public struct Agent: Sendable {
     }
 
     /// The next request to the model after these messages.
-    func request(_ messages: [Message]) -> ModelRequest {
-        var request = ModelRequest(messages: messages, tools: tools.tools)
+    func request(_ messages: [Message], _ loop: AgentLoop, attachments: [ModelAttachment]) -> ModelRequest {
+        var request = ModelRequest(messages: messages, tools: loop.offered(tools).tools)
+        request.attachments = attachments.newest
         request.output = output
         return request
     }

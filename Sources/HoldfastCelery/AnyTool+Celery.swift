@@ -28,8 +28,7 @@ extension AnyTool {
         effect: ToolEffect, client: CeleryClient, options: CeleryOptions = CeleryOptions()
     ) -> AnyTool {
         .delegating(name: name, description: description, parameters: parameters, effect: effect) { call, context in
-            // Workers remember a revoked id, and the backend its result, so a repetition needs another id.
-            let id: String = context.workName + (context.generation == 0 ? "" : "-\(context.generation)")
+            let id: String = ToolContext.taskID(context.workName, context.generation)
             let task = CeleryTask(
                 id: id, name: task, queue: queue, keywords: call, options: options, root: context.workName)
             let runtime = client.runtime

@@ -62,7 +62,7 @@ public final class CeleryClient: Sendable {
             await runtime.reach(CeleryPoint.sent)
         case .rabbit(let broker): progress = try await broker.send(task, now: runtime.wallTime)
         }
-        if let results { progress.state = try await results.state(of: task.id) }
+        if let results { progress.state = try await results.state(of: task) }
         return progress
     }
 }

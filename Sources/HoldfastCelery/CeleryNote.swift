@@ -13,7 +13,7 @@ struct CeleryNote: Sendable, Hashable {
     /// Since the last call that asked for the task.
     static let retention = Duration.seconds(30 * 86_400)
 
-    static func key(_ id: String) -> RedisArgument { RedisArgument("holdfast:celery:\(id)") }
+    static func key(_ id: String) -> RedisArgument { RedisArgument(ToolContext.taskNote(id)) }
 
     init(sent: WallTime, digest: String, state: String? = nil) {
         (self.sent, self.digest, self.state) = (sent, digest, state)

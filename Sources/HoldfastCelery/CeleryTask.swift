@@ -16,9 +16,18 @@ struct CeleryTask: Sendable {
 
     /// The positional arguments, the keyword arguments, and what follows the task. Equal calls have equal bodies.
     var body: [UInt8] {
-        let next: JSONValue = ["callbacks": nil, "errbacks": nil, "chain": nil, "chord": nil]
+        let link: JSONValue = [
+            "task": "celery.accumulate", "args": [], "kwargs": ["index": 0], "subtask_type": nil, "immutable": false,
+            "options": ["task_id": .string(linkID), "queue": .string(queue)],
+        ]
+        let next: JSONValue = [
+            "callbacks": options.linksResult ? [link] : nil, "errbacks": nil, "chain": nil, "chord": nil,
+        ]
         return JSONValue.array([[], keywords, next]).bytes
     }
+
+    /// The id of the task that stores the result, see ``CeleryOptions/linksResult``.
+    var linkID: String { id + "-result" }
 
     /// Tells whether a repeated call has the same arguments.
     static func digest(_ body: [UInt8]) -> String {
@@ -52,6 +61,13 @@ public struct CeleryOptions: Sendable, Hashable {
     public var expires: Duration
     /// After this time the worker ends the task. Nil leaves that to the task's own limit.
     public var timeLimit: Duration?
+    /// The `global_keyprefix` of the workers' `broker_transport_options`.
+    public var brokerKeyPrefix: String = ""
+    /// The `global_keyprefix` of the workers' `result_backend_transport_options`.
+    public var resultKeyPrefix: String = ""
+    /// Whether Celery's built-in task `accumulate` follows the task and stores its result. Workers before Celery 5.6
+    /// store none for a task that is declared with `ignore_result`. It needs results in Redis.
+    public var linksResult: Bool = false
 
     public init(expires: Duration = .seconds(86_400), timeLimit: Duration? = nil) {
         self.expires = expires

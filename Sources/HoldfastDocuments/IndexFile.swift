@@ -131,6 +131,16 @@ final class IndexFile: Sendable {
         do { return try result.get() } catch { throw Self.failure(error, path) }
     }
 
+    /// Rewrites the file and empties its log, so that neither keeps deleted data.
+    func compact() async throws(DocumentError) {
+        do {
+            try await pool.writeWithoutTransaction { db in
+                try db.execute(sql: "VACUUM")
+                try db.checkpoint(.truncate)
+            }
+        } catch { throw Self.failure(error, path) }
+    }
+
     private func commitWaiting(_ db: Database) {
         let writes = waiting.withLock { waiting in
             defer { waiting = [] }

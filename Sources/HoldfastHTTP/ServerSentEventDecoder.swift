@@ -8,6 +8,10 @@ public struct ServerSentEventDecoder: Sendable {
 
     /// Whether `error: TEXT` is read as an event named `error`. Older versions of llama.cpp send that field.
     package var readsErrorField: Bool = false
+    /// How long the server wants a client to wait before it reconnects.
+    package private(set) var retry: Duration?
+    /// The id after which a new connection continues.
+    package private(set) var lastID: String?
     private let limit: Int
     private var line: [UInt8] = []
     private var endedWithCarriageReturn = false
@@ -57,7 +61,10 @@ public struct ServerSentEventDecoder: Sendable {
         case "data": data.append(String(Substring(value)))
         case "error" where readsErrorField: (event, data) = ("error", [String(Substring(value))])
         case "id" where !value.contains(0): id = String(Substring(value))
-        default: size -= text.utf8.count  // comments, `retry` and unknown fields are not kept
+        case "retry":
+            retry = UInt32(Substring(value)).map { .milliseconds($0) } ?? retry
+            size -= text.utf8.count
+        default: size -= text.utf8.count  // comments and unknown fields are not kept
         }
         return nil
     }
@@ -68,6 +75,7 @@ public struct ServerSentEventDecoder: Sendable {
             data = []
             size = 0
         }
+        lastID = id
         if data.isEmpty { return nil }
         return ServerSentEvent(event: event.isEmpty ? "message" : event, data: data.joined(separator: "\n"), id: id)
     }

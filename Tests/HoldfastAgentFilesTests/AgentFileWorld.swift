@@ -91,11 +91,14 @@ struct AgentFileWorld: Sendable {
     }
 
     /// Runs an agent until it is over or waits for a person, and returns its journal.
-    func journal(_ file: AgentFile, id: String = "r1") async throws -> (RunInfo, [RunEvent]) {
-        let request = RunRequest(agent: file.description.name, input: "go", settings: try file.description.settings())
+    func journal(
+        _ file: AgentFile, id: String = "r1", thread: String? = nil, context: RunContext = RunContext()
+    ) async throws -> (RunInfo, [RunEvent]) {
+        var request = RunRequest(agent: file.description.name, input: "go", settings: try file.description.settings())
+        (request.thread, request.context) = (thread, context)
         let info = try await runs.run(request, id: id) { request in
             guard let description = try AgentDescription(settings: request.settings) else { return nil }
-            return try await workshop.agent(description)
+            return try await workshop.agent(description, context: request.context)
         }
         return (info, try await runs.entries(of: id).map(\.event))
     }

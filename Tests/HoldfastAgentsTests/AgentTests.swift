@@ -247,7 +247,7 @@ import Testing
         limits.resultBytes = 10
         let tool = TransferTool(log: CallLog()) { _, _ in .string(String(repeating: "x", count: 100)) }
         let result = try await agent(
-            [.init(calls: [transfer(1)]), .init(say: "end", expect: "xxxxxxxxxx\n[cut: 100 bytes in all]")], [tool],
+            [.init(calls: [transfer(1)]), .init(say: "end", expect: "xxxxxxxxxx\n[cut: 100 bytes in all;")], [tool],
             limits: limits
         ).run("go")
         #expect(result.isComplete)

@@ -26,7 +26,7 @@ import Testing
             "GET /locks", "GET /v1/failures", "GET /costs", "GET /threads/{thread}", "GET /approvals/{approval}",
             "GET /v1/collections", "GET /v1/collections/{collection}/documents",
             "GET /v1/collections/{collection}/documents/{document}", "GET /v1/collections/{collection}/search",
-            "GET /v1/memory/{namespace}", "GET /v1/memory/{namespace}/{fact}",
+            "GET /v1/memory/{namespace}", "GET /v1/memory/{namespace}/{fact}", "GET /v1/schedules",
         ],
         .run: [
             "POST /v1/runs", "POST /v1/runs/{run}/messages", "POST /v1/runs/{run}/cancel", "POST /v1/runs/{run}/fork",
@@ -42,7 +42,8 @@ import Testing
             "POST /v1/jobs/{job}/cancel", "POST /v1/jobs/{job}/stop", "POST /v1/jobs/{job}/requeue",
             "POST /jobs/{job}/cancel", "POST /jobs/{job}/stop", "POST /jobs/{job}/requeue",
             "POST /queues/{queue}/pause", "POST /queues/{queue}/resume", "POST /queues/{queue}/requeue",
-            "DELETE /v1/runs/{run}", "POST /v1/run-batches", "POST /run-batches",
+            "DELETE /v1/runs/{run}", "POST /v1/run-batches", "POST /run-batches", "POST /v1/erasures",
+            "PUT /v1/schedules/{schedule}", "DELETE /v1/schedules/{schedule}",
         ],
     ]
 

@@ -20,7 +20,7 @@ struct PythonPeerTests {
         #expect(add.effect == .pure && fail.effect == .unprotected(onUnknown: .askHuman))
         #expect(try await add.call(["a": 2], context: context)["result"] == 7)
         let error = await #expect(throws: ToolError.self) { try await fail.call(["reason": "no"], context: context) }
-        #expect(error?.outcome == .notApplied && error?.message.contains("fail") == true)
+        #expect(error?.outcome == .unknown && error?.message.contains("fail") == true)
         await #expect(throws: ToolError.self) { try await add.call(["a": "x"], context: context) }
     }
 

@@ -39,6 +39,8 @@ public final class AgentCatalogue: Sendable {
     /// The functions of jobs that these agents start only after an approval.
     public var guardedFunctions: Set<String> { known.withLock { Set($0.agents.values.flatMap(\.guardedFunctions)) } }
 
+    var agents: [AgentDescription] { known.withLock { Array($0.agents.values) } }
+
     /// A run that asks for more than the files here do.
     public struct Refusal: Error, Sendable, Hashable, CustomStringConvertible {
         public let description: String

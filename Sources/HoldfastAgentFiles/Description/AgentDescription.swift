@@ -7,7 +7,12 @@ public struct AgentDescription: Codable, Sendable, Hashable {
     public var name: String
     public var description: String?
     var model: ModelDescription
+    var fallback: [ModelDescription]?
     var instructions: String?
+    var context: [String]?
+    var secrets: [String]?
+    var concurrency: ConcurrencyDescription?
+    var schedule: ScheduleDescription?
     var tools: [ToolDescription]?
     var limits: LimitsDescription?
     var price: PriceDescription?
@@ -41,8 +46,14 @@ public struct AgentDescription: Codable, Sendable, Hashable {
     /// Whether it has tools that start runs of other agents, which workers execute.
     public var asksOthers: Bool { (tools ?? []).contains { $0.agent != nil } }
 
-    /// Replaces the model by a scripted one.
-    public mutating func useScript(_ json: String) { model = ModelDescription(script: json) }
+    /// The names that its runs must have in their context.
+    public var contextNames: RunContext.Names { RunContext.Names(values: context ?? [], secrets: secrets ?? []) }
+
+    /// The model, and those to fall back on.
+    var models: [ModelDescription] { [model] + (fallback ?? []) }
+
+    /// Replaces the model, and those to fall back on, by a scripted one.
+    public mutating func useScript(_ json: String) { (model, fallback) = (ModelDescription(script: json), nil) }
 
     /// Replaces the model.
     package mutating func useModel(_ address: ModelAddress) { model = ModelDescription(address) }
@@ -69,11 +80,13 @@ struct ModelDescription: Codable, Sendable, Hashable {
     var options: [String: JSONValue]?
     /// A scripted model: the script itself, since other processes may not see its file.
     var script: String?
+    var requestsPerMinute: Int?
 
     enum CodingKeys: String, CodingKey {
         case name, api, stream, timeout, options, script
         case baseURL = "base_url"
         case keyVariable = "api_key_env"
+        case requestsPerMinute = "requests_per_minute"
     }
 }
 
@@ -129,6 +142,19 @@ struct LimitsDescription: Codable, Sendable, Hashable {
 struct PriceDescription: Codable, Sendable, Hashable {
     var input: Double
     var output: Double
+    var cacheRead: Double?
+    var cacheWrite: Double?
+
+    enum CodingKeys: String, CodingKey {
+        case input, output
+        case cacheRead = "cache_read"
+        case cacheWrite = "cache_write"
+    }
+}
+
+struct ConcurrencyDescription: Codable, Sendable, Hashable {
+    var runs: Int?
+    var per: [String: Int]?
 }
 
 struct ConversationDescription: Codable, Sendable, Hashable {

@@ -31,7 +31,7 @@ enum AgentNeed: Sendable, Hashable {
 extension AgentDescription {
     var needs: Set<AgentNeed> {
         var needs: Set<AgentNeed> = []
-        if model.script == nil {
+        for model in models where model.script == nil {
             needs.insert(
                 .server(
                     model.baseURL ?? model.address.api.defaultBaseURL, variables: model.keyVariable.map { [$0] } ?? []))
@@ -67,7 +67,7 @@ extension AgentDescription {
 
     /// The variables that must be set where the agent is executed.
     public var variables: [String] {
-        Set((model.keyVariable.map { [$0] } ?? []) + (tools ?? []).flatMap(\.variableNames)).sorted()
+        Set(models.compactMap(\.keyVariable) + (tools ?? []).flatMap(\.variableNames)).sorted()
     }
 
     /// This agent and those whose files it names, in any depth.
@@ -96,6 +96,7 @@ extension Template.Part {
         case .text(let text): text
         case .argument(let name): "{\(name)}"
         case .variable(let name): "${\(name)}"
+        case .context(let name): "{context.\(name)}"
         }
     }
 }

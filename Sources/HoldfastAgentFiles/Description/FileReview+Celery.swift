@@ -13,6 +13,9 @@ extension FileReview {
         }
         checkURL(tool.broker, "broker", ["redis", "rediss", "amqp", "amqps", "pyamqp"], node, place)
         checkURL(tool.results, "results", ["redis", "rediss", "rpc"], node, place)
+        if tool.linksResult == true, tool.results?.hasPrefix("rpc:") == true {
+            note(node, place, ["link_result"], "this needs the results in Redis")
+        }
         if tool.broker?.hasPrefix("redis") == true, tool.results?.hasPrefix("rpc:") == true {
             note(node, place, ["results"], "rpc:// needs RabbitMQ; name the Redis server that has the results")
         }

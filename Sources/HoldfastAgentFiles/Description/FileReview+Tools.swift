@@ -20,8 +20,12 @@ extension FileReview {
         for (name, value) in headers.sorted(by: { $0.key < $1.key }) { checkHeader(name, value, node, place) }
         let operations: [OpenAPIDocument.Operation]
         do {
-            operations = try OpenAPIDocument(path: Self.resolve(document, in: directory))
-                .operations(server: json["server"]?.string, only: json["only"]?.array?.compactMap(\.string))
+            var reader: OpenAPIDocument = try OpenAPIDocument(path: Self.resolve(document, in: directory))
+            reader.givenHeaders = Set(headers.keys.map { $0.lowercased() })
+            reader.offeredHeaders = Set((json["header_arguments"]?.array ?? []).compactMap { $0.string?.lowercased() })
+            reader.givenKey = try? json["idempotency_key"]?.decoded()
+            operations = try reader.operations(
+                server: json["server"]?.string, only: json["only"]?.array?.compactMap(\.string))
         } catch {
             note(node, place, ["openapi"], (error as? OpenAPIDocument.Mistake)?.message ?? "\(error)")
             return []
@@ -39,13 +43,22 @@ extension FileReview {
         let set: ToolDescription =
             (try? JSONValue.object((json.object ?? [:]).filter { ToolFormat.ruleNames.contains($0.key) }).decoded())
             ?? ToolDescription()
+        let fixed: [String: String] = (json["fixed"]?.object ?? [:]).compactMapValues(\.string)
+        for name in fixed.keys.sorted() where !operations.contains(where: { $0.tool.arguments?[name] != nil }) {
+            note(node, place, ["fixed", name], "none of the operations has this argument")
+        }
         return operations.map { operation in
             var tool = operation.tool
+            let own: [String: String] = fixed.filter { tool.arguments?[$0.key] != nil }
+            tool.fixed = own.isEmpty ? nil : own
             tool.effect = (effects[operation.id] ?? effects[operation.method])?.string ?? set.effect
             (tool.onUnknown, tool.timeLimit, tool.keyLifetime) = (set.onUnknown, set.timeLimit, set.keyLifetime)
             if tool.effect != "pure" { (tool.lock, tool.onRepeat) = (set.lock, set.onRepeat) }
             for name in tool.lock ?? [] { checkLock(name, tool, node, place) }
             tool.headers = headers.isEmpty ? nil : headers
+            if tool.effect == "idempotent", let reason = operation.keyProblem {
+                note(node, place, ["effects"], "\(operation.id) cannot be idempotent: \(reason)")
+            }
             tool.approve = asked.contains(operation.id) ? "always" : nil
             if tool.approve != nil {
                 tool.approvers = json["approvers"]?.integer.map { Int($0) }
@@ -213,11 +226,23 @@ extension FileReview {
     }
 
     private mutating func checkRequest(_ request: String, _ tool: ToolDescription, _ node: FileNode, _ place: String) {
+        if let key = tool.idempotencyKey { checkKey(key, tool, node, place) }
         do {
             checkArguments(of: try RequestLine(request).target, tool, node, place, "http")
         } catch {
             note(node, place, ["http"], error.message)
         }
+    }
+
+    private mutating func checkKey(_ key: KeyPlacement, _ tool: ToolDescription, _ node: FileNode, _ place: String) {
+        let headers: [String] = (tool.headers ?? [:]).keys.map { $0.lowercased() }
+        var reason: String? = key.header.flatMap { HTTPHeaders.Field(name: $0, value: "key").refusal }
+        if key.header != nil, key.field != nil { reason = "give either 'header' or 'field'" }
+        if let header = key.header, headers.contains(header.lowercased()) { reason = "'headers' sets \(header) too" }
+        if let field = key.field, tool.arguments?[field] != nil || tool.fixed?[field] != nil {
+            reason = "'\(field)' is an argument too"
+        }
+        if let reason { note(node, place, ["idempotency_key"], "the key cannot be sent: \(reason)") }
     }
 
     /// Arguments that are filled into a text must be there, and be texts or numbers.
@@ -256,6 +281,10 @@ extension FileReview {
         if ["idempotency-key", "fencing-token", "content-length", "transfer-encoding", "host"].contains(lowered) {
             return note(node, place, ["headers", name], "Holdfast sets this header itself; leave it out")
         }
+        if lowered == "content-type", value.lowercased().contains(/multipart\/|[\/+]xml/) {
+            return note(
+                node, place, ["headers", name], "a body is sent as JSON or as application/x-www-form-urlencoded only")
+        }
         if let reason = HTTPHeaders.Field(name: name, value: value).refusal {
             return note(node, place, ["headers", name], reason)
         }
@@ -268,7 +297,7 @@ extension FileReview {
             }
             let isSecret = ["authorization", "cookie", "token", "secret", "key", "password"].contains(
                 where: lowered.contains)
-            if isSecret, template.variables.isEmpty {
+            if isSecret, template.variables.isEmpty, template.contextNames.isEmpty {
                 note(
                     node, place, ["headers", name],
                     "put the secret into a variable and write ${NAME}: each run stores what this file says")

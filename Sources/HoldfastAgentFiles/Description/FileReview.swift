@@ -9,6 +9,8 @@ struct FileReview {
     /// The full paths of this file and of the files that lead to it.
     let parents: [String]
     private(set) var problems: [FileProblem] = []
+    /// Those that the file declares.
+    private(set) var contextNames: RunContext.Names = RunContext.Names()
 
     var directory: String { URL(filePath: path).standardizedFileURL.deletingLastPathComponent().path }
 
@@ -42,7 +44,14 @@ struct FileReview {
     private mutating func agent(_ json: JSONValue, _ root: FileNode) -> AgentDescription? {
         var members = json.object ?? [:]
         if let name = members["name"]?.string { checkName(name, root, "") }
-        members["model"] = members["model"].flatMap { model($0, root) }
+        members["model"] = members["model"].flatMap { model($0, root, "model") }
+        members["fallback"] = members["fallback"]?.array.map { models in
+            .array(models.compactMap { model($0, root, "fallback") })
+        }
+        contextNames = RunContext.Names(
+            values: members["context"]?.array?.compactMap(\.string) ?? [],
+            secrets: members["secrets"]?.array?.compactMap(\.string) ?? [])
+        checkContext(of: json, root)
         var tools: [JSONValue] = []
         var names: [String: Int] = [:]
         for (index, tool) in (members["tools"]?.array ?? []).enumerated() where tool != .null {
@@ -50,6 +59,7 @@ struct FileReview {
             let node = list[index] ?? list
             let place = "tools[\(index)]"
             for described in self.tools(tool, node, place) {
+                checkContext(of: described, node, place)
                 for name in described.names {
                     guard let first = names.updateValue(index, forKey: name) else { continue }
                     note(node, place, ["name"], "tools[\(first)] has a tool '\(name)' already; names must be unique")
@@ -91,14 +101,16 @@ struct FileReview {
     }
 
     /// The model as runs carry it.
-    private mutating func model(_ json: JSONValue, _ root: FileNode) -> JSONValue? {
+    private mutating func model(_ json: JSONValue, _ root: FileNode, _ member: String) -> JSONValue? {
         var members = json.object ?? [:]
-        let place = json.object == nil ? ["model"] : ["model", "name"]
+        let place = json.object == nil ? [member] : [member, "name"]
         let text = json.string ?? members["name"]?.string ?? ""
         let parts = text.split(separator: ":", maxSplits: 1).map { String($0.drop { $0 == " " }) }
         if parts.count == 2, parts[0] == "scripted" {
             do {
-                return ["script": .string(try ScriptedModel(path: Self.resolve(parts[1], in: directory)).json)]
+                let script: String = try ScriptedModel(path: Self.resolve(parts[1], in: directory)).json
+                return .object(
+                    members.filter { $0.key == "requests_per_minute" }.merging(["script": .string(script)]) { $1 })
             } catch {
                 note(root, "", place, "\(error)")
                 return nil
@@ -117,7 +129,7 @@ struct FileReview {
             return nil
         }
         members["api"] = .string(api.rawValue)
-        checkAddress(in: json, root, "", "model")
+        checkAddress(in: json, root, "", member)
         // A key is not sent to where it was not meant for.
         if members["base_url"] == nil, members["api_key_env"] == nil {
             members["api_key_env"] = .string(api.keyVariable)

@@ -9,6 +9,12 @@ struct OpenAPIDocument {
     /// Some services describe a thousand operations, of which an agent needs a few.
     private static let maximumBytes = 32 << 20
 
+    /// The headers that the agent file sets, in lower case.
+    var givenHeaders: Set<String> = []
+    /// The optional headers that the model may set, in lower case.
+    var offeredHeaders: Set<String> = []
+    /// Where the agent file says that the key goes.
+    var givenKey: KeyPlacement?
     private let root: JSONValue
     private var schemas: OpenAPISchemas { OpenAPISchemas(root: root) }
 
@@ -27,6 +33,8 @@ struct OpenAPIDocument {
         var id: String
         var method: String
         var tool: ToolDescription
+        /// Why the server would not get an idempotency key. Nil if nothing says so.
+        var keyProblem: String?
     }
 
     /// - Parameters:
@@ -37,6 +45,7 @@ struct OpenAPIDocument {
             throw Mistake(message: "this is no OpenAPI document of version 3")
         }
         var operations: [Operation] = []
+        let keyHeader: String? = keyHeader
         for (path, item) in (root["paths"]?.object ?? [:]).sorted(by: { $0.key < $1.key }) {
             // A path that cannot be read matters only if its operations may be wanted.
             let item = only == nil ? try schemas.resolved(item) : (try? schemas.resolved(item)) ?? item
@@ -55,8 +64,14 @@ struct OpenAPIDocument {
                 do {
                     let shared = item["parameters"]?.array ?? []
                     let url = (server.hasSuffix("/") ? String(server.dropLast()) : server) + path
-                    let tool = try tool(id, operation, shared, "\(method) \(url)")
-                    operations.append(Operation(id: id, method: method, tool: tool))
+                    var reader: OpenAPIOperation = OpenAPIOperation(
+                        schemas: schemas, givenHeaders: givenHeaders, offeredHeaders: offeredHeaders, givenKey: givenKey
+                    )
+                    let tool = try reader.tool(id, operation, shared, "\(method) \(url)")
+                    // HTTP defines the other methods as idempotent.
+                    let problem: String? =
+                        ["POST", "PATCH"].contains(method) ? reader.keyProblem(others: keyHeader) : nil
+                    operations.append(Operation(id: id, method: method, tool: tool, keyProblem: problem))
                 } catch {
                     throw Mistake(
                         message: "the operation \(id) cannot be a tool: \(error.message); 'only' can leave it out")
@@ -78,75 +93,11 @@ struct OpenAPIDocument {
         }
     }
 
-    /// The media type with which a body is sent as JSON, and the fields that it has.
-    private func form(of body: JSONValue) throws(Mistake) -> (type: String, OpenAPISchemas.Fields) {
-        let forms: [(type: String, schema: JSONValue?)] = (try schemas.resolved(body)["content"]?.object ?? [:])
-            .sorted { $0.key < $1.key }.map {
-                (String($0.key.lowercased().prefix { $0 != ";" && $0 != " " }), $0.value["schema"])
-            }
-        let fitting: [(type: String, schema: JSONValue?)] = ["/json", "+json", "application/*", "*/*"].flatMap { end in
-            forms.filter { $0.type.hasSuffix(end) }
-        }
-        var reason: String = fitting.isEmpty ? "is not JSON" : "has no schema"
-        for (type, schema) in fitting {
-            guard let schema else { continue }
-            guard let fields = try schemas.fields(of: schema) else {
-                reason = "is not an object"
-                continue
-            }
-            if fields.schemas.isEmpty, OpenAPISchemas.isOpen(try schemas.resolved(schema)) {
-                throw Mistake(message: "its body has no named fields")
-            }
-            return (type.contains("*") ? "application/json" : type, fields)
-        }
-        throw Mistake(message: "its body \(reason)")
-    }
-
-    private func tool(
-        _ id: String, _ operation: JSONValue, _ shared: [JSONValue], _ request: String
-    ) throws(Mistake) -> ToolDescription {
-        var arguments: [String: JSONValue] = [:]
-        var query: [String] = []
-        var styles: [String: QueryStyle] = [:]
-        for parameter in shared + (operation["parameters"]?.array ?? []) {
-            let parameter = try schemas.resolved(parameter)
-            guard let name = parameter["name"]?.string, let place = parameter["in"]?.string else { continue }
-            // Headers are the operator's: 'headers' sets them.
-            guard place == "path" || place == "query" else { continue }
-            if place == "query" {
-                query.append(name)
-                styles[name] = QueryStyle(parameter: parameter)
-            }
-            let isRequired = place == "path" || parameter["required"]?.bool == true
-            arguments[name] = try schemas.argument(
-                parameter["schema"] ?? ["type": "string"], isRequired: isRequired,
-                description: parameter["description"],
-                isInURL: true)
-        }
-        var summary = [operation["summary"]?.string, operation["description"]?.string].compactMap(\.self)
-        var bodyType: String?
-        if let body = operation["requestBody"] {
-            let fields: OpenAPISchemas.Fields
-            (bodyType, fields) = try form(of: body)
-            for (name, field) in fields.schemas {
-                let argument = try schemas.argument(field, isRequired: fields.required.contains(name))
-                guard arguments.updateValue(argument, forKey: name) == nil else {
-                    throw Mistake(message: "'\(name)' is a parameter and a part of the body")
-                }
-            }
-            if !fields.forms.isEmpty {
-                let forms = fields.forms.map { "(\($0.joined(separator: ", ")))" }.joined(separator: " or ")
-                summary.append("Give the fields of one of these forms: \(forms).")
-            }
-        }
-        let name = id.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") ? $0 : "_" }
-        var tool = ToolDescription(name: String(String(name).prefix(64)))
-        tool.description = summary.isEmpty ? request : String(summary.joined(separator: "\n").prefix(2000))
-        tool.http = request
-        tool.query = query.isEmpty ? nil : query
-        tool.styles = styles.isEmpty ? nil : styles
-        tool.bodyType = bodyType
-        tool.arguments = arguments
-        return tool
+    /// The header in which other operations take an idempotency key. Nil if the document names none.
+    private var keyHeader: String? {
+        let items: [JSONValue] = Array((root["paths"]?.object ?? [:]).values)
+        let operations: [JSONValue] = items + items.flatMap { Array(($0.object ?? [:]).values) }
+        return operations.flatMap { $0["parameters"]?.array ?? [] }.compactMap { try? schemas.resolved($0) }
+            .filter { $0["in"] == "header" }.compactMap { $0["name"]?.string }.filter(KeyPlacement.isUsualName).min()
     }
 }

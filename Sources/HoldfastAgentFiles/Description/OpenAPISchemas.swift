@@ -12,6 +12,8 @@ struct OpenAPISchemas {
     private static let deepest = 16
     /// A short document can stand for a huge schema.
     private static let largest = 20_000
+    /// The model needs these to write a value that the server accepts.
+    private static let hints: [String] = ["pattern", "exclusiveMinimum", "exclusiveMaximum", "multipleOf"]
     private static let compositions = ["oneOf", "anyOf", "allOf", "not"]
 
     /// The fields of an object, with schemas as the document has them.
@@ -140,7 +142,8 @@ struct OpenAPISchemas {
     }
 
     private static func isPlain(_ schema: JSONValue) -> Bool {
-        let others = compositions + ["const", "patternProperties", "prefixItems", "if"]
+        let others = compositions + ["const", "patternProperties", "prefixItems", "if"] + Self.hints
+        if schema["format"] != nil, schema["type"] == "string" { return false }
         if others.contains(where: { schema[$0] != nil }) || schema["nullable"] == true { return false }
         if schema["enum"]?.array?.contains(where: { $0.string == nil }) == true { return false }
         let types = (schema["type"]?.array ?? [schema["type"] ?? .null]).compactMap(\.string)
@@ -177,6 +180,13 @@ struct OpenAPISchemas {
             case "discriminator", "xml", "example", "examples", "externalDocs", "nullable", "readOnly", "writeOnly":
                 break
             default: if !word.hasPrefix("x-") { whole[word] = value }
+            }
+        }
+        // In OpenAPI 3.0 these are true or false; JSON Schema has the bound itself there.
+        for (word, bound) in [("exclusiveMinimum", "minimum"), ("exclusiveMaximum", "maximum")] {
+            if let isExclusive = whole[word]?.bool {
+                let value: JSONValue? = isExclusive ? whole.removeValue(forKey: bound) : .none
+                whole[word] = value
             }
         }
         if schema["nullable"] == true {

@@ -6,7 +6,7 @@ struct RequestLine: Sendable, Hashable {
     /// Scheme, host and port, where no argument may stand: a model must not choose whom a secret is sent to.
     let origin: Template
     /// The path and the query, from the first slash.
-    let target: Template
+    var target: Template
 
     init(_ text: String) throws(Template.Mistake) {
         let words = text.split(separator: " ", omittingEmptySubsequences: true)
@@ -30,6 +30,9 @@ struct RequestLine: Sendable, Hashable {
         origin = try Template(String(url[..<path]))
         guard origin.arguments.isEmpty else {
             throw Template.Mistake(message: "an argument may stand in the path and the query only, not in the host")
+        }
+        guard origin.contextNames.isEmpty else {
+            throw Template.Mistake(message: "the context may stand in the path and the query only, not in the host")
         }
         guard !url[host..<path].contains("@") else {
             throw Template.Mistake(

@@ -14,6 +14,17 @@ struct ToolDescription: Codable, Sendable, Hashable {
     var styles: [String: QueryStyle]?
     /// The media type of a request's body, if it has one whatever its method.
     var bodyType: String?
+    /// Arguments that are sent as headers.
+    var headerArguments: [String]?
+    /// The names in the body for arguments that have another one, because a parameter has the same.
+    var bodyNames: [String: String]?
+    /// The argument that is the whole body.
+    var bodyArgument: String?
+    var idempotencyKey: KeyPlacement?
+    /// Arguments that the file sets, and not the model.
+    var fixed: [String: String]?
+    /// Whether all runs use one session of an MCP server.
+    var shared: Bool?
     /// The command of an MCP server, or its URL alone.
     var mcp: [String]?
     var only: [String]?
@@ -27,6 +38,9 @@ struct ToolDescription: Codable, Sendable, Hashable {
     var broker: String?
     var results: String?
     var expires: Span?
+    var brokerKeyPrefix: String?
+    var resultKeyPrefix: String?
+    var linksResult: Bool?
     var agent: String?
     /// The agent itself, if it has a file: one element.
     var described: [AgentDescription]?
@@ -62,7 +76,14 @@ struct ToolDescription: Codable, Sendable, Hashable {
             celery,
             broker, results, expires, agent, described, ledger, values, locks, jobs,
             documents, load, memory, embeddings, library
-        case arguments, effect, lock, approve, approvers
+        case arguments, effect, lock, approve, approvers, fixed, shared
+        case headerArguments = "header_arguments"
+        case bodyNames = "body_names"
+        case bodyArgument = "body_argument"
+        case idempotencyKey = "idempotency_key"
+        case brokerKeyPrefix = "global_keyprefix"
+        case resultKeyPrefix = "results_keyprefix"
+        case linksResult = "link_result"
         case bodyType = "body_type"
         case takesOver = "takes_over"
         case trustsAnnotations = "trust_annotations"

@@ -7,8 +7,16 @@ enum AgentFormat {
             .required("name", .text, "The agent's name, 1 to 64 of a-z, A-Z, 0-9, _ and -."),
             Form.Field("description", .prose, "What the agent does, for other agents that may ask it."),
             .required(
-                "model", .either(.text, or: model),
+                "model", .either(.text, or: .record(Form.Record(model + [rate]))),
                 "openai:NAME for chat completions, openai-responses:NAME, anthropic:NAME, or scripted:FILE."),
+            Form.Field(
+                "fallback", .list(.either(.text, or: .record(Form.Record(model)))),
+                "Models that are asked, in this order, when the one before gives no answer."),
+            Form.Field(
+                "context", .list(.text), "The values that a run is started with. Tools use them as {context.NAME}."),
+            Form.Field("secrets", .list(.text), "The same for values that must not be recorded, such as credentials."),
+            Form.Field("concurrency", concurrency, "How many runs all workers together execute at once."),
+            Form.Field("schedule", schedule, "When the agent starts by itself, while 'holdfast cron run' runs."),
             Form.Field("instructions", .prose, "What the model is told before everything else."),
             Form.Field("tools", .list(.kinds(ToolFormat.kinds)), "What the model may do."),
             Form.Field("limits", limits, "The bounds of a run."),
@@ -19,15 +27,33 @@ enum AgentFormat {
                 "The fields of the last answer, which is JSON then; any text if not given."),
         ]))
 
-    private static let model = Form.record(
+    private static let concurrency: Form = .record(
         Form.Record([
-            .required("name", .text, "As in the short form: anthropic:NAME. A name alone means chat completions."),
-            Form.Field("base_url", .text, "The API's address, such as http://localhost:11434/v1."),
-            Form.Field("api_key_env", .text, "The variable that holds the API key."),
-            Form.Field("stream", .boolean, "Whether the answer is streamed; true if not given."),
-            Form.Field("timeout", .span, "How long the server may be silent; 10m if not given."),
-            Form.Field("options", .map(.anything), "More fields of each request, such as {reasoning_effort: low}."),
+            Form.Field("runs", .integer(1...1_000_000), "Runs of this agent."),
+            Form.Field(
+                "per", .map(.integer(1...1_000_000)), "Runs with the same context value, such as {customer: 2}."),
         ]))
+
+    private static let schedule: Form = .record(
+        Form.Record([
+            .required("cron", .text, "Crontab's five fields, or @daily and the like."),
+            Form.Field("zone", .text, "The time zone, such as Europe/Berlin; UTC if not given."),
+            .required("input", .prose, "The task."),
+            Form.Field("thread", .text, "The conversation that the runs continue."),
+            Form.Field("context", .map(.text), "The context of the runs."),
+        ]))
+
+    private static let rate: Form.Field = Form.Field(
+        "requests_per_minute", .integer(1...1_000_000), "How often all workers together may ask this model.")
+
+    private static let model: [Form.Field] = [
+        .required("name", .text, "As in the short form: anthropic:NAME. A name alone means chat completions."),
+        Form.Field("base_url", .text, "The API's address, such as http://localhost:11434/v1."),
+        Form.Field("api_key_env", .text, "The variable that holds the API key."),
+        Form.Field("stream", .boolean, "Whether the answer is streamed; true if not given."),
+        Form.Field("timeout", .span, "How long the server may be silent; 10m if not given."),
+        Form.Field("options", .map(.anything), "More fields of each request, such as {reasoning_effort: low}."),
+    ]
 
     private static let limits = Form.record(
         Form.Record([
@@ -48,6 +74,8 @@ enum AgentFormat {
         Form.Record([
             .required("input", .number(0...1e9), "For a million tokens that the model reads."),
             .required("output", .number(0...1e9), "For a million tokens that the model writes."),
+            Form.Field("cache_read", .number(0...1e9), "For a million tokens of input from the server's cache."),
+            Form.Field("cache_write", .number(0...1e9), "For a million tokens of input that it writes to its cache."),
         ]))
 
     private static let conversation = Form.record(

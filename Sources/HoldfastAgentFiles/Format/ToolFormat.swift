@@ -9,7 +9,7 @@ enum ToolFormat {
             "A program in any language, relative to this file. No shell reads it.", called + effected),
         kind(
             "http", .text, "A request, such as POST https://shop.example/orders/{order}/refunds.",
-            called + effected + [headers]),
+            called + effected + [headers, idempotencyKey]),
         kind(
             "job", .text, "A function of the workers of a queue, in any language.",
             called + unfenced + [
@@ -24,6 +24,10 @@ enum ToolFormat {
                 .required("results", .text, "The workers' result_backend, such as ${CELERY_RESULT_BACKEND} or rpc://."),
                 Form.Field("expires", .span, "How long the task may wait for a worker; 1d if not given."),
                 Form.Field("time_limit", .span, "When the worker ends the task; the task's own limit if not given."),
+                Form.Field("global_keyprefix", .text, "The global_keyprefix of the workers' broker in Redis."),
+                Form.Field("results_keyprefix", .text, "That of their result backend; the same if not given."),
+                Form.Field(
+                    "link_result", .boolean, "Gets the result of a task with ignore_result from workers before 5.6."),
             ]),
         kind(
             "agent", .text, "Another agent: its file, or the name under which workers know it.",
@@ -39,7 +43,9 @@ enum ToolFormat {
                 Form.Field(
                     "effects", .map(.choice(["pure", "idempotent", "unprotected"])),
                     "What a second call does, by operation or by method, such as {GET: pure}."),
-                headers, asked,
+                Form.Field(
+                    "header_arguments", .list(.text), "Optional header parameters that the model may set, by name."),
+                headers, idempotencyKey, fixed, asked,
             ] + ofSet),
         kind(
             "mcp", .either(.text, or: .list(.text)), "The tools of an MCP server: its command line, or its URL.",
@@ -51,7 +57,8 @@ enum ToolFormat {
                 Form.Field(
                     "trust_annotations", .boolean, "Whether the effects that the server itself declares count."),
                 Form.Field("variables", .list(.text), "Variables of the worker that the program gets, by name."),
-                headers, asked,
+                Form.Field("shared", .boolean, "Whether all runs of a worker use one session; false if not given."),
+                headers, fixed, asked,
             ] + ofSet),
         kind("ledger", .text, "The tools accounts, balance and transfer of this ledger.", [asked]),
         kind("values", .text, "The tools read_value and write_value for fenced values whose names begin so.", [asked]),
@@ -94,7 +101,22 @@ enum ToolFormat {
         Form.Field("approve_within", .span, "How long a person may take; then the call is denied."),
     ]
 
-    private static let called = named + [Form.Field("arguments", arguments, "What the model must say, by name.")]
+    private static let called =
+        named + [Form.Field("arguments", arguments, "What the model must say, by name."), fixed]
+
+    private static let fixed: Form.Field = Form.Field(
+        "fixed", .map(.text),
+        "Arguments that the model neither sees nor sets, such as customer: \"{context.customer}\".")
+
+    private static let idempotencyKey: Form.Field = Form.Field(
+        "idempotency_key",
+        .record(
+            Form.Record([
+                Form.Field("header", .text, "The header for the key, such as PayPal-Request-Id."),
+                Form.Field("field", .text, "Or the field of the body, or of the query if there is no body."),
+                Form.Field(
+                    "max_length", .integer(20...10_000), "A longer key is replaced by a digest; 255 if not given."),
+            ])), "Where the server expects the key, if not in the header Idempotency-Key.")
 
     private static let effected: [Form.Field] = [
         Form.Field(

@@ -21,6 +21,8 @@ public struct AgentWorkshop: Sendable {
     let guardian = GroupGuard()
     private let servers = ToolServers()
     private let celery = CeleryClients()
+    /// That of the run whose agent is being made.
+    private var context: RunContext = RunContext()
 
     /// - Parameters:
     ///   - store: With the scripts of `AgentRuns`.
@@ -40,29 +42,65 @@ public struct AgentWorkshop: Sendable {
         self.variable = variable
     }
 
+    /// Makes the agent for one run, whose context is filled into its tools.
+    /// - Throws: `RunError` if the context lacks a value that the file declares, and what ``agent(_:)`` throws.
+    public func agent(_ description: AgentDescription, context: RunContext) async throws -> Agent {
+        var workshop: AgentWorkshop = self
+        workshop.context = context
+        return try await workshop.agent(description)
+    }
+
+    /// Makes an agent that needs no context.
     /// - Throws: `MissingVariables` if this process lacks what the agent needs; `ScriptError`; `ToolSet.Mistake`;
     ///   `MCPError` if a server does not start.
     public func agent(_ description: AgentDescription) async throws -> Agent {
         if let missing = description.missing(variable) { throw missing }
+        try description.contextNames.check(context)
         var tools: [any Tool] = []
-        let mask: SecretMask = SecretMask(description.variables, variable: variable)
+        let mask: SecretMask = SecretMask(description.variables, context: context, variable: variable)
         for set in description.tools ?? [] {
             let made: [any Tool]
             do { made = try await self.tools(set, in: description.directory) } catch { throw mask.masked(error) }
-            tools += made.map { mask.protect(AnyTool($0).approved(as: set)) }
+            tools += try fixing(made.map { AnyTool($0) }, set).map { mask.protect($0.approved(as: set)) }
         }
         do { try await AgentRuns(store, keys: keys).guardFunctions(description.guardedFunctions) } catch {
             // Any other error would fail the run.
             throw RetryLater(after: .seconds(1), maximum: .max, error.description)
         }
+        let (first, others): (any Model, [any Model]) = (
+            try model(description.model), try (description.fallback ?? []).map(model)
+        )
         var agent = Agent(
-            model: try model(description.model), tools: try ToolSet(tools), instructions: description.instructions,
+            model: others.isEmpty ? first : FallbackModel(first, then: others), tools: try ToolSet(tools),
+            instructions: description.instructions,
             limits: description.limits?.limits ?? AgentLimits(), runtime: runtime)
         agent.output = try description.answer.map { try ArgumentSchema.object($0) }
-        agent.price = description.price.map { ModelPrice(input: $0.input, output: $0.output) }
+        agent.price = description.price.map {
+            ModelPrice(input: $0.input, output: $0.output, cacheRead: $0.cacheRead, cacheWrite: $0.cacheWrite)
+        }
+        agent.concurrency = RunConcurrency(
+            runs: description.concurrency?.runs, perContext: description.concurrency?.per ?? [:])
+        agent.modelRate = description.model.requestsPerMinute.map { requests in
+            let address: ModelAddress = description.model.address
+            return ModelRate(
+                name: "\(address.baseURL ?? address.api.defaultBaseURL) \(address.name)", requests: requests)
+        }
+        agent.release = { [servers] run in await servers.sessions.close(run: run) }
         agent.memory.tokens = description.conversation?.memoryTokens ?? agent.memory.tokens
         agent.memory.isSummarized = description.conversation?.summarize ?? false
         return agent
+    }
+
+    /// Sets the arguments that the file fixes. In a set, each tool gets those that it has.
+    /// - Throws: `ToolSet.Mistake` if no tool of an MCP server has one, since a misspelt name would protect nothing.
+    private func fixing(_ tools: [AnyTool], _ set: ToolDescription) throws -> [AnyTool] {
+        let fixed: [String: String] = (set.fixed ?? [:]).mapValues { Template.fill($0, context) { $0 } }
+        guard set.mcp != nil, !fixed.isEmpty else { return tools.map { $0.fixing(fixed) } }
+        func has(_ tool: AnyTool, _ name: String) -> Bool { tool.parameters.json["properties"]?[name] != nil }
+        if let name = fixed.keys.sorted().first(where: { name in !tools.contains { has($0, name) } }) {
+            throw ToolSet.Mistake.badParameters(tool: set.mcp?.first ?? "", "no tool has the fixed argument '\(name)'")
+        }
+        return tools.map { tool in tool.fixing(fixed.filter { has(tool, $0.key) }) }
     }
 
     private func model(_ description: ModelDescription) throws -> any Model {
@@ -73,17 +111,21 @@ public struct AgentWorkshop: Sendable {
 
     private func tools(_ tool: ToolDescription, in directory: String) async throws -> [any Tool] {
         if tool.mcp != nil {
-            return try await servers.tools(tool, in: directory, runtime, variable).map { try locked($0, tool) }
+            return try await servers.tools(tool, in: directory, context, runtime, variable).map { try locked($0, tool) }
         }
         if let ledger = tool.ledger {
-            return permitted(LedgerTools(Ledger(ledger, on: store), locks: locks, who: who).all, tool)
+            return permitted(
+                LedgerTools(Ledger(Template.fill(ledger, context), on: store), locks: locks, who: who).all, tool)
         }
-        if let prefix = tool.values {
+        if let prefix = tool.values.map({ Template.fill($0, context) }) {
             return permitted(ValueTools(prefix: prefix, store: store, locks: locks).all, tool)
         }
-        if let prefix = tool.locks { return permitted([LockTools.holder(prefix: prefix, locks: locks)], tool) }
+        if let prefix = tool.locks.map({ Template.fill($0, context) }) {
+            return permitted([LockTools.holder(prefix: prefix, locks: locks)], tool)
+        }
         if let queues = tool.jobs { return permitted(try JobTools(queues, store: store, keys: keys).all, tool) }
-        let library = LibraryTools(http: http, runtime: runtime, variable: variable)
+        let library = LibraryTools(
+            runs: AgentRuns(store, keys: keys), context: context, http: http, runtime: runtime, variable: variable)
         if let tools = try await library.tools(tool, in: directory) { return permitted(tools, tool) }
         var made = try single(tool, in: directory).following(tool)
         made.approval = try tool.approval()
@@ -124,13 +166,16 @@ public struct AgentWorkshop: Sendable {
                 program: ProgramCall(command, directory: directory, guardian: guardian, runtime: runtime))
             body = program.call
         } else {
+            var line: RequestLine = try RequestLine(tool.http ?? "")
+            line.target = line.target.bound(to: context, encode: HTTPTool.encoded)
             var request = HTTPTool(
-                request: try RequestLine(tool.http ?? ""),
-                headers: try (tool.headers ?? [:]).mapValues { try Template($0) },
+                request: line, headers: try (tool.headers ?? [:]).mapValues { try Template($0).bound(to: context) },
                 effect: tool.toolEffect, timeLimit: timeLimit, client: http, runtime: runtime, variable: variable)
             request.query = Set(tool.query ?? [])
             request.styles = tool.styles ?? [:]
             request.bodyType = tool.bodyType
+            (request.bodyNames, request.bodyArgument) = (tool.bodyNames ?? [:], tool.bodyArgument)
+            (request.headerArguments, request.keyPlacement) = (Set(tool.headerArguments ?? []), tool.idempotencyKey)
             body = request.call
         }
         return AnyTool(
@@ -145,7 +190,7 @@ public struct AgentWorkshop: Sendable {
     /// - Throws: `ToolSet.Mistake` if the name of a lock has an argument that the tool lacks.
     private func locked(_ tool: AnyTool, _ set: ToolDescription) throws -> AnyTool {
         guard tool.effect != .pure else { return tool }
-        let scope: LockScope = try scope(of: set, timeLimit: tool.timeLimit)
+        let scope: LockScope = try scope(of: set, timeLimit: set.timeLimit?.duration ?? .seconds(60))
         for name in scope.names.flatMap(\.arguments) where tool.parameters.json["properties"]?[name] == nil {
             throw ToolSet.Mistake.badParameters(
                 tool: tool.name,
@@ -157,8 +202,10 @@ public struct AgentWorkshop: Sendable {
     }
 
     private func scope(of tool: ToolDescription, timeLimit: Duration) throws -> LockScope {
-        LockScope(
-            locks: locks, names: try (tool.lock ?? []).map { try Template($0) }, timeLimit: timeLimit)
+        let names: [Template] = try (tool.lock ?? []).map {
+            try Template($0).bound(to: context, encode: Template.segment)
+        }
+        return LockScope(locks: locks, names: names, timeLimit: timeLimit)
     }
 }
 

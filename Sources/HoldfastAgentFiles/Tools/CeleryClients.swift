@@ -25,10 +25,14 @@ final class CeleryClients: Sendable {
             clients[urls] = client
             return client
         }
+        var options: CeleryOptions = CeleryOptions(
+            expires: tool.expires?.duration ?? .seconds(86_400), timeLimit: tool.timeLimit?.duration)
+        options.brokerKeyPrefix = tool.brokerKeyPrefix ?? ""
+        options.resultKeyPrefix = tool.resultKeyPrefix ?? options.brokerKeyPrefix
+        options.linksResult = tool.linksResult ?? false
         return .celery(
             name: tool.name ?? "", description: tool.description ?? "", parameters: try tool.parameters(),
             task: tool.celery ?? "", queue: tool.queue ?? "celery", effect: tool.toolEffect, client: client,
-            options: CeleryOptions(
-                expires: tool.expires?.duration ?? .seconds(86_400), timeLimit: tool.timeLimit?.duration))
+            options: options)
     }
 }

@@ -14,6 +14,11 @@ struct HTTPTool: Sendable {
     var styles: [String: QueryStyle] = [:]
     /// The media type of the body. With one, DELETE and GET can have a body too.
     var bodyType: String?
+    var headerArguments: Set<String> = []
+    /// See ``ToolDescription``.
+    var bodyNames: [String: String] = [:]
+    var bodyArgument: String?
+    var keyPlacement: KeyPlacement?
     let effect: ToolEffect
     let timeLimit: Duration
     let client: HTTPClient
@@ -29,6 +34,11 @@ struct HTTPTool: Sendable {
             response = try await client.send(request)
         } catch {
             throw error.outcome == .notSent ? ToolError.refused(error.description) : .outcomeUnknown(error.description)
+        }
+        if response.head.isSuccess, ModelAttachment.mediaType(of: response.body) != nil {
+            do { return try ModelAttachment(response.body).json } catch {
+                return .string("[a file is left out: \(error)]")
+            }
         }
         let text = response.decodedText
         let said = text.isEmpty ? nil : String(text.prefix(4000))
@@ -49,27 +59,43 @@ struct HTTPTool: Sendable {
     func httpRequest(
         _ arguments: JSONValue, _ context: ToolContext, _ token: FencingToken?
     ) throws -> HTTPRequest {
-        let inURL = Set(request.target.arguments)
-        let rest = (arguments.object ?? [:]).filter { !inURL.contains($0.key) }
+        let placed = headerArguments.union(request.target.arguments)
+        var rest = (arguments.object ?? [:]).filter { !placed.contains($0.key) }
         let target = try fill(request.target, arguments)
         try checkPath(target, arguments)
         var url = try fill(request.origin, arguments) + target
         let hasBody =
             [.post, .put, .patch].contains(request.method) || bodyType != nil && !query.isSuperset(of: rest.keys)
+        var fields: HTTPHeaders = ["Accept": "application/json"]
+        if hasBody { fields["Content-Type"] = bodyType ?? "application/json" }
+        for name in headerArguments where arguments[name] ?? .null != .null { fields[name] = try arguments.word(name) }
+        for (name, template) in headers { fields[name] = try fill(template, arguments) }
+        if let keyPlacement, let field = keyPlacement.field {
+            rest[field] = .string(keyPlacement.key(of: context))
+        } else if let keyPlacement {
+            fields[keyPlacement.header ?? FencingHeaders.key] = keyPlacement.key(of: context)
+        } else {
+            fields[FencingHeaders.key] = try IdempotencyKey(context.idempotencyKey).headerText
+        }
         let (asked, body) = (
             rest.filter { !hasBody || query.contains($0.key) }, rest.filter { hasBody && !query.contains($0.key) }
         )
         let pairs: [String] = asked.filter { $0.value != .null }.sorted { $0.key < $1.key }
             .flatMap { QueryStyle.pairs($0.key, $0.value, styles[$0.key]) }
         if !pairs.isEmpty { url += (url.contains("?") ? "&" : "?") + pairs.joined(separator: "&") }
-        var fields: HTTPHeaders = ["Accept": "application/json"]
-        if hasBody { fields["Content-Type"] = bodyType ?? "application/json" }
-        for (name, template) in headers { fields[name] = try fill(template, arguments) }
-        fields[FencingHeaders.key] = try IdempotencyKey(context.idempotencyKey).headerText
         if let token { fields[FencingHeaders.token] = token.description }
         return HTTPRequest(
-            request.method, url, headers: fields, body: hasBody ? JSONValue.object(body).bytes : nil,
+            request.method, url, headers: fields, body: hasBody ? bytes(body, fields["Content-Type"] ?? "") : nil,
             isRepeatable: isRepeatable, timeout: timeLimit)
+    }
+
+    private func bytes(_ arguments: [String: JSONValue], _ type: String) -> [UInt8] {
+        let named: [String: JSONValue] = Dictionary(arguments.map { (bodyNames[$0] ?? $0, $1) }) { first, _ in first }
+        guard let body = bodyArgument.map({ arguments[$0] }) ?? JSONValue.object(named) else { return [] }
+        return HTTPBodyForm.bytes(body, type: type) { name in
+            // Without a document that says otherwise, nested fields are written with brackets.
+            bodyType == nil ? .deep : styles[bodyNames.first { $0.value == name }?.key ?? name]
+        }
     }
 
     /// Arguments are percent-encoded. Variables are the operator's, and stay as they are.
@@ -90,7 +116,7 @@ struct HTTPTool: Sendable {
             case .text(let text): isPath = !text.contains("?")
             case .argument(let name):
                 if try arguments.word(name).isEmpty { throw .refused("the argument \(name) must not be empty") }
-            case .variable: break
+            case .variable, .context: break
             }
         }
         let path = target.prefix { $0 != "?" }

@@ -1,10 +1,14 @@
+import Foundation
 import HoldfastAgents
 import HoldfastDocuments
 import HoldfastHTTP
+import HoldfastJobs
 import HoldfastRuntime
 
 /// The tools of collections of documents, and of long-term memory.
 struct LibraryTools: Sendable {
+    let runs: AgentRuns
+    let context: RunContext
     let http: HTTPClient
     let runtime: any Runtime
     let variable: @Sendable (String) -> String?
@@ -22,7 +26,11 @@ struct LibraryTools: Sendable {
                         keyVariable: model.keyVariable))
             }
             let store = try await MemoryStore.open(in: library.directory, embeddings: embeddings, runtime: runtime)
-            return MemoryTools(try store.namespace(namespace)).all
+            do { try await runs.record(library: URL(filePath: library.directory).standardizedFileURL.path) } catch {
+                // Any other error would fail the run.
+                throw RetryLater(after: .seconds(1), maximum: .max, error.description)
+            }
+            return MemoryTools(try store.namespace(Template.fill(namespace, context))).all
         }
         guard let name = tool.documents else { return nil }
         let places = (tool.load ?? []).map { $0.contains("://") ? $0 : FileReview.resolve($0, in: directory) }

@@ -39,6 +39,7 @@ struct ProgramTool: Sendable {
             "HOLDFAST_JOB_ATTEMPT": "\(context.attempt)", "HOLDFAST_JOB_IDEMPOTENCY_KEY": context.idempotencyKey,
             "HOLDFAST_JOB_DEADLINE": "\(program.runtime.wallTime.advanced(by: timeLimit).microseconds / 1_000_000)",
         ]
+        for (name, value) in context.values.all { variables["HOLDFAST_CONTEXT_\(name.uppercased())"] = value }
         if let lease {
             variables["HOLDFAST_LOCK_NAME"] = lease.names.map(\.text).joined(separator: "\n")
             variables["HOLDFAST_LOCK_TOKEN"] = "\(lease.token)"

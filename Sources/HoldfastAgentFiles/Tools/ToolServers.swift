@@ -1,24 +1,15 @@
 import HoldfastAgents
 import HoldfastMCP
 import HoldfastRuntime
-import Synchronization
 
-/// The MCP servers that agents of this process use. Each is started once, and ends with the workshop.
-final class ToolServers: Sendable {
-    private let clients = Mutex<[Address: MCPClient]>([:])
-
-    /// Agents with equal addresses share a server.
-    private struct Address: Hashable {
-        var words: [String]
-        var variables: [String: String]
-        var headers: [String: String]
-        var directory: String
-        var timeLimit: Duration?
-    }
+/// The tools of the MCP servers that agents of this process use.
+struct ToolServers: Sendable {
+    let sessions: ToolSessions = ToolSessions()
 
     /// The tools of the server that a file names, with permission where the file wants it.
     func tools(
-        _ tool: ToolDescription, in directory: String, _ runtime: any Runtime, _ variable: (String) -> String?
+        _ tool: ToolDescription, in directory: String, _ context: RunContext, _ runtime: any Runtime,
+        _ variable: (String) -> String?
     ) async throws -> [AnyTool] {
         var words = tool.mcp ?? []
         if tool.mcpURL == nil, let program = words.first {
@@ -26,24 +17,43 @@ final class ToolServers: Sendable {
         }
         let variables = (tool.variables ?? []).map { ($0, variable($0) ?? "") }
         let headers = try (tool.headers ?? [:]).mapValues { text in
-            try Template(text).filled { _ in
+            try Template(text).bound(to: context).filled { _ in
                 ""
             } variable: {
                 variable($0) ?? ""
             }
         }
-        let address = Address(
+        let address = ToolSessions.Address(
             words: words, variables: Dictionary(variables) { first, _ in first }, headers: headers,
             directory: directory, timeLimit: tool.timeLimit?.duration)
-        let tools = try await client(address, runtime).namedTools(
-            effects: (tool.effects ?? [:]).mapValues { ToolDescription(effect: $0).toolEffect },
-            trustsAnnotations: tool.trustsAnnotations ?? false)
+        @Sendable func list(_ client: MCPClient) async throws -> [(name: String, tool: AnyTool)] {
+            try await client.namedTools(
+                effects: (tool.effects ?? [:]).mapValues { ToolDescription(effect: $0).toolEffect },
+                trustsAnnotations: tool.trustsAnnotations ?? false, otherwise: tool.toolEffect)
+        }
+        let isShared: Bool = tool.shared ?? false
+        let tools = try await sessions.withClient(address, of: isShared ? .everybody : .nobody, runtime, list)
         let asked = try Self.find(tool.askedNames, among: tools, field: "approve")
         let only = try tool.only.map { try Self.find($0, among: tools, field: "only") }
-        return tools.filter { only?.contains($0.tool.name) ?? true }.map { name, found in
-            // The effect of the set is for the tools about which nothing else is known.
-            let isKnown: Bool = tool.effects?[name] != nil || found.effect != .unprotected(onUnknown: .askHuman)
-            return found.with(effect: isKnown ? nil : tool.toolEffect).needingApproval(ifIn: asked)
+        let chosen: [(name: String, tool: AnyTool)] = tools.filter { only?.contains($0.tool.name) ?? true }
+        return chosen.map { name, listed in
+            let (effect, sessions): (ToolEffect, ToolSessions) = (listed.effect, sessions)
+            let owned: AnyTool = listed.with { arguments, call in
+                do {
+                    return try await sessions.withClient(address, of: ToolSessions.Owner(call), runtime) { client in
+                        let own: [(name: String, tool: AnyTool)]
+                        do { own = try await list(client) } catch { throw ToolError.refused("\(error)") }
+                        guard let tool = own.first(where: { $0.name == name })?.tool, tool.effect == effect else {
+                            throw ToolError.refused("the MCP server no longer has the tool \(name) as it was")
+                        }
+                        return try await tool.call(arguments, context: call)
+                    }
+                } catch is ToolSessions.Full {
+                    throw Postponement.of(
+                        call, after: nil, because: "all MCP sessions of the worker are in use", runtime)
+                }
+            }
+            return (isShared ? listed : owned).needingApproval(ifIn: asked)
         }
     }
 
@@ -58,24 +68,6 @@ final class ToolServers: Sendable {
             }
             let advice = Spelling.advice(for: name, in: tools.map(\.name))
             throw MCPError(.invalid, "\(field): the MCP server has no tool '\(name)'; \(advice)", mayHaveActed: false)
-        }
-    }
-
-    private func client(_ address: Address, _ runtime: any Runtime) -> MCPClient {
-        clients.withLock { clients in
-            if let client = clients[address] { return client }
-            let client: MCPClient
-            var limits: MCPLimits = MCPLimits()
-            limits.call = address.timeLimit ?? limits.call
-            if let url = address.words.first, address.words.count == 1, url.contains("://") {
-                client = MCPClient(url: url, headers: address.headers, limits: limits, runtime: runtime)
-            } else {
-                client = MCPClient(
-                    command: address.words, environment: address.variables, directory: address.directory,
-                    limits: limits, runtime: runtime)
-            }
-            clients[address] = client
-            return client
         }
     }
 }

@@ -10,7 +10,7 @@ public struct AgentLimits: Sendable, Hashable {
     public var parallelCalls = 8
     /// How often a repeatable call is tried while its outcome stays unknown, the first try included.
     public var attempts = 3
-    /// How many bytes of one tool result the model gets. The rest is cut, and the model is told so.
+    /// How many bytes of one tool result the model gets at once. It can read the rest with the tool `read_result`.
     public var resultBytes = 64 << 10
     /// How long the whole run may take. The time that a durable run waits does not count.
     public var time: Duration = .seconds(600)

@@ -37,6 +37,9 @@ struct AgentLoop: Sendable {
     var phase = Phase.idle
     private(set) var callCount = 0
     var failedTurns = 0
+    private var longResults: LongResults = LongResults()
+    /// The files that tools have returned. A durable run has stored them before the loop sees the results.
+    private(set) var attachments: [ModelAttachment] = []
     /// The schema of the last answer. Nil accepts any text.
     private let output: JSONSchema?
 
@@ -49,6 +52,9 @@ struct AgentLoop: Sendable {
     }
 
     var turn: Int { steps.count + 1 }
+
+    /// The tools that the model may call now.
+    func offered(_ tools: ToolSet) -> ToolSet { longResults.offered(with: tools, limit: limits.resultBytes) }
 
     mutating func start() -> Action {
         precondition(phase == .idle, "a loop starts once")
@@ -118,11 +124,12 @@ struct AgentLoop: Sendable {
             if let outcome = outcomes[index] { steps[steps.count - 1].calls[index].outcome = outcome }
             let remark: String = remarks[index].map { $0 + "\n" } ?? ""
             switch steps[steps.count - 1].calls[index].outcome {
-            case .succeeded(let value):
+            case .succeeded(let result):
                 succeeded = true
-                messages.append(.tool(callID: call.call.id, content: cut(remark + (value.string ?? value.text))))
-            case .failed(let message):
-                messages.append(.tool(callID: call.call.id, content: cut(remark + "Error: " + message)))
+                let (value, files) = ModelAttachment.extract(from: result)
+                attachments += files
+                tell(remark + (value.string ?? value.text), about: call)
+            case .failed(let message): tell(remark + "Error: " + message, about: call)
             case .unknown(let message):
                 let needsHuman = tools[call.call.tool]?.effect == .unprotected(onUnknown: .askHuman)
                 end = end ?? (needsHuman ? .needsHuman(call.call, message) : .outcomeUnknown(call.call, message))
@@ -156,7 +163,7 @@ struct AgentLoop: Sendable {
         for (index, call) in calls.enumerated() {
             let context = ToolContext(runID: runID, step: step, index: index)
             do throws(ToolError) {
-                let (tool, arguments) = try tools.resolve(call)
+                let (tool, arguments) = try offered(tools).resolve(call)
                 let first: AgentStep.Outcome? = firstCall(of: tool, with: arguments, planned)
                 if case .succeeded? = first, let first, tool.onRepeat == .firstResult {
                     steps[steps.count - 1].calls[index].outcome = first
@@ -201,12 +208,9 @@ struct AgentLoop: Sendable {
         return batches
     }
 
-    private func cut(_ text: String) -> String {
-        if text.utf8.count <= limits.resultBytes { return text }
-        let kept = String(decoding: text.utf8.prefix(limits.resultBytes), as: UTF8.self)
-        // A text that was cut before keeps its note.
-        let note = text.firstMatch(of: /\n\[cut: \d+ bytes in all\]$/).map { String($0.output) }
-        return kept + (note ?? "\n[cut: \(text.utf8.count) bytes in all]")
+    private mutating func tell(_ result: String, about call: AgentStep.Call) {
+        let text: String = longResults.cut(result, to: limits.resultBytes, key: call.idempotencyKey)
+        messages.append(.tool(callID: call.call.id, content: text))
     }
 
     /// The next lower limit of tool results, if the model cannot read the whole conversation. Nil if no result is long
@@ -220,7 +224,8 @@ struct AgentLoop: Sendable {
     mutating func shortenResults(to bytes: Int) {
         limits.resultBytes = min(limits.resultBytes, max(0, bytes))
         messages = messages.map { message in
-            if case .tool(let id, let text) = message { .tool(callID: id, content: cut(text)) } else { message }
+            guard case .tool(let id, let text) = message else { return message }
+            return .tool(callID: id, content: longResults.shorten(text, to: limits.resultBytes))
         }
     }
 }

@@ -39,6 +39,8 @@ public struct ModelRequest: Sendable {
     public var maxOutputTokens: Int?
     /// The schema of the answer. Nil accepts any text.
     public var output: JSONSchema?
+    /// The files for the markers in messages of the user and in results of tools.
+    public var attachments: [ModelAttachment] = []
     /// Called before a request that failed is sent again. It must not block.
     public var onRetry: (@Sendable (ModelRetry) -> Void)?
 

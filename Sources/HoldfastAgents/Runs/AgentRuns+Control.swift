@@ -50,13 +50,14 @@ extension AgentRuns {
         }
     }
 
-    /// Deletes an ended run and its journal.
+    /// Deletes an ended run and its journal. Its thread forgets it, but the journals of later runs keep what they have
+    /// read; ``erase(_:patience:by:)`` deletes those too.
     ///
     /// - Throws: ``RunError``: `notFound`, `wrongState`, `store`.
     public func delete(_ run: String) async throws(RunError) {
         // The script is sent again if its reply is lost, and then finds no run.
-        let exists: RedisReply = try await store.send(RedisCommand("EXISTS", RedisArgument(store.key("run", run))))
-        if exists.integer == 0 { throw Self.notFound(run) }
+        guard let record = try await store.record(of: run) else { throw Self.notFound(run) }
+        if record.status.isOver, let thread = record.thread { try await store.forget(run, in: thread) }
         let reply = try await store.call(RunScripts.remove, [RedisArgument(run)])
         if reply.text != "ok", reply.text != "none" {
             throw .wrongState("the run \(run) is \(reply.text ?? ""): cancel it first")

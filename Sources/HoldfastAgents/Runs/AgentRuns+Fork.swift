@@ -35,6 +35,11 @@ extension AgentRuns {
         guard (0...state.step).contains(step) else {
             throw .invalid("the run \(run) has \(state.step) turns: it cannot be forked after turn \(step)")
         }
+        for id in state.attachmentIDs.reversed() {
+            guard let attachment = try await store.attachment(id, of: run, thread: request.thread) else { continue }
+            request.attachments = ([attachment] + request.attachments).newest
+        }
+        request.context.secrets = try await secrets(of: run)
         request.detach()
         // Nobody has begun the run, so it has no messages yet. The copy begins as the run would.
         if state.loop.messages.isEmpty {

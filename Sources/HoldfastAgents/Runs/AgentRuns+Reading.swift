@@ -156,6 +156,11 @@ extension AgentRuns {
         return end
     }
 
+    /// The secrets of a run's context. A completed run has none.
+    package func secrets(of run: String) async throws(RunError) -> [String: String] {
+        try await store.record(of: run)?.secrets ?? [:]
+    }
+
     package func newestEntry(of run: String) async throws(RunError) -> RunEntry? {
         guard let record = try await store.record(of: run) else { throw Self.notFound(run) }
         return try await store.entries(of: run, after: record.entries - 1).last

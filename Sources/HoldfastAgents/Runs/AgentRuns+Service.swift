@@ -27,17 +27,18 @@ extension AgentRuns.Service {
                 return left(.interrupted)
             }
             let entries: [RunEntry] = try await journals.entries(of: run, in: runs.store)
-            guard case .created(let request)? = entries.first?.event else {
+            guard case .created(var request)? = entries.first?.event else {
                 throw RunError.damaged("the journal does not begin with a request")
             }
+            request.context.secrets = record.secrets
             let (performer, failure) = try await performer(of: request, record, entries)
             let crashes: Int = context.crashes
             let mistake: String? = crashes >= Self.mostCrashes ? "it has crashed its workers \(crashes) times" : failure
             do {
                 let exit: RunExit = try await AgentSpans.system.invoke(
-                    run, agent: request.agent, thread: request.thread
-                ) {
-                    try await drive(performer, mistake, record, entries, context)
+                    run, agent: request.agent, thread: request.thread, by: performer
+                ) { [request] in
+                    try await drive(performer, mistake, request.context, record, entries, context)
                 }
                 if exit == .interrupted { throw HandBack() }
                 if exit != .waiting { journals.remove(run) }
@@ -87,7 +88,8 @@ extension AgentRuns.Service {
 
     /// Executes a run until it is over, waits, or must be handed on.
     private func drive(
-        _ performer: RunPerformer, _ mistake: String?, _ record: RunRecord, _ entries: [RunEntry], _ context: JobContext
+        _ performer: RunPerformer, _ mistake: String?, _ values: RunContext, _ record: RunRecord, _ entries: [RunEntry],
+        _ context: JobContext
     ) async throws(RunError) -> RunExit {
         let run: String = record.run
         let activation = RunJournal.Activation(
@@ -99,16 +101,18 @@ extension AgentRuns.Service {
         func host(_ runtime: any Runtime) -> RunHost {
             RunHost(
                 name: context.workerName, runtime: runtime, observe: { observe(run, $0) },
-                isStopping: { context.isWorkerStopping }, marks: marks(of: run, context))
+                isStopping: { context.isWorkerStopping }, marks: marks(of: run, context), context: values)
         }
         switch performer {
         case .agent(let agent):
-            let state = RunState(runID: run, limits: agent.limits, output: agent.output, price: agent.price)
+            let price: ModelPrice? = agent.price?.completed(for: agent.model)
+            let state = RunState(runID: run, limits: agent.limits, output: agent.output, price: price)
             var driver = RunDriver(
                 agent: agent, outage: outage,
                 executor: CallExecutor(state, entries, journal, on: host(agent.runtime), timeLimit: agent.limits.time))
             if let mistake { driver.state.end(.failed, mistake) }
             let exit: RunExit = try await driver.drive()
+            if case .over = exit { await agent.release?(run) }
             if exit == .interrupted, isAttached, try await driver.executor.pause() { return .waiting }
             return exit
         case .program(let program):

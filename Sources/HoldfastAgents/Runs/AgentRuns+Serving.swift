@@ -44,6 +44,9 @@ extension AgentRuns {
         handlers.register(RunScripts.alarmFunction) { (call: AlarmCall, _: JobContext) in
             _ = try await store.call(RunScripts.wake, [RedisArgument(call.run), RedisArgument(call.alarm)])
         }
+        handlers.register(Self.startFunction) { (call: StartCall, context: JobContext) in
+            try await startScheduled(call.request, policy: ThreadPolicy(rawValue: call.policy) ?? .reject, context)
+        }
         handlers.register(RunScripts.watchFunction) { (watch: JobWatch, context: JobContext) in
             // A failure would end the repetitions, and the next one makes up for this one.
             try? await watch.look(in: store, context)
@@ -63,6 +66,11 @@ extension AgentRuns {
     }
 
     private struct RunCall: Decodable { var run: String }
+
+    private struct StartCall: Decodable {
+        var request: JSONValue
+        var policy: String
+    }
 
     private struct AlarmCall: Decodable {
         var run: String

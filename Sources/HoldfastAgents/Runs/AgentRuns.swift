@@ -92,12 +92,8 @@ public struct AgentRuns: Sendable {
         webhook: String? = nil
     ) async throws(RunError) -> Started {
         let id = id ?? client.runtime.randomHex(bytes: 8)
-        for (name, text) in [
-            ("run's id", id), ("thread's name", request.thread ?? "-"), ("agent's name", request.agent),
-        ]
-        where !(1...Agent.longestRunID).contains(text.utf8.count) {
-            throw .invalid("the \(name) must have 1 to \(Agent.longestRunID) bytes, not \(text.utf8.count)")
-        }
+        try Self.check(request, id: id)
+        let secrets: String = request.context.secrets.isEmpty ? "" : JSONValue(texts: request.context.secrets).text
         var request: RunRequest = request
         if request.startedBy == nil, !by.isEmpty { request.startedBy = by }
         let cancellation = RunEvent.cancelled(reason: "the run \(id) replaces it", by: by)
@@ -110,8 +106,8 @@ public struct AgentRuns: Sendable {
                 RedisArgument(policy.rawValue), RedisArgument(request.parent ?? ""), RedisArgument(request.agent),
                 RedisArgument(RunEvent.created(request).json.text), RedisArgument(cancellation.json.text),
                 RedisArgument(AgentSpans.system.start(id, agent: request.agent)), RedisArgument(webhook ?? ""),
-                request.inherited == nil ? 0 : 1,
-            ])
+                request.inherited == nil ? 0 : 1, RedisArgument(secrets),
+            ] + request.attachments.arguments)
         switch (reply.array?.first?.text, reply.array?.last?.text) {
         case ("created", _): return Started(id: id, isNew: true)
         case ("exists", _): return Started(id: id, isNew: false)
@@ -120,6 +116,20 @@ public struct AgentRuns: Sendable {
         case ("limit", _): throw .wrongState("the limit of runs that this task may start is reached")
         case ("other", _): throw .otherRequest(run: id)
         default: throw .damaged("the store gave an unknown reply")
+        }
+    }
+
+    static func check(_ request: RunRequest, id: String) throws(RunError) {
+        for (name, text) in [
+            ("run's id", id), ("thread's name", request.thread ?? "-"), ("agent's name", request.agent),
+        ]
+        where !(1...Agent.longestRunID).contains(text.utf8.count) {
+            throw .invalid("the \(name) must have 1 to \(Agent.longestRunID) bytes, not \(text.utf8.count)")
+        }
+        try request.context.check()
+        guard request.attachments.reduce(0, { $0 + $1.bytes.count }) <= [ModelAttachment].requestBytes else {
+            throw .invalid(
+                "the attachments of an input have at most \([ModelAttachment].requestBytes >> 20) MiB together")
         }
     }
 }

@@ -13,6 +13,10 @@ public struct RunRequest: Sendable, Hashable {
     public var labels: [String: String] = [:]
     /// The person who started the run, or the run above it.
     public var startedBy: String?
+    /// Values for the run's tools, which the model does not see. A request that is read from a journal has no secrets.
+    public var context: RunContext = RunContext()
+    /// Pictures and PDFs that belong to the input. In the journal, the input ends with their markers.
+    public var attachments: [ModelAttachment] = []
     /// The messages before the input. Nil for those that the thread remembers.
     var opening: [Message]?
     /// The first steps of a workflow that begins as a copy of another run.
@@ -36,6 +40,14 @@ public struct RunRequest: Sendable, Hashable {
 
     /// Whether both requests start the same run under one id, whoever sends them and with whichever settings.
     package func isSameRun(as other: RunRequest) -> Bool { identity == other.identity }
+
+    /// The input, with a marker for each attachment that no message mentions yet.
+    var markedInput: String {
+        guard !attachments.isEmpty else { return input }
+        let known: Set<String> = Set((opening ?? []).flatMap(\.attachmentIDs) + ModelAttachment.ids(in: input))
+        let markers: [String] = attachments.filter { !known.contains($0.id) }.map(\.marker)
+        return ([input].filter { !$0.isEmpty } + markers).joined(separator: "\n")
+    }
 
     /// Makes the request independent of the thread, the parent and the person of its run, for a copy.
     mutating func detach() {

@@ -2,10 +2,10 @@ import HoldfastJobs
 import Tracing
 
 /// The spans of agents, by OpenTelemetry's conventions for generative AI:
-/// https://opentelemetry.io/docs/specs/semconv/gen-ai. They do not contain the texts of people and models.
+/// https://opentelemetry.io/docs/specs/semconv/gen-ai. They do not contain the texts of people, models and tools.
 ///
 /// - `invoke_agent NAME` around each activation of a run, with `gen_ai.conversation.id`, the thread or the run.
-/// - `chat` around each request to a model, with its tokens.
+/// - `chat MODEL` around each request to a model, with its tokens.
 /// - `execute_tool NAME` around each call. The spans of locks and jobs that the call uses are its children.
 ///
 /// All activations of a durable run belong to one trace.
@@ -31,33 +31,52 @@ struct AgentSpans: Sendable {
     }
 
     func invoke<Value>(
-        _ run: String, agent: String, thread: String?, _ body: () async throws -> Value
+        _ run: String, agent: String, thread: String?, by performer: RunPerformer, _ body: () async throws -> Value
     ) async throws -> Value {
         guard let tracer else { return try await body() }
         return try await Self.within(tracer, "invoke_agent \(agent)", body) { span in
             span.attributes["gen_ai.operation.name"] = "invoke_agent"
+            span.attributes["gen_ai.provider.name"] = "holdfast"
+            if case .agent(let agent) = performer { Self.describe(agent.model, span) }
             span.attributes["gen_ai.agent.name"] = agent
             span.attributes["gen_ai.conversation.id"] = thread ?? run
             span.attributes["holdfast.run.id"] = run
         }
     }
 
-    func chat(
-        _ body: () async throws(ModelError) -> ModelResponse
+    /// - Parameter onText: Nil if nobody reads the answer while it is written.
+    func complete(
+        _ request: ModelRequest, by model: any Model, onText: (@Sendable (String) -> Void)?
     ) async throws(ModelError) -> ModelResponse {
-        guard let tracer else { return try await ModelMeters.count(body) }
-        let span: any Span = tracer.startAnySpan("chat", context: .current ?? .topLevel, ofKind: .client)
+        func ask() async throws(ModelError) -> ModelResponse {
+            guard let onText else { return try await model.complete(request) }
+            return try await model.complete(request, onText: onText)
+        }
+        // Each of its models gets a span of its own.
+        if model is FallbackModel { return try await ask() }
+        guard let tracer else { return try await ModelMeters.count(ask) }
+        let span: any Span = tracer.startAnySpan(
+            "chat \(ModelIdentity(model).name)", context: .current ?? .topLevel, ofKind: .client)
         defer { span.end() }
         span.attributes["gen_ai.operation.name"] = "chat"
+        Self.describe(model, span)
         do {
-            let response = try await ModelMeters.count(body)
+            let response = try await ModelMeters.count(ask)
             span.attributes["gen_ai.usage.input_tokens"] = response.usage.input
             span.attributes["gen_ai.usage.output_tokens"] = response.usage.output
+            span.attributes["gen_ai.usage.cache_read.input_tokens"] = response.usage.cacheRead
+            span.attributes["gen_ai.usage.cache_creation.input_tokens"] = response.usage.cacheWrite
             return response
         } catch {
             Self.fail(span, error)
             throw error
         }
+    }
+
+    private static func describe(_ model: any Model, _ span: any Span) {
+        let identity: ModelIdentity = ModelIdentity(model)
+        span.attributes["gen_ai.provider.name"] = identity.provider
+        span.attributes["gen_ai.request.model"] = identity.name
     }
 
     func execute<Value>(
@@ -89,9 +108,17 @@ struct AgentSpans: Sendable {
         }
     }
 
+    /// The text of an error may quote a tool's answer or the conversation, so the span gets only its kind.
     private static func fail(_ span: any Span, _ error: any Error) {
-        span.attributes["error.type"] = "\(type(of: error))"
-        span.recordError(error)
-        span.setStatus(SpanStatus(code: .error, message: "\(error)"))
+        let kind: String
+        switch error {
+        // The call goes on later, or on another worker.
+        case is ToolWait, is CancellationError, ModelError.cancelled: return
+        case let error as ToolError: kind = error.outcome == .notApplied ? "refused" : "outcome_unknown"
+        case ModelError.refused(let status, _, _): kind = String(status)
+        default: kind = "\(type(of: error))"
+        }
+        span.attributes["error.type"] = kind
+        span.setStatus(SpanStatus(code: .error))
     }
 }

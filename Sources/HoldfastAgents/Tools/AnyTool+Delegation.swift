@@ -75,6 +75,7 @@ extension AnyTool {
         ) { call, context in
             var request = RunRequest(
                 agent: agent, input: call["input"]?.string ?? "", settings: settings, parent: context.runID)
+            request.context = context.values
             if let parent = context.parent {
                 (request.labels, request.startedBy, request.inherited) = (
                     parent.labels, parent.startedBy, parent.bequest

@@ -51,12 +51,12 @@ public struct AnyTool: Tool {
 
     /// The same tool with some parts replaced.
     package func with(
-        name: String? = nil, effect: ToolEffect? = nil,
+        name: String? = nil, parameters: JSONSchema? = nil, effect: ToolEffect? = nil,
         body: (@Sendable (JSONValue, ToolContext) async throws -> JSONValue)? = nil
     ) -> AnyTool {
         var tool: AnyTool = AnyTool(
-            name: name ?? self.name, description: description, parameters: parameters, effect: effect ?? self.effect,
-            timeLimit: timeLimit, body: body ?? self.body)
+            name: name ?? self.name, description: description, parameters: parameters ?? self.parameters,
+            effect: effect ?? self.effect, timeLimit: timeLimit, body: body ?? self.body)
         (tool.approval, tool.keyLifetime, tool.onRepeat) = (approval, keyLifetime, onRepeat)
         (tool.endsRun, tool.isDelegating) = (endsRun, isDelegating)
         return tool

@@ -25,6 +25,10 @@ public struct ToolContext: Sendable, Hashable {
     public let index: Int
     /// The number of the try, from 1. A call whose outcome is unknown is repeated at the same position.
     public let attempt: Int
+    /// The context that the run was started with.
+    public var values: RunContext = RunContext()
+    /// The conversation that the run belongs to.
+    public var thread: String?
     /// How often the call was repeated on purpose. An attempt that was only interrupted is followed by one of the same
     /// generation, which must find the job or run of the first and not start another.
     package var generation: Int = 0

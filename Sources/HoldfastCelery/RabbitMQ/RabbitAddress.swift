@@ -32,7 +32,7 @@ struct RabbitAddress: Sendable, Hashable {
         port = parts.port ?? (isSecure ? 5671 : 5672)
         guard (1...65535).contains(port) else { throw refuse("the port is not in 1...65535") }
         user = parts.user.flatMap { $0.isEmpty ? nil : $0 } ?? "guest"
-        password = parts.password ?? (parts.user == nil ? "guest" : "")
+        password = parts.password.flatMap { $0.isEmpty ? nil : $0 } ?? "guest"
         // The first slash is the URL's, so // means the virtual host /.
         let path = String(parts.path.dropFirst())
         virtualHost = path.isEmpty ? "/" : path

@@ -33,7 +33,7 @@ struct RedisBroker: Sendable {
         let reply: RedisReply
         do {
             reply = try await client.run(
-                Self.send, keys: [RedisArgument(task.queue), CeleryNote.key(task.id)],
+                Self.send, keys: [RedisArgument(task.options.brokerKeyPrefix + task.queue), CeleryNote.key(task.id)],
                 arguments: [
                     RedisArgument(Self.envelope(task, body, now: now).text),
                     RedisArgument(CeleryNote(sent: now, digest: CeleryTask.digest(body)).text),
@@ -67,10 +67,16 @@ struct RedisBroker: Sendable {
 struct RedisResults: Sendable {
     let client: RedisClient
 
-    func state(of id: String) async throws(CeleryError) -> CeleryState? {
+    func state(of task: CeleryTask) async throws(CeleryError) -> CeleryState? {
+        let prefix: String = task.options.resultKeyPrefix
+        // Celery 5.4 always puts `_` after the prefix. Later versions do not if it ends with a separator.
+        let prefixes: [String] = prefix.isEmpty ? [""] : [prefix, prefix + "_"]
+        let keys: [RedisArgument] = ([task.id] + (task.options.linksResult ? [task.linkID] : [])).flatMap { id in
+            prefixes.map { RedisArgument("\($0)celery-task-meta-\(id)") }
+        }
         do {
-            let reply = try await client.send(RedisCommand("GET", RedisArgument("celery-task-meta-\(id)")).idempotent)
-            return reply.bytes.map { CeleryState(bytes: $0) }
+            let reply = try await client.send(RedisCommand("MGET", arguments: keys).idempotent)
+            return reply.array?.lazy.compactMap(\.bytes).first.map { CeleryState(bytes: $0) }
         } catch {
             throw CeleryError(error, isSent: true)
         }

@@ -132,6 +132,8 @@ struct AgentFork: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A message for the model, added after those turns.", valueName: "text"))
     var say: String?
 
+    @OptionGroup var secrets: SecretOptions
+
     @Flag(help: "Only start the run and print its id. A worker with --agents executes it.")
     var detach = false
 
@@ -145,15 +147,17 @@ struct AgentFork: AsyncParsableCommand {
         try connection.requireServers()
         let outcome: AgentOutcome? = try await AgentServers(connection: connection, say: { _ in }).withHost { host in
             let runs = try host.witnessedRuns()
-            let host = detach ? host : try await host.serving(filesOf: id, agents)
+            let host = detach ? host : try await host.serving(filesOf: id, agents, secrets: try secrets.values())
             let fork = try await runs.fork(id, at: at, saying: say)
+            var request: RunRequest = fork.request
+            request.context.secrets.merge(try secrets.values()) { $1 }
             for call in fork.calls { try output.remark("already done: \(call.tool) \(call.arguments)") }
             if detach {
-                let started = try await runs.start(fork.request, id: runID, by: ConnectionOptions.person)
+                let started = try await runs.start(request, id: runID, by: ConnectionOptions.person)
                 try Output.standard.line(output.json ? JSONValue.object(["run": .string(started.id)]).text : started.id)
                 return nil
             }
-            let begun = try await runs.begin(fork.request, id: runID, policy: .reject, by: ConnectionOptions.person)
+            let begun = try await runs.begin(request, id: runID, policy: .reject, by: ConnectionOptions.person)
             var session = AgentSession(runs, run: begun.id, output.runForm) { try Output.standard.line($0) }
             session.resumption = connection.resumption(of: begun.id)
             return try await session.show { try await runs.perform(begun, agent: host.agent) }
@@ -168,7 +172,8 @@ struct AgentDelete: AsyncParsableCommand {
         commandName: "delete", abstract: "Delete the records of runs that have ended.",
         discussion: """
             Records are deleted automatically 30 days after the end of a run. Do not give a new run the id of a \
-            deleted one: its calls would have the same keys, and could get the old results.
+            deleted one: its calls would have the same keys, and could get the old results. The run's thread \
+            forgets it. 'holdfast agent erase' deletes all data of a thread or a customer.
 
             Examples:
               holdfast agent delete pay-7 pay-8

@@ -18,10 +18,12 @@ extension AgentHost {
 
     /// The same host with the agent file that a run began with, if it began with one.
     ///
-    /// - Parameter path: Where to look for the file; nil looks where it was.
+    /// - Parameters:
+    ///   - path: Where to look for the file; nil looks where it was.
+    ///   - secrets: In addition to those that the run still has.
     /// - Throws: `CommandFailure` if this process cannot continue the run.
-    func serving(filesOf run: String, _ path: String?) async throws -> AgentHost {
-        guard let request = try await created(run) else { return self }
+    func serving(filesOf run: String, _ path: String?, secrets: [String: String] = [:]) async throws -> AgentHost {
+        guard var request = try await created(run) else { return self }
         guard let agent = try AgentDescription(settings: request.settings) else {
             guard request.agent == CommandAgent.name else {
                 throw CommandFailure(
@@ -36,6 +38,7 @@ extension AgentHost {
                 "the run \(run) began with \(path), which is not here; name its place with --agents", code: .usage)
         }
         let host = serving(try AgentCatalogue(path: path))
+        request.context.secrets = try await runs.secrets(of: run).merging(secrets) { $1 }
         try await host.check(request)
         return host
     }
@@ -45,7 +48,7 @@ extension AgentHost {
     func agent(of files: AgentCatalogue, for request: RunRequest) async throws -> Agent? {
         do {
             guard let description = try files.description(for: request) else { return nil }
-            return try await workshop?.agent(description)
+            return try await workshop?.agent(description, context: request.context)
         } catch let error as AgentCatalogue.Refusal {
             throw RetryLater(after: .seconds(30), maximum: .max, error.description)
         } catch let error as MissingVariables {
@@ -83,7 +86,9 @@ extension AgentHost {
         else { return request }
         guard request.isSameRun(as: old) else { return request }
         try say("The run \(id) began with another version of \(now.file), and continues with that one.")
-        return old
+        var kept: RunRequest = old
+        kept.context = request.context
+        return kept
     }
 
     /// Executes the runs of other agents while `body` runs. Nobody else does so on servers that end with a command.

@@ -10,6 +10,7 @@ struct AgentOrder {
     var policy: AgentRuns.ThreadPolicy
     /// Whether the agent has tools that start runs of other agents.
     var asksOthers = false
+    var contextNames: RunContext.Names = RunContext.Names()
 }
 
 extension AgentRun {
@@ -55,6 +56,6 @@ extension AgentRun {
         return AgentOrder(
             request: RunRequest(agent: agent.name, input: prompt, settings: try agent.settings(), thread: thread),
             files: try AgentCatalogue(path: file, trusting: agent), policy: onConflict?.policy ?? agent.threadPolicy,
-            asksOthers: agent.asksOthers)
+            asksOthers: agent.asksOthers, contextNames: agent.contextNames)
     }
 }

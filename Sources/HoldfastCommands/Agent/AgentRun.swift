@@ -26,6 +26,8 @@ struct AgentRun: AsyncParsableCommand {
 
             Examples:
               holdfast agent run clerk.yml "Refund order 7." --label order=7
+              holdfast agent run clerk.yml "Refund this." --attach receipt.png \\
+                --context customer=ann --secret token=ANN_TOKEN
               echo '{"turns": [{"calls": [{"tool": "transfer", "arguments":
                 {"from": "alice", "to": "bob", "amount": 5}}]}, {"say": "Done."}]}' > pay
               holdfast agent run --model scripted:pay "Move 5 credits from alice to bob."
@@ -65,6 +67,12 @@ struct AgentRun: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("A label by which the run can be found. Repeatable.", valueName: "name=value"))
     var label: [String] = []
+
+    @OptionGroup var context: ContextOptions
+    @OptionGroup var secrets: SecretOptions
+
+    @Option(help: ArgumentHelp("A picture or a PDF for the model. Repeatable.", valueName: "file"), completion: .file())
+    var attach: [String] = []
 
     @Flag(help: "Only start the run and print its id. A worker with --agents executes it.")
     var detach = false
@@ -113,6 +121,15 @@ struct AgentRun: AsyncParsableCommand {
         // Before anything is started: a wrong file or a missing key must not cost a cluster.
         var order = try order()
         order.request.labels = try RunLabels.parse(label)
+        order.request.context = RunContext(try context.values(), secrets: try secrets.values())
+        try order.request.context.check()
+        try order.contextNames.check(order.request.context)
+        order.request.attachments = try attach.map { path in
+            let bytes: [UInt8] = try GivenFile.bytes(path)
+            do { return try ModelAttachment(bytes) } catch {
+                throw CommandFailure("\(GivenFile.name(path)): \(error)", code: .usage)
+            }
+        }
         let say: @Sendable (String) throws -> Void = { if !output.json && !output.quiet { try print($0) } }
         return try await AgentServers(connection: connection, say: say).withHost { [order] host in
             let host = host.serving(order.files)

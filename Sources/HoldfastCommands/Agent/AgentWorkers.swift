@@ -34,6 +34,9 @@ extension AgentHost {
         let runs: AgentRuns = try witnessedRuns()
         // Gateways must refuse these functions before the first run. Each run records its own again.
         try? await runs.guardFunctions(files?.guardedFunctions ?? [])
+        do { try await files?.publishSchedules(to: runs) } catch {
+            try? Output.error.line("holdfast: the schedules of the agent files are not published: \(error)".visible)
+        }
         var handlers = handlers
         runs.serve(in: &handlers, agent: agent)
         let complete = handlers

@@ -64,6 +64,7 @@ final class ServedAgents: Sendable {
                 settings: (try? agent.settings()) ?? .null, threadPolicy: agent.threadPolicy,
                 obstacle: isExecuting ? agent.missing()?.description : nil)
             offered.guardedFunctions = agent.guardedFunctions
+            offered.contextNames = agent.contextNames
             return offered
         }
     }

@@ -21,6 +21,14 @@ enum GivenFile {
     /// - Parameter path: `-` for standard input.
     /// - Throws: `CommandFailure` if it cannot be read, or if it is no text.
     static func text(_ path: String) throws -> String {
+        let bytes: [UInt8] = try bytes(path)
+        do throws(TextError) { return try String(given: bytes) } catch {
+            throw CommandFailure("\(name(path)): \(error)", code: .usage)
+        }
+    }
+
+    /// - Throws: `CommandFailure` if it cannot be read.
+    static func bytes(_ path: String) throws -> [UInt8] {
         let source = name(path)
         let bytes: Data
         do {
@@ -36,9 +44,7 @@ enum GivenFile {
         guard bytes.count <= maximumBytes else {
             throw CommandFailure("\(source) is longer than the limit of \(maximumBytes >> 20) MiB", code: .usage)
         }
-        do throws(TextError) { return try String(given: bytes) } catch {
-            throw CommandFailure("\(source): \(error)", code: .usage)
-        }
+        return Array(bytes)
     }
 
     /// Calls `body` with each line of standard input. Lines from a terminal or a pipe are passed on as they come, so

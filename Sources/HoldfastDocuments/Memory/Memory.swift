@@ -181,7 +181,7 @@ public struct Memory: Sendable {
             arguments: [fact["id"] as Int64, SearchText.indexed(fact["name"]), SearchText.indexed(fact["text"])])
     }
 
-    private static func delete(_ fact: Row, _ db: Database) throws {
+    static func delete(_ fact: Row, _ db: Database) throws {
         let id: Int64 = fact["id"]
         try db.execute(
             sql: "INSERT INTO word (word, rowid, name, text) VALUES ('delete', ?, ?, ?)",

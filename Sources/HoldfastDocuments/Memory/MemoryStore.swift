@@ -44,6 +44,12 @@ public final class MemoryStore: Sendable {
                 model TEXT NOT NULL,
                 value BLOB NOT NULL
             ) STRICT;
+            CREATE TABLE IF NOT EXISTS owner (
+                key TEXT NOT NULL,
+                namespace TEXT NOT NULL,
+                name TEXT NOT NULL,
+                PRIMARY KEY (key, namespace, name)
+            ) STRICT, WITHOUT ROWID;
             """, addWords: Memory.addWords)
 
     private init(_ file: IndexFile, _ embeddings: (any EmbeddingModel)?, _ runtime: any Runtime) {

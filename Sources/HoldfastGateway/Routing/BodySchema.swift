@@ -17,6 +17,9 @@ struct BodySchema: Sendable {
     /// Whether a request may have no body.
     var isOptional: Bool { !properties.contains(where: \.isRequired) }
 
+    /// Whether files in Base64 may make the body as long as a document.
+    var takesAttachments: Bool { properties.contains { $0.name == "attachments" } }
+
     /// - Returns: the value, with defaults filled in.
     func checked(_ value: JSONValue) throws(Refusal) -> JSONValue {
         var members = value.object ?? [:]

@@ -26,8 +26,14 @@ extension Call {
         case .document:
             bytes = try await Self.collect(&request, upTo: limits.documentBytes)
         case .json(let schema):
-            let sent = try await Self.collect(&request, upTo: limits.bodyBytes)
+            let limit: Int = schema.takesAttachments ? max(limits.documentBytes, limits.bodyBytes) : limits.bodyBytes
+            let sent = try await Self.collect(&request, upTo: limit)
             json = try Self.json(sent, request, schema)
+            let attached: Int = (json["attachments"]?.array ?? []).reduce(0) { $0 + ($1.string?.utf8.count ?? 0) }
+            // Some encoders write every slash of Base64 with a backslash.
+            guard sent.count - attached - attached / 16 <= limits.bodyBytes else {
+                throw Refusal(.contentTooLarge, "too-large", "a body has at most \(limits.bodyBytes) bytes")
+            }
         }
         self.request = request
         body = json

@@ -14,6 +14,8 @@ public struct OfferedAgent: Sendable, Hashable {
     public var obstacle: String?
     /// The functions of jobs that its tools call only after an approval. Clients cannot enqueue them.
     public var guardedFunctions: Set<String> = []
+    /// A run without these in its context is refused.
+    public var contextNames: RunContext.Names = RunContext.Names()
 
     public init(
         name: String, summary: String = "", settings: JSONValue = .null,
@@ -46,10 +48,11 @@ extension GatewayServices {
     /// Clients choose only the name. Settings can name a program, the environment variable with a key, and the server
     /// that gets it, so they come from the gateway's own files.
     func request(
-        _ name: String, _ input: String, thread: String? = nil, for caller: Caller
+        _ name: String, _ input: String, thread: String? = nil, context: RunContext = RunContext(), for caller: Caller
     ) async throws(Refusal) -> (request: RunRequest, policy: AgentRuns.ThreadPolicy) {
         try caller.check(.agent, name)
         var request = RunRequest(agent: name, input: input, thread: thread.map(caller.thread))
+        request.context = context
         guard let offer = await agents() else { return (request, .reject) }
         guard let agent = offer.agents.first(where: { $0.name == name }) else {
             let names = offer.agents.map(\.name).filter { caller.limits.allows(.agent, $0) }.joined(separator: ", ")
@@ -58,6 +61,9 @@ extension GatewayServices {
         }
         if let obstacle = agent.obstacle {
             throw Refusal(.serviceUnavailable, "agent", "\(name) cannot run now: \(obstacle)", retryAfter: .seconds(10))
+        }
+        do { try agent.contextNames.check(context) } catch {
+            throw Refusal(.unprocessableContent, "invalid", error.description)
         }
         request.settings = agent.settings
         return (request, agent.threadPolicy)

@@ -37,7 +37,14 @@ extension GatewayServices {
                                 .string(
                                     length: 1...2048,
                                     description: "A URL that is told when the run ends, and when it needs a person.")),
-                        ], free: [.init(name: "labels", kind: .object, description: "Texts by name, to find the run.")])
+                            .optional(
+                                "attachments",
+                                .array(of: .string(description: "A picture or a PDF, in Base64."), count: 0...100)),
+                        ],
+                        free: [
+                            .init(name: "labels", kind: .object, description: "Texts by name, to find the run."),
+                            .context, .secrets,
+                        ])
                 ),
                 answers: [
                     .json(Self.startedSchema, "The run was started.", status: .created),
@@ -95,12 +102,13 @@ extension GatewayServices {
                 "Starts a new run from the first turns of this one. Effects of these turns are not repeated.",
                 parameters: [.idempotencyKey],
                 body: .json(
-                    BodySchema(properties: [
-                        .required(
-                            "turns", .integer(0...100_000, description: "How many answers of the model to copy.")),
-                        .optional("text", .string(description: "A message to the model after these turns.")),
-                        .optional("id", .string(length: 1...200)),
-                    ])),
+                    BodySchema(
+                        properties: [
+                            .required(
+                                "turns", .integer(0...100_000, description: "How many answers of the model to copy.")),
+                            .optional("text", .string(description: "A message to the model after these turns.")),
+                            .optional("id", .string(length: 1...200)),
+                        ], free: [.secrets])),
                 answers: [
                     .json(Self.startedSchema, "The run was started.", status: .created),
                     .json(Self.startedSchema, "The same request had started the run before."),
@@ -108,11 +116,13 @@ extension GatewayServices {
             ) { call in
                 let turns = Int(call.body["turns"]?.integer ?? 0)
                 let fork = try await runs.fork(call["run"], at: turns, saying: call.body["text"]?.string)
+                var copy: RunRequest = fork.request
+                copy.context.secrets.merge(try call.texts("secrets")) { $1 }
                 // A copy is a new run, so the gateway must offer its agent.
-                _ = try await request(fork.request.agent, "", for: call.caller)
+                _ = try await request(copy.agent, "", context: copy.context, for: call.caller)
                 try await check(runID: call.body["id"]?.string)
                 return started(
-                    try await runs.start(fork.request, id: try call.chosenID, by: call.caller.name))
+                    try await runs.start(copy, id: try call.chosenID, by: call.caller.name))
             },
         ]
     }
@@ -124,12 +134,10 @@ extension GatewayServices {
     @Sendable private func start(_ call: Call) async throws -> Response {
         var (request, policy) = try await request(
             call.body["agent"]?.string ?? "", call.body["input"]?.string ?? "", thread: call.body["thread"]?.string,
-            for: call.caller)
-        for (name, value) in call.body["labels"]?.object ?? [:] {
-            guard let text = value.string ?? value.integer?.description else {
-                throw Refusal(.unprocessableContent, "invalid", "body.labels.\(name.prefix(64)): must be a string")
-            }
-            request.labels[name] = text
+            context: RunContext(try call.texts("context"), secrets: try call.texts("secrets")), for: call.caller)
+        request.labels = try call.texts("labels")
+        request.attachments = try (call.body["attachments"]?.array ?? []).map {
+            try ModelAttachment(base64: $0.string ?? "")
         }
         try RunLabels.check(request.labels)
         try await check(runID: call.body["id"]?.string)
@@ -181,5 +189,26 @@ extension GatewayServices {
 
     func noRun(_ run: String) -> Refusal {
         Refusal(.notFound, "not-found", "there is no run \(run): it was never started, has expired or was deleted")
+    }
+}
+
+extension BodySchema.Free {
+    static let context: Self = Self(
+        name: "context", kind: .object, description: "Texts by name for the run's tools. The model does not see them.")
+    static let secrets: Self = Self(
+        name: "secrets", kind: .object, description: "Texts of the context that are not recorded, such as credentials.")
+}
+
+extension Call {
+    /// A member of the body that has texts by name. Whole numbers count as texts.
+    func texts(_ member: String) throws(Refusal) -> [String: String] {
+        var texts: [String: String] = [:]
+        for (name, value) in body[member]?.object ?? [:] {
+            guard let text = value.string ?? value.integer?.description else {
+                throw Refusal(.unprocessableContent, "invalid", "body.\(member).\(name.prefix(64)): must be a string")
+            }
+            texts[name] = text
+        }
+        return texts
     }
 }

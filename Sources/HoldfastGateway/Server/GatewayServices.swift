@@ -39,7 +39,7 @@ struct GatewayServices: Sendable {
         let groups: [[Endpoint]] = [
             serverEndpoints, agentEndpoints, runEndpoints, runListEndpoints, runEventEndpoints, socketEndpoints,
             approvalEndpoints, jobEndpoints, lockEndpoints, valueEndpoints, documentEndpoints, memoryEndpoints,
-            mcpEndpoints,
+            mcpEndpoints, erasureEndpoints, scheduleEndpoints,
         ]
         return groups.flatMap(\.self)
     }

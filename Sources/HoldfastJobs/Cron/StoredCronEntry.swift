@@ -19,6 +19,9 @@ public struct StoredCronEntry: Sendable, Hashable {
     let placement: String
     let fields: [[String]]
 
+    /// The call in RQ's JSON: function, instance, arguments, keywords.
+    package var payload: String { fields.first { $0[0] == "data" }?[1] ?? "" }
+
     /// The form in which an entry is stored. All values are texts, so payloads are not compressed.
     struct Record: Codable {
         var schedule: String

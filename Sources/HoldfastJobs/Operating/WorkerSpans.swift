@@ -30,8 +30,10 @@ struct WorkerSpans: Sendable {
         span.attributes["job.worker"] = worker
         return try await ServiceContext.withValue(span.context) {
             do { return try await body() } catch {
-                span.recordError(error)
-                span.setStatus(SpanStatus(code: .error, message: "\(error)"))
+                // The failure of a job that an agent has called is a tool's answer, which traces do not contain.
+                let isOfRun: Bool = info.jobID.text.hasPrefix("run-")
+                if !isOfRun { span.recordError(error) }
+                span.setStatus(SpanStatus(code: .error, message: isOfRun ? nil : "\(error)"))
                 throw error
             }
         }

@@ -6,6 +6,7 @@ struct CallTable: Sendable {
         case answer(id: Int64, Result<JSONValue, RPCError>)
         /// The server asks this client something.
         case question(id: JSONValue, method: String)
+        case progress(JSONValue)
         /// News, an answer that nobody waits for any more, or a line that is no message.
         case nothing
         /// The server writes without end what nobody asked for.
@@ -55,6 +56,7 @@ struct CallTable: Sendable {
         unasked += 1
         if unasked > Self.unaskedLimit { return .flood }
         if case .request(let id, let method, _) = message { return .question(id: id, method: method) }
+        if case .notification("notifications/progress", let parameters) = message { return .progress(parameters) }
         if case .notification("notifications/tools/list_changed", _) = message { toolChanges += 1 }
         return .nothing
     }

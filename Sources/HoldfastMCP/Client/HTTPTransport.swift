@@ -15,6 +15,10 @@ final class HTTPTransport: Transport {
         var toolChanges = 0
     }
 
+    /// How often in a row a stream is opened again without a new event.
+    private static let mostResumptions: Int = 5
+
+    let progress: ProgressWatch
     private let headers: [String: String]
     private let limits: MCPLimits
     private let runtime: any Runtime
@@ -26,9 +30,10 @@ final class HTTPTransport: Transport {
         self.headers = headers
         self.limits = limits
         self.runtime = runtime
+        progress = ProgressWatch(runtime)
         // The callers' own limits end a request earlier.
         var configuration = HTTPConfiguration()
-        configuration.totalTimeout = max(limits.call, limits.start) + .seconds(5)
+        configuration.totalTimeout = max(limits.callWithProgress ?? limits.call, limits.start) + .seconds(5)
         configuration.stallTimeout = configuration.totalTimeout
         configuration.bodyLimit = limits.message
         // The runs of a worker limit the calls. One that waited here would use up its time.
@@ -102,12 +107,17 @@ final class HTTPTransport: Transport {
 
     private var given: HTTPHeaders { HTTPHeaders(headers.map { .init(name: $0.key, value: $0.value) }) }
 
-    private func post(_ message: RPCMessage, _ request: OutgoingRequest) async throws(HTTPError) -> HTTPStream {
-        var headers = given
-        headers["Content-Type"] = "application/json"
-        headers["Accept"] = "application/json, text/event-stream"
+    private func sessionHeaders(_ request: OutgoingRequest) -> HTTPHeaders {
+        var headers: HTTPHeaders = given
         if let revision = request.revision { headers["MCP-Protocol-Version"] = revision }
         if let session = state.withLock({ $0.sessionID }) { headers["Mcp-Session-Id"] = session }
+        return headers
+    }
+
+    private func post(_ message: RPCMessage, _ request: OutgoingRequest) async throws(HTTPError) -> HTTPStream {
+        var headers = sessionHeaders(request)
+        headers["Content-Type"] = "application/json"
+        headers["Accept"] = "application/json, text/event-stream"
         if request.revision == Revision.stateless {
             headers["Mcp-Method"] = request.method
             if let name = request.parameters["name"]?.string { headers["Mcp-Name"] = ParameterHeaders.encoded(name) }
@@ -148,8 +158,34 @@ final class HTTPTransport: Transport {
         throw refusal(stream.head, body)
     }
 
-    private func readEvents(_ body: HTTPBody, _ id: JSONValue, _ request: OutgoingRequest) async throws -> JSONValue {
-        var decoder = ServerSentEventDecoder(limit: limits.message)
+    /// A server may close the stream after an event with an id. The rest then comes with a GET that names this id.
+    private func readEvents(_ first: HTTPBody, _ id: JSONValue, _ request: OutgoingRequest) async throws -> JSONValue {
+        var (body, lastID, pause): (HTTPBody?, String?, Duration) = (first, nil, .seconds(1))
+        var fruitless: Int = 0
+        while true {
+            var decoder = ServerSentEventDecoder(limit: limits.message)
+            do {
+                if let body, let result = try await result(in: body, &decoder, id, request) { return result }
+            } catch let error as HTTPError {
+                guard case .connectionLost = error.kind, decoder.lastID ?? lastID != nil else { throw error }
+            }
+            fruitless = decoder.lastID == nil || decoder.lastID == lastID ? fruitless + 1 : 0
+            (lastID, pause) = (decoder.lastID ?? lastID, decoder.retry ?? pause)
+            guard let lastID, fruitless <= Self.mostResumptions, (try? await runtime.sleep(for: pause)) != nil else {
+                throw MCPError(.ended, "the MCP server ended its answer before the result", mayHaveActed: true)
+            }
+            var resumption = HTTPRequest(.get, state.withLock { $0.url }, headers: sessionHeaders(request))
+            (resumption.headers["Accept"], resumption.headers["Last-Event-ID"]) = ("text/event-stream", lastID)
+            // A failure of this request says nothing about the call, which the server has received.
+            let stream: HTTPStream? = try? await client.stream(resumption)
+            body = stream?.head.isSuccess == true ? stream?.body : nil
+        }
+    }
+
+    /// - Returns: nil if the stream ends before the result.
+    private func result(
+        in body: HTTPBody, _ decoder: inout ServerSentEventDecoder, _ id: JSONValue, _ request: OutgoingRequest
+    ) async throws -> JSONValue? {
         for try await bytes in body {
             for event in try decoder.feed(bytes) where !event.data.isEmpty {
                 switch try RPCMessage(JSONValue(text: event.data)) {
@@ -157,11 +193,12 @@ final class HTTPTransport: Transport {
                 case .request(let question, let method, _):
                     _ = try await post(.answer(to: method, id: question), request)
                 case .notification("notifications/tools/list_changed", _): state.withLock { $0.toolChanges += 1 }
+                case .notification("notifications/progress", let parameters): progress.receive(parameters)
                 case .response, .notification: break
                 }
             }
         }
-        throw MCPError(.ended, "the MCP server ended its answer before the result", mayHaveActed: true)
+        return nil
     }
 
     /// Whether the server no longer knows the session, for example because it was started again. The status for that is
@@ -185,6 +222,11 @@ final class HTTPTransport: Transport {
             return MCPError(
                 .unreachable, "the MCP server wants authorization; give it in a header (\(answer))", mayHaveActed: false
             )
+        case 404, 405:
+            let advice: String =
+                "check the URL. The transport HTTP+SSE of 2024, usually at /sse, is not spoken: use the server's URL "
+                + "for streamable HTTP, usually /mcp"
+            return MCPError(.refused, "the MCP server refused: \(answer); \(advice)", mayHaveActed: false)
         case 300..<400:
             let place = head.headers["Location"] ?? "another place"
             return MCPError(.unreachable, "the MCP server has moved to \(place): use that URL", mayHaveActed: false)

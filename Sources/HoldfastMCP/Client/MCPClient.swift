@@ -85,9 +85,10 @@ public final class MCPClient: Sendable {
 
     /// The same tools, each with the name that the server has for it.
     package func namedTools(
-        effects: [String: ToolEffect], trustsAnnotations: Bool
+        effects: [String: ToolEffect], trustsAnnotations: Bool,
+        otherwise: ToolEffect = .unprotected(onUnknown: .askHuman)
     ) async throws -> [(name: String, tool: AnyTool)] {
-        let rules = EffectRules(effects: effects, trustsAnnotations: trustsAnnotations)
+        let rules = EffectRules(effects: effects, trustsAnnotations: trustsAnnotations, otherwise: otherwise)
         var definitions = try await session().tools()
         if case .url = address { definitions.removeAll { ParameterHeaders(schema: $0.parameters) == nil } }
         try rules.check(against: definitions)
@@ -96,9 +97,13 @@ public final class MCPClient: Sendable {
             let effect = rules.effect(of: definition)
             let tool = AnyTool(
                 name: names.name(for: definition.name), description: definition.description,
-                parameters: .verbatim(definition.modelParameters), effect: effect, timeLimit: limits.call
+                parameters: .verbatim(definition.modelParameters), effect: effect,
+                timeLimit: limits.callWithProgress ?? limits.call
             ) { arguments, context in
-                try await self.call(definition.name, arguments, context) { rules.effect(of: $0) == effect }
+                let result: JSONValue = try await self.call(definition.name, arguments, context) {
+                    rules.effect(of: $0) == effect
+                }
+                return try ToolAnswer.read(result, limit: self.limits.result, isPure: effect == .pure)
             }
             return (definition.name, tool)
         }
@@ -128,7 +133,7 @@ public final class MCPClient: Sendable {
         } catch {
             throw ToolError(error.message, outcome: error.mayHaveActed ? .unknown : .notApplied)
         }
-        return try ToolAnswer.read(result, limit: limits.result)
+        return result
     }
 
     private func callOnce(
@@ -146,10 +151,17 @@ public final class MCPClient: Sendable {
                 .invalid, "the MCP server has changed what it says about repeated calls of \(name)",
                 mayHaveActed: false)
         }
-        return try await session.request(
-            "tools/call", ["name": .string(name), "arguments": arguments],
-            meta: [MetaKey.idempotency: .string(context.idempotencyKey)],
-            headers: ParameterHeaders(schema: tool.parameters)?.fields(for: arguments) ?? [], isRepeatable: false)
+        @Sendable func send(progressToken: JSONValue?) async throws(MCPError) -> JSONValue {
+            var meta: [String: JSONValue] = [MetaKey.idempotency: .string(context.idempotencyKey)]
+            meta["progressToken"] = progressToken
+            return try await session.request(
+                "tools/call", ["name": .string(name), "arguments": arguments], meta: meta,
+                headers: ParameterHeaders(schema: tool.parameters)?.fields(for: arguments) ?? [], isRepeatable: false)
+        }
+        guard limits.callWithProgress != nil else { return try await send(progressToken: nil) }
+        return try await session.transport.progress.run(silence: limits.call) { token throws(MCPError) in
+            try await send(progressToken: token)
+        }
     }
 
     /// The present session, or a new one if there is none or if the server has ended or hangs.

@@ -4,6 +4,9 @@ public struct MCPLimits: Sendable, Hashable {
     public var start: Duration = .seconds(60)
     /// How long one call of a tool may take. After that it is cancelled, and its outcome is unknown.
     public var call: Duration = .seconds(60)
+    /// How long a call may take while the server reports progress. Then ``call`` limits the time between two reports.
+    /// Nil gives no more time for progress.
+    public var callWithProgress: Duration?
     /// How long a server may take for everything else, for example to list its tools.
     public var reply: Duration = .seconds(15)
     /// How long a program may take to end after its input was closed, and again after SIGTERM.

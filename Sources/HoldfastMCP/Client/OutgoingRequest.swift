@@ -21,6 +21,8 @@ protocol Transport: Sendable {
     var isSilent: Bool { get }
     /// How often the server has said that its tools changed.
     var toolChanges: Int { get }
+    /// Gets the server's reports of progress.
+    var progress: ProgressWatch { get }
 
     /// Sends a request and waits for the result. Cancelling the caller's task cancels the request.
     func send(_ request: OutgoingRequest) async throws(MCPError) -> JSONValue

@@ -13,6 +13,7 @@ final class ProcessTransport: Transport {
         var reading: OwnedTask?
     }
 
+    let progress: ProgressWatch
     private let child: ChildProcess
     private let input: PipeWriter
     private let guardian: GroupGuard
@@ -45,6 +46,7 @@ final class ProcessTransport: Transport {
         self.guardian = guardian
         self.limits = limits
         self.runtime = runtime
+        progress = ProgressWatch(runtime)
         let reading = runtime.own { [self] in await read(output, error) }
         state.withLock { $0.reading = reading }
     }
@@ -175,6 +177,7 @@ extension ProcessTransport {
                         let reply = state.withLock { $0.replies.removeValue(forKey: id) }
                         reply?.resolve(result.mapError(MCPError.init))
                     case .question(let id, let method): try await write(.answer(to: method, id: id))
+                    case .progress(let parameters): progress.receive(parameters)
                     case .flood: return "it wrote without end what nobody had asked for"
                     case .nothing: break
                     }

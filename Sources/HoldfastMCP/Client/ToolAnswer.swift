@@ -2,26 +2,52 @@ import HoldfastAgents
 
 /// The result of a `tools/call`, for a model.
 enum ToolAnswer {
+    /// The official SDKs report wrong arguments with these words, before they call the tool.
+    private static let beforeTheCall: [String] = [
+        "Input validation error: ", "MCP error -32602: Input validation error", "MCP error -32602: Invalid arguments",
+    ]
+
     /// - Parameter limit: The most bytes of text. The rest is cut.
-    /// - Throws: `ToolError.refused` with the server's words if the tool reports an error.
-    static func read(_ result: JSONValue, limit: Int) throws(ToolError) -> JSONValue {
+    /// - Throws: `ToolError` with the server's words if the tool reports an error. MCP does not say whether that came
+    ///   before or after the effect, so without proof the outcome is unknown.
+    static func read(_ result: JSONValue, limit: Int, isPure: Bool = true) throws(ToolError) -> JSONValue {
         if result["resultType"]?.string == "input_required" {
             throw .refused("the tool wants to ask a person something, which agents cannot do")
         }
-        let content = (result["content"]?.array ?? []).map(shown)
-        let texts = content.compactMap(\.string)
+        let items: [JSONValue] = result["content"]?.array ?? []
+        let content: [JSONValue] = items.filter { ModelAttachment.base64(in: $0) == nil }.map(shown)
         if result["isError"]?.bool == true {
+            let texts = content.compactMap(\.string)
             let message = texts.isEmpty ? result.excerpt : texts.joined(separator: "\n")
-            throw .refused(cut(message, limit).string ?? message)
+            let isRefusal: Bool = isPure || result["_meta"]?[MetaKey.refused] == true || isAboutArguments(message)
+            throw ToolError(cut(message, limit).string ?? message, outcome: isRefusal ? .notApplied : .unknown)
         }
-        let structured = result["structuredContent"] == .null ? nil : result["structuredContent"]
-        let value = structured ?? (content.count == 1 ? content[0] : .array(content))
-        if let text = value.string { return cut(text, limit) }
-        let text = value.text
-        return text.utf8.count > limit ? cut(text, limit) : value
+        var value: JSONValue = content.count == 1 ? content[0] : .array(content)
+        if let structured = result["structuredContent"], structured != .null {
+            value = repeats(content, structured) ? structured : ["content": value, "structuredContent": structured]
+        }
+        let text: String = value.string ?? value.text
+        if text.utf8.count > limit { value = cut(text, limit) }
+        let files: [JSONValue] = items.filter { ModelAttachment.base64(in: $0) != nil }
+        return files.isEmpty ? value : .array((value == [] ? [] : [value]) + files)
     }
 
-    /// A text as it is; other content without its data, which a model could not read in JSON.
+    private static func isAboutArguments(_ message: String) -> Bool {
+        beforeTheCall.contains(where: message.hasPrefix)
+            || message.prefixMatch(of: /Error executing tool \S+: \d+ validation errors? for \S+Arguments\n/) != nil
+    }
+
+    /// Whether the content only repeats the structured result, as MCP advises for older clients. Python's SDK wraps a
+    /// result that is no object, and writes each element of a list as a text.
+    private static func repeats(_ content: [JSONValue], _ structured: JSONValue) -> Bool {
+        let wrapped: [JSONValue] = structured["result"].map { [$0] + ($0.array ?? []) } ?? []
+        let known: Set<JSONValue> = Set([structured] + wrapped)
+        return content.allSatisfy { item in
+            known.contains(item) || item.string.flatMap { try? JSONValue(text: $0) }.map(known.contains) == true
+        }
+    }
+
+    /// A text as it is; other content, such as sound, without its data, which a model could not read.
     private static func shown(_ item: JSONValue) -> JSONValue {
         if item["type"]?.string == "text", let text = item["text"] { return text }
         guard case .object(var members) = item else { return item }

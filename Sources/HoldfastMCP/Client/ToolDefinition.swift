@@ -46,6 +46,8 @@ struct EffectRules: Sendable, Hashable {
     /// By the names of the server.
     var effects: [String: ToolEffect]
     var trustsAnnotations: Bool
+    /// For the tools about which nothing else is known.
+    var otherwise: ToolEffect = .unprotected(onUnknown: .askHuman)
 
     func effect(of tool: ToolDefinition) -> ToolEffect {
         if let declared = effects[tool.name] { return declared }
@@ -53,7 +55,7 @@ struct EffectRules: Sendable, Hashable {
             if tool.annotations["readOnlyHint"]?.bool == true { return .pure }
             if tool.annotations["idempotentHint"]?.bool == true { return .idempotent }
         }
-        return .unprotected(onUnknown: .askHuman)
+        return otherwise
     }
 
     /// Refuses effects for tools that the server does not have, since a misspelt name would protect nothing.

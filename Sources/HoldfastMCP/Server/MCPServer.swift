@@ -69,7 +69,13 @@ public final class MCPServer: Sendable {
             }.get()
             return Self.result(value)
         } catch {
-            return ["isError": true, "content": [["type": "text", "text": .string(Self.explain(error, name))]]]
+            var result: [String: JSONValue] = [
+                "isError": true, "content": [["type": "text", "text": .string(Self.explain(error, name))]],
+            ]
+            if error is SchemaViolations || (error as? ToolError)?.outcome == .notApplied {
+                result["_meta"] = .object([MetaKey.refused: true])
+            }
+            return result
         }
     }
 

@@ -15,4 +15,6 @@ enum MetaKey {
     static let server = "io.modelcontextprotocol/serverInfo"
     /// Ours: the key of an agent's call, so that a repeated call is recognised.
     static let idempotency = "holdfast/idempotencyKey"
+    /// Ours: true in the result of a failed call that had no effect.
+    static let refused: String = "holdfast/refused"
 }

@@ -72,7 +72,7 @@ import Testing
             #expect(first.text == "I move them." && first.finishReason == .toolCalls)
             #expect(first.calls.map(\.tool) == ["move", "look"] && first.calls.map(\.id) == ["toolu_1", "toolu_2"])
             #expect(try JSONValue(text: first.calls[0].arguments) == ["amount": 5, "to": "bob"])
-            #expect(first.usage == TokenUsage(input: 100, output: 7))
+            #expect(first.usage == TokenUsage(input: 100, output: 7, cacheRead: 90))
             let messages = first.continued(Self.question, ["moved", "nothing"]) + [.user("Thanks.")]
             let second = try await model.complete(ModelRequest(messages: messages))
             #expect(second.text == "Done." && second.finishReason == .stop)

@@ -133,7 +133,8 @@ struct AnthropicAnswer: AnswerAssembler {
             usage: TokenUsage(
                 input: tokens("input_tokens") + tokens("cache_creation_input_tokens")
                     + tokens("cache_read_input_tokens"),
-                output: tokens("output_tokens")))
+                output: tokens("output_tokens"), cacheRead: tokens("cache_read_input_tokens"),
+                cacheWrite: tokens("cache_creation_input_tokens")))
     }
 
     private static func call(_ block: JSONValue) throws(ModelError) -> ToolCall? {

@@ -55,6 +55,8 @@ public struct AnthropicModel: Model {
     public func complete(
         _ request: ModelRequest, onText: @escaping @Sendable (String) -> Void
     ) async throws(ModelError) -> ModelResponse {
+        let names: ArgumentNames = ArgumentNames(request.tools)
+        let request: ModelRequest = names.translate(request)
         let exchange = ModelExchange(
             client: client, runtime: runtime, logger: logger, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
         var headers = headers
@@ -65,7 +67,8 @@ public struct AnthropicModel: Model {
         var dialect = dialects[place] ?? AnthropicDialect(baseURL: baseURL)
         var body: JSONValue = .null
         var limit: Int = maxOutputTokens
-        return try await exchange.ask(request, AnthropicAnswer(model: name), onText: onText) { request in
+        let response: ModelResponse = try await exchange.ask(request, AnthropicAnswer(model: name), onText: onText) {
+            request in
             let wire = AnthropicWire(model: name, streams: streams, outputLimit: limit, dialect: dialect)
             body = wire.body(request).adding(options: options)
             return .toModel(baseURL, "/messages", authorized, body, streams: streams, silence: timeout)
@@ -84,5 +87,6 @@ public struct AnthropicModel: Model {
             limit /= 2
             return true
         }
+        return names.translateBack(response)
     }
 }

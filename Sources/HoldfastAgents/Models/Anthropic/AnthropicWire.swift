@@ -9,7 +9,8 @@ struct AnthropicWire {
     func body(_ request: ModelRequest) -> JSONValue {
         let limit = min(request.maxOutputTokens ?? outputLimit, dialect.outputLimit ?? .max)
         var body: [String: JSONValue] = [
-            "model": .string(model), "messages": .array(turns(request.messages)), "max_tokens": .integer(Int64(limit)),
+            "model": .string(model), "messages": .array(turns(request.messages, request.attachments)),
+            "max_tokens": .integer(Int64(limit)),
         ]
         var system = request.messages.compactMap { if case .system(let text) = $0 { text } else { nil } }
         if !request.tools.isEmpty {
@@ -35,10 +36,10 @@ struct AnthropicWire {
     }
 
     /// The conversation in turns. The results of all calls of an answer, and what people said then, are one turn.
-    private func turns(_ messages: [Message]) -> [JSONValue] {
+    private func turns(_ messages: [Message], _ attachments: [ModelAttachment]) -> [JSONValue] {
         var turns: [(role: String, blocks: [JSONValue])] = []
         for message in messages {
-            let (role, blocks) = blocks(message)
+            let (role, blocks) = blocks(message, attachments)
             if blocks.isEmpty { continue }
             if turns.last?.role == role {
                 turns[turns.count - 1].blocks += blocks
@@ -54,15 +55,15 @@ struct AnthropicWire {
         }
     }
 
-    private func blocks(_ message: Message) -> (role: String, [JSONValue]) {
+    private func blocks(_ message: Message, _ attachments: [ModelAttachment]) -> (role: String, [JSONValue]) {
         switch message {
         case .system: return ("", [])
-        case .user(let text): return ("user", [Self.text(text)].compactMap(\.self))
+        case .user(let text):
+            return ("user", attachments.marked(in: text).map(Self.file) + [Self.text(text)].compactMap(\.self))
         case .tool(let id, let content):
-            return (
-                "user",
-                [["type": "tool_result", "tool_use_id": .string(Self.id(id)), "content": .string(content)]]
-            )
+            let files: [JSONValue] = attachments.marked(in: content).map(Self.file)
+            let result: JSONValue = files.isEmpty ? .string(content) : .array([Self.text(content) ?? .null] + files)
+            return ("user", [["type": "tool_result", "tool_use_id": .string(Self.id(id)), "content": result]])
         case .assistant(let text, let calls):
             let items = AnswerItems(api: AnthropicAnswer.api, model: model)
             return (
@@ -75,6 +76,11 @@ struct AnthropicWire {
                 }
             )
         }
+    }
+
+    private static func file(_ file: ModelAttachment) -> JSONValue {
+        let source: JSONValue = ["type": "base64", "media_type": .string(file.mediaType), "data": .string(file.base64)]
+        return ["type": file.isPDF ? "document" : "image", "source": source]
     }
 
     /// The API refuses blank texts.

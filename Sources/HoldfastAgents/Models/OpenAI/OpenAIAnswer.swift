@@ -117,6 +117,8 @@ enum OpenAIAnswer {
         let input: Int = TokenUsage.count(value?["prompt_tokens"])
         // xAI bills the model's thoughts, but counts them only in the total.
         let rest: Int = TokenUsage.count(value?["total_tokens"]) - input
-        return TokenUsage(input: input, output: max(TokenUsage.count(value?["completion_tokens"]), rest))
+        return TokenUsage(
+            input: input, output: max(TokenUsage.count(value?["completion_tokens"]), rest),
+            cacheRead: TokenUsage.count(value?["prompt_tokens_details"]?["cached_tokens"]))
     }
 }

@@ -8,7 +8,8 @@ enum OpenAIWire {
         let order = isFormatted ? nil : request.output?.order
         var body: [String: JSONValue] = [
             "model": .string(model),
-            "messages": .array(conversation(request.messages, order).map { message($0, dialect) }),
+            "messages": .array(
+                conversation(showingResults(of: request), order).map { message($0, request.attachments, dialect) }),
         ]
         if !request.tools.isEmpty {
             body["tools"] = .array(request.tools.map(tool))
@@ -51,10 +52,37 @@ enum OpenAIWire {
         return turns
     }
 
-    private static func message(_ message: Message, _ dialect: OpenAIDialect) -> JSONValue {
+    /// A tool's message can hold only text, so the files of results follow in a message of the user.
+    private static func showingResults(of request: ModelRequest) -> [Message] {
+        guard !request.attachments.isEmpty else { return request.messages }
+        var (messages, markers): ([Message], [String]) = ([], [])
+        for (index, message) in request.messages.enumerated() {
+            messages.append(message)
+            guard case .tool(_, let content) = message else { continue }
+            markers += request.attachments.marked(in: content).map(\.marker)
+            if case .tool? = request.messages.dropFirst(index + 1).first { continue }
+            if !markers.isEmpty {
+                messages.append(.user("The files of the results: \(markers.joined(separator: " "))"))
+            }
+            markers = []
+        }
+        return messages
+    }
+
+    private static func file(_ file: ModelAttachment) -> JSONValue {
+        guard file.isPDF else { return ["type": "image_url", "image_url": ["url": .string(file.dataURL)]] }
+        return ["type": "file", "file": ["filename": .string(file.fileName), "file_data": .string(file.dataURL)]]
+    }
+
+    private static func message(_ message: Message, _ attachments: [ModelAttachment], _ dialect: OpenAIDialect)
+        -> JSONValue
+    {
         switch message {
         case .system(let text): return ["role": "system", "content": .string(text)]
-        case .user(let text): return ["role": "user", "content": .string(text)]
+        case .user(let text):
+            let files: [JSONValue] = attachments.marked(in: text).map(file)
+            let part: JSONValue = ["type": "text", "text": .string(text)]
+            return ["role": "user", "content": files.isEmpty ? .string(text) : .array([part] + files)]
         case .tool(let id, let content):
             return ["role": "tool", "tool_call_id": .string(id), "content": .string(content)]
         case .assistant(let text, let calls):

@@ -69,7 +69,8 @@ struct ResponsesAnswer: AnswerAssembler {
         }
         let usage = TokenUsage(
             input: TokenUsage.count(root["usage"]?["input_tokens"]),
-            output: TokenUsage.count(root["usage"]?["output_tokens"]))
+            output: TokenUsage.count(root["usage"]?["output_tokens"]),
+            cacheRead: TokenUsage.count(root["usage"]?["input_tokens_details"]?["cached_tokens"]))
         let parts = Self.parts(ofMessagesIn: items)
         let refusals = parts.compactMap { $0["refusal"]?.string }
         if !refusals.isEmpty {

@@ -14,7 +14,8 @@ struct ResponsesWire {
             formatsLastAnswerOnly
             ? request.messages : OpenAIWire.conversation(request.messages, isFormatted ? nil : request.output?.order)
         var body: [String: JSONValue] = [
-            "model": .string(model), "input": .array(messages.flatMap(items)), "store": false,
+            "model": .string(model), "input": .array(messages.flatMap { items($0, request.attachments) }),
+            "store": false,
             "include": ["reasoning.encrypted_content"],
         ]
         if !request.tools.isEmpty {
@@ -34,12 +35,24 @@ struct ResponsesWire {
         return .object(body)
     }
 
-    private func items(_ message: Message) -> [JSONValue] {
+    private static func content(_ text: String, _ attachments: [ModelAttachment]) -> JSONValue {
+        let files: [JSONValue] = attachments.marked(in: text).map { file in
+            guard file.isPDF else {
+                return ["type": "input_image", "image_url": .string(file.dataURL), "detail": "auto"]
+            }
+            return ["type": "input_file", "filename": .string(file.fileName), "file_data": .string(file.dataURL)]
+        }
+        return files.isEmpty ? .string(text) : .array([["type": "input_text", "text": .string(text)]] + files)
+    }
+
+    private func items(_ message: Message, _ attachments: [ModelAttachment]) -> [JSONValue] {
         switch message {
         case .system(let text): return [["role": "system", "content": .string(text)]]
-        case .user(let text): return [["role": "user", "content": .string(text)]]
+        case .user(let text): return [["role": "user", "content": Self.content(text, attachments)]]
         case .tool(let id, let content):
-            return [["type": "function_call_output", "call_id": .string(id), "output": .string(content)]]
+            return [
+                ["type": "function_call_output", "call_id": .string(id), "output": Self.content(content, attachments)]
+            ]
         case .assistant(let text, let calls):
             var said: JSONValue?
             // llama.cpp needs the type.

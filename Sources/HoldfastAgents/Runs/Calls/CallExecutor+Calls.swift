@@ -199,10 +199,12 @@ extension CallExecutor {
         let call: CallTable.Call = state.calls[index]
         var context: ToolContext = ToolContext(
             runID: run, step: state.calls.steps.count, index: index, attempt: call.attempt + 1)
+        (context.values, context.thread) = (host.context, state.request?.thread)
         context.generation = call.generation
         context.mayHaveActed = state.calls.mayHaveActed(index, order.tool)
         if order.tool.isDelegating { context.parent = state.request.map { RunParent($0, state.summary) } }
-        return AgentLoop.PlannedCall(call: call.wanted, tool: order.tool, arguments: arguments, context: context)
+        return AgentLoop.PlannedCall(
+            call: call.wanted, tool: mask.protect(order.tool), arguments: arguments, context: context)
     }
 
     private mutating func ended(_ index: Int, _ order: CallOrder, _ outcome: ToolOutcome) async throws(RunError) {
@@ -217,6 +219,10 @@ extension CallExecutor {
     private mutating func settle(
         _ index: Int, _ order: CallOrder, _ outcome: ToolOutcome, spent: TokenUsage
     ) async throws(RunError) {
+        var outcome: ToolOutcome = outcome
+        if state.calls.caller == .model, case .succeeded(let result) = outcome {
+            outcome = .succeeded(await store.keepAttachments(in: result, of: run))
+        }
         let event: RunEvent = state.calls.event(after: outcome, spent: spent, index, order) {
             runtime.wallTime.advanced(by: order.retry.pause(after: state.calls[index].failures + 1, runtime: runtime))
         }

@@ -32,6 +32,8 @@ struct RunHost: Sendable {
     let isStopping: @Sendable () -> Bool
     /// The run's marks on the lock nodes; nil without a witness.
     var marks: MarkLog?
+    /// The run's context, with its secrets.
+    var context: RunContext = RunContext()
 }
 
 /// Executes the calls of a run in a worker, and writes what happens to the journal. Nothing else starts an effect.
@@ -54,10 +56,12 @@ struct CallExecutor<State: RunProjection>: Sendable {
     var polled: PolledCalls = PolledCalls()
     var repeats: RepeatGuard = RepeatGuard()
     var witness: WitnessedRun?
+    let mask: SecretMask
 
     /// - Parameter entries: The journal so far, which is applied to `state`.
     init(_ state: State, _ entries: [RunEntry], _ journal: RunJournal, on host: RunHost, timeLimit: Duration? = nil) {
         (self.state, self.journal, self.host) = (state, journal, host)
+        mask = SecretMask(context: host.context)
         witness = host.marks.map { WitnessedRun($0, entries: entries, runtime: host.runtime) }
         for entry in entries { self.state.apply(entry.event, at: entry.at) }
         self.timeLimit = [timeLimit, self.state.request?.inherited?.timeLimit].compactMap(\.self).min()

@@ -40,8 +40,12 @@ extension RunDriver {
             state.end(.stopped, reason)
             return false
         }
+        if let rate = agent.modelRate, let pause = try await store.reserve(rate, for: state.runID) {
+            return try await waitForTurn(pause)
+        }
         let heard = state.heard + state.inbox.count
-        var request = agent.request(state.conversation)
+        let files: [ModelAttachment] = try await newestAttachments()
+        var request = agent.request(state.conversation, state.loop, attachments: files)
         let texts = RunTextStream(state.runID, store)
         request.onRetry = { texts.explain("\($0)") }
         executor.host.observe(.modelAsked(turn: state.step + 1, messages: request.messages.count))
@@ -60,6 +64,34 @@ extension RunDriver {
             }
             return try await waitOut(error)
         }
+    }
+
+    /// - Returns: whether the run waits without a worker.
+    private mutating func waitForTurn(_ pause: Duration) async throws(RunError) -> Bool {
+        guard pause > .seconds(1) else {
+            try? await runtime.sleep(for: pause)
+            return false
+        }
+        let event: RunEvent = .waiting("its turn under the model's limit of requests", isOutage: false)
+        return try await executor.suspend(event, until: runtime.wallTime.advanced(by: pause))
+    }
+
+    /// Reads attachments, the newest first, until they fill a request.
+    private mutating func newestAttachments() async throws(RunError) -> [ModelAttachment] {
+        var (found, bytes): ([ModelAttachment], Int) = ([], 0)
+        var seen: Set<String> = []
+        for id in state.attachmentIDs.reversed()
+        where bytes < [ModelAttachment].requestBytes && seen.insert(id).inserted {
+            if attachments[id] == nil {
+                let stored: ModelAttachment? = try await store.attachment(
+                    id, of: state.runID, thread: state.request?.thread)
+                attachments.updateValue(stored, forKey: id)
+            }
+            guard case let attachment?? = attachments[id] else { continue }
+            found.append(attachment)
+            bytes += attachment.bytes.count
+        }
+        return found.reversed()
     }
 
     /// What the run leaves out when the model cannot read the whole conversation: first earlier runs, then the ends of
@@ -81,10 +113,7 @@ extension RunDriver {
             group.addTask {
                 do throws(ModelError) {
                     return .answer(
-                        .success(
-                            try await AgentSpans.system.chat { () throws(ModelError) in
-                                try await model.complete(request, onText: texts.add)
-                            }))
+                        .success(try await AgentSpans.system.complete(request, by: model, onText: texts.add)))
                 } catch {
                     return .answer(.failure(error))
                 }

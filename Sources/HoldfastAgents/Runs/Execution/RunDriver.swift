@@ -7,6 +7,8 @@ struct RunDriver: Sendable {
     /// How long the run waits, in total, for a model that does not answer.
     let outage: Duration
     var executor: CallExecutor<RunState>
+    /// The attachments that this worker has looked for. Nil stands for one that is gone.
+    var attachments: [String: ModelAttachment?] = [:]
 
     var state: RunState {
         _read { yield executor.state }
@@ -17,6 +19,7 @@ struct RunDriver: Sendable {
     var runtime: any Runtime { agent.runtime }
 
     mutating func drive() async throws(RunError) -> RunExit {
+        guard try await executor.admit(agent.concurrency) else { return .waiting }
         try await executor.begin(opening: try await opening())
         while true {
             // A worker that stops still records an end.
@@ -53,14 +56,15 @@ struct RunDriver: Sendable {
     private var orders: [CallOrder] {
         var retry: RetryPolicy = .steps
         retry.attempts = agent.limits.attempts
+        let tools: ToolSet = state.loop.offered(agent.tools)
         return state.calls.current.map { call in
             do throws(ToolError) {
-                let (tool, arguments) = try agent.tools.resolve(call.wanted)
+                let (tool, arguments) = try tools.resolve(call.wanted)
                 return CallOrder(tool: tool, arguments: arguments, retry: retry, conclude: Self.conclude)
             } catch {
                 // A call whose tool is gone may have begun, and nothing is known of its effect.
                 let tool: AnyTool =
-                    agent.tools[call.wanted.tool]
+                    tools[call.wanted.tool]
                     ?? AnyTool(name: call.wanted.tool, description: "", effect: .unprotected(onUnknown: .askHuman)) {
                         _, _ in throw error
                     }
@@ -91,7 +95,8 @@ struct RunDriver: Sendable {
             return nil
         }
         let (agent, orders, store): (Agent, [CallOrder], RunStore) = (agent, orders, store)
-        return try await executor.finish(end, orders, isPure: { agent.tools[$0]?.effect == .pure }) {
+        let tools: ToolSet = state.loop.offered(agent.tools)
+        return try await executor.finish(end, orders, isPure: { tools[$0]?.effect == .pure }) {
             state throws(RunError) in try await RunMemory(agent: agent).remember(state, store)
         }
     }

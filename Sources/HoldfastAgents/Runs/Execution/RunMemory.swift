@@ -12,6 +12,10 @@ struct RunMemory: Sendable {
         guard let thread else { return [] }
         let reply = try await store.send(RedisCommand("HGET", RedisArgument(store.key("thread", thread)), "memory"))
         guard let bytes = reply.bytes else { return [] }
+        return try messages(bytes, of: thread)
+    }
+
+    static func messages(_ bytes: [UInt8], of thread: String) throws(RunError) -> [Message] {
         let list: [JSONValue]
         do { list = try JSONValue(bytes: bytes).array ?? [] } catch {
             throw .damaged("the memory of the thread \(thread) is \(error)")

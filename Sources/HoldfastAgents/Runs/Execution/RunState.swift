@@ -23,6 +23,8 @@ struct RunState: RunProjection {
     /// People's messages that the model has not seen.
     private(set) var inbox: [String] = []
     private(set) var heard = 0
+    /// The attachments that the conversation mentions, oldest first.
+    private(set) var attachmentIDs: [String] = []
     /// How many messages at the beginning of the conversation the run can forget, because they are older than the run.
     /// The instructions, which may be among them, must stay.
     private(set) var older = 0
@@ -69,7 +71,9 @@ struct RunState: RunProjection {
     private var price: ModelPrice? { ownPrice ?? request?.inherited?.price }
 
     private func amounts(_ usage: TokenUsage, since start: TokenUsage) -> RunBudget {
-        let more: TokenUsage = TokenUsage(input: usage.input - start.input, output: usage.output - start.output)
+        let more: TokenUsage = TokenUsage(
+            input: usage.input - start.input, output: usage.output - start.output,
+            cacheRead: usage.cacheRead - start.cacheRead, cacheWrite: usage.cacheWrite - start.cacheWrite)
         return RunBudget(tokens: Double(more.input) + Double(more.output), cost: price?.cost(of: more))
     }
 
@@ -86,9 +90,13 @@ struct RunState: RunProjection {
         case .begun(_, let opening):
             guard phase == .new, let opening else { return }
             older = request?.opening == nil ? opening.count - 1 : 0
+            attachmentIDs = opening.flatMap(\.attachmentIDs)
             act(loop.open(with: opening))
         case .answered(let response, let heard): answered(response, heard: heard)
         case .ended, .decided:
+            if case .ended(_, .succeeded(let result), _) = event {
+                attachmentIDs += ModelAttachment.ids(inResult: result)
+            }
             // An unknown outcome keeps the turn open, so that a person can settle it after the run has failed.
             guard phase == .calling, calls.open == 0, calls.fatal == nil else { return }
             act(passOutcomes())

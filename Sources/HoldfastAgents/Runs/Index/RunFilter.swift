@@ -11,8 +11,10 @@ public struct RunFilter: Sendable, Hashable {
     public var parent: String?
     public var startedBy: String?
     public var labels: [String: String] = [:]
-    /// What a person types to find a run: its id, a label as `NAME=VALUE`, the value of any label, or the name of its
-    /// agent, its thread or its starter.
+    /// Values of the runs' context.
+    public var context: [String: String] = [:]
+    /// What a person types to find a run: its id, a label or a context value as `NAME=VALUE`, the value of any label,
+    /// or the name of its agent, its thread or its starter.
     public var text: String?
     /// The key of a group of runs that failed for the same reason.
     public var failure: String?
@@ -26,11 +28,14 @@ public struct RunFilter: Sendable, Hashable {
     /// The filter in the terms of the index: a run must have one term of each group. See ``RunIndexScript``.
     var terms: [[String]] {
         var groups: [[String]] = labels.sorted { $0.key < $1.key }.map { ["label:\($0.key)=\($0.value)"] }
+        groups += context.sorted { $0.key < $1.key }.map { ["context:\($0.key)=\($0.value)"] }
         if !agents.isEmpty { groups.append(agents.map { "agent:\($0)" }) }
         for (kind, name) in [("thread", thread), ("parent", parent), ("by", startedBy), ("failure", failure)] {
             if let name { groups.append(["\(kind):\(name)"]) }
         }
-        if let text { groups.append(["id", "label", "value", "agent", "thread", "by"].map { "\($0):\(text)" }) }
+        if let text {
+            groups.append(["id", "label", "context", "value", "agent", "thread", "by"].map { "\($0):\(text)" })
+        }
         return groups
     }
 

@@ -16,8 +16,8 @@ import HoldfastRedis
 /// | `P:hf:index:failures` | the keys of the reasons of failed runs, by the time of the last one |
 /// | `P:hf:usage`, `P:hf:usage:DAY` | tokens, cost and ended runs by `WHAT:AGENT`: in all, and of a day in UTC |
 ///
-/// The terms are `all`, `agent:NAME`, `thread:NAME`, `parent:ID`, `by:NAME`, `label:NAME=VALUE`, `value:VALUE` and
-/// `failure:KEY`.
+/// The terms are `all`, `agent:NAME`, `thread:NAME`, `parent:ID`, `by:NAME`, `label:NAME=VALUE`, `value:VALUE`,
+/// `context:NAME=VALUE` and `failure:KEY`.
 enum RunIndexScript {
     static let keptDays: Int = 400
 
@@ -102,6 +102,9 @@ enum RunIndexScript {
             entry.labels[name] = tostring(value)
             term('label', name .. '=' .. tostring(value))
             term('value', tostring(value))
+          end
+          for name, value in pairs(only('table', request.context) or {}) do
+            term('context', name .. '=' .. tostring(value))
           end
           local file = only('table', request.settings) and only('table', request.settings.agent_file)
           entry.price = file and only('table', file.price)

@@ -130,7 +130,10 @@ struct RunReader {
 
     /// The tokens in the event. Zero if it has none.
     var usage: TokenUsage {
-        TokenUsage(input: Int(json["input"]?.integer ?? 0), output: Int(json["output"]?.integer ?? 0))
+        func count(_ name: String) -> Int { Int(json[name]?.integer ?? 0) }
+        return TokenUsage(
+            input: count("input"), output: count("output"), cacheRead: count("cacheRead"),
+            cacheWrite: count("cacheWrite"))
     }
 
     func missing(_ name: String) -> RunError { .damaged("an entry '\(kind)' has no valid '\(name)'") }
@@ -166,7 +169,7 @@ extension RunRequest {
     }
 
     var json: JSONValue {
-        var members: [String: JSONValue] = ["agent": .string(agent), "input": .string(input)]
+        var members: [String: JSONValue] = ["agent": .string(agent), "input": .string(markedInput)]
         if settings != .null { members["settings"] = settings }
         members["thread"] = thread.map { .string($0) }
         members["parent"] = parent.map { .string($0) }
@@ -175,7 +178,8 @@ extension RunRequest {
         members["tokens"] = tokens.map { .integer(Int64($0)) }
         if !isOfEarlierRelease { members["format"] = 3 }
         members["inherited"] = inherited?.json
-        if !labels.isEmpty { members["labels"] = .object(labels.mapValues { .string($0) }) }
+        if !labels.isEmpty { members["labels"] = JSONValue(texts: labels) }
+        if !context.values.isEmpty { members["context"] = JSONValue(texts: context.values) }
         members["startedBy"] = startedBy.map { .string($0) }
         return .object(members)
     }
@@ -192,7 +196,8 @@ extension RunRequest {
         tokens = reader.json["tokens"]?.integer.map { Int($0) }
         isOfEarlierRelease = reader.json["format"] == nil
         inherited = reader.json["inherited"].map(RunInheritance.init)
-        labels = (reader.json["labels"]?.object ?? [:]).compactMapValues(\.string)
+        labels = reader.json["labels"]?.texts ?? [:]
+        context.values = reader.json["context"]?.texts ?? [:]
         startedBy = reader.json["startedBy"]?.string
     }
 }
@@ -200,14 +205,24 @@ extension RunRequest {
 extension RunInheritance {
     fileprivate var json: JSONValue {
         var members: [String: JSONValue] = ["depth": .integer(Int64(depth))]
-        members["price"] = price.map { ["input": .number($0.input), "output": .number($0.output)] }
+        members["price"] = price.map { price in
+            let amounts: [String: Double?] = [
+                "input": price.input, "output": price.output, "cacheRead": price.cacheRead,
+                "cacheWrite": price.cacheWrite,
+            ]
+            return .object(amounts.compactMapValues { $0.map(JSONValue.number) })
+        }
         members["milliseconds"] = timeLimit.map { .integer($0.milliseconds) }
         return .object(members)
     }
 
     fileprivate init(_ json: JSONValue) {
         depth = Int(json["depth"]?.integer ?? 0)
-        price = json["price"].map { ModelPrice(input: $0["input"]?.double ?? 0, output: $0["output"]?.double ?? 0) }
+        price = json["price"].map {
+            ModelPrice(
+                input: $0["input"]?.double ?? 0, output: $0["output"]?.double ?? 0, cacheRead: $0["cacheRead"]?.double,
+                cacheWrite: $0["cacheWrite"]?.double)
+        }
         timeLimit = json["milliseconds"]?.integer.map { .milliseconds($0) }
     }
 }
@@ -282,6 +297,8 @@ extension ModelResponse {
             "finish": .string(finishReason.name), "input": .integer(Int64(usage.input)),
             "output": .integer(Int64(usage.output)),
         ]
+        if usage.cacheRead > 0 { members["cacheRead"] = .integer(Int64(usage.cacheRead)) }
+        if usage.cacheWrite > 0 { members["cacheWrite"] = .integer(Int64(usage.cacheWrite)) }
         members["text"] = text.map { .string($0) }
         if !calls.isEmpty { members["calls"] = .array(calls.map(\.json)) }
         return members

@@ -2,7 +2,7 @@ import HoldfastJobs
 
 /// Lua functions that the scripts of runs share.
 enum RunLua {
-    /// - `run(id)`, `journal(id)`, `children(id)`, `thread(name)`, `line(name)`: the keys.
+    /// - `run(id)`, `journal(id)`, `children(id)`, `files(id)`, `thread(name)`, `line(name)`: the keys.
     /// - `MS`, `micros`: the server's time.
     /// - `live(id)`: returns the id if this run exists and has not ended, else nil.
     /// - `move(id, status)`: changes the status of a run.
@@ -16,6 +16,7 @@ enum RunLua {
     /// - `alarm(id, due)`: wakes a run at a time. `forget(id, status)`: deletes a run.
     /// - `report(id, number, kind, data, place)`: creates the webhook about an entry of a run: its end, or a question
     ///   about the call at this place.
+    /// - `grant(gate, limit, except)`, `vacate(id)`: see ``RunConcurrency/lua``.
     /// - `finish(id, status, memory, most)`: ends a run, and wakes the runs that wait for it.
     static let prelude =
         Lua.prelude + Lua.spawn + Lua.notify + """
@@ -25,6 +26,7 @@ enum RunLua {
             local function run(id) return P .. ':hf:run:' .. id end
             local function journal(id) return P .. ':hf:journal:' .. id end
             local function children(id) return P .. ':hf:children:' .. id end
+            local function files(id) return P .. ':hf:files:' .. id end
             local function decode(text) return text and text ~= '' and cjson.decode(text) or {} end
             local function thread(name) return P .. ':hf:thread:' .. name end
             local function line(name) return P .. ':hf:line:' .. name end
@@ -121,16 +123,22 @@ enum RunLua {
             end
             local function forget(id, status)
               call('ZREM', P .. ':hf:runs:' .. status, id)
-              call('DEL', run(id), journal(id))
+              call('DEL', run(id), journal(id), files(id))
             end
+            \(RunConcurrency.lua)
             local function finish(id, status, memory, most)
-              local known = call('HMGET', run(id), 'thread', 'parent', 'keep', 'forget', 'waiters')
+              local known = call('HMGET', run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
+                'secrets', 'files')
               move(id, status)
+              if known[6] or known[7] then vacate(id) end
+              -- Other runs may be resumed, and then need their secrets.
+              if known[8] and status == 'completed' then call('HDEL', run(id), 'secrets') end
               call('ZREM', P .. ':hf:attached', id)
               local keep, index = tonumber(known[3]), P .. ':hf:runs:' .. status
               if keep >= 0 then
                 call('EXPIRE', run(id), int(keep))
                 call('EXPIRE', journal(id), int(keep))
+                if known[9] then call('EXPIRE', files(id), int(keep)) end
                 local old = call('ZRANGEBYSCORE', index, '-inf', int(MS - keep * 1000), 'LIMIT', 0, 100)
                 for _, one in ipairs(old) do
                   if call('EXISTS', run(one)) == 0 then call('ZREM', index, one) end

@@ -18,4 +18,15 @@ enum RunNames {
 extension ToolContext {
     /// The name of what the call starts elsewhere, such as a job. A repeated call has the same.
     package var workName: String { RunNames.stem(of: idempotencyKey) }
+
+    /// The key as 64 hexadecimal digits.
+    package var keyDigest: String { RunNames.digest(idempotencyKey) }
+
+    /// The id of a Celery task. Workers remember a revoked id, and the backend its result, so a repetition needs another.
+    package static func taskID(_ workName: String, _ generation: Int) -> String {
+        generation == 0 ? workName : "\(workName)-\(generation)"
+    }
+
+    /// The key of the note that a task was sent, which may also have its result.
+    package static func taskNote(_ id: String) -> String { "holdfast:celery:\(id)" }
 }

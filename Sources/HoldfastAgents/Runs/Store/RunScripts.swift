@@ -11,6 +11,7 @@ import HoldfastRedis
 /// | `P:hf:run:ID` | the run's record, see ``RunRecord`` |
 /// | `P:hf:journal:ID` | its entries: `kind`, `at` (microseconds), `data` (JSON) |
 /// | `P:hf:children:ID` | the runs that it has started, until they end |
+/// | `P:hf:files:ID` | its attachments, by their digests |
 /// | `P:hf:runs:STATUS` | the runs with one status, by the time of its last change |
 /// | `P:hf:approvals` | open questions, `ID:STEP:INDEX`, by the time when they were asked |
 /// | `P:hf:attached` | runs that a process executes on a private queue |
@@ -19,7 +20,7 @@ import HoldfastRedis
 enum RunScripts {
     static let all = [
         create, append, decide, say, cancel, wake, reopen, attach, adopt, remove, RunIndexScript.update,
-        AgentRuns.voteScript,
+        AgentRuns.voteScript, RunStore.attachScript, RunConcurrency.admit, ModelRate.reserve, RunStore.forgetScript,
     ]
 
     /// The function of the jobs that execute runs.
@@ -42,7 +43,8 @@ enum RunScripts {
     ///   the run if it leaves this queue; seconds to keep it after its end, or -1; thread or ''; what to do if the
     ///   thread has an active run (`reject`, `queue`, `interrupt`, `replace`); parent or ''; agent; data of the first
     ///   entry; data of the entry that cancels the active run; the trace of the run, in the form that jobs store, or
-    ///   ''; the URL of its webhook or ''; 1 if a call of the parent starts it, else 0.
+    ///   ''; the URL of its webhook or ''; 1 if a call of the parent starts it, else 0; the secrets of its context
+    ///   as JSON, or ''; then the digest and the bytes of each attachment.
     /// - Returns: `{'created'}`; `{'exists', status}` the same request has started the run before; `{'other'}` the id
     ///   belongs to another request; `{'busy', id}` the thread has this active run; `{'orphan'}` the parent is ending;
     ///   `{'limit'}` the runs above may start no more runs.
@@ -50,10 +52,15 @@ enum RunScripts {
     /// the parent either reaches the run or refuses it.
     static let create = RedisScript(
         name: "agent.create",
-        RunLua.prelude + RunLua.stop + """
+        RunLua.prelude + RunLua.stop + RunStore.attachmentLua + """
             local id, digest, name, policy, parent = ARGV[2], ARGV[3], ARGV[8], ARGV[9], ARGV[10]
             local known = call('HMGET', run(id), 'digest', 'status')
-            if known[1] then return known[1] == digest and { 'exists', known[2] } or { 'other' } end
+            if known[1] and known[1] ~= digest then return { 'other' } end
+            if known[1] then
+              -- Credentials expire, so the same request may bring newer ones.
+              if ARGV[17] ~= '' and known[2] ~= 'completed' then call('HSET', run(id), 'secrets', ARGV[17]) end
+              return { 'exists', known[2] }
+            end
             local active = name ~= '' and live(field(thread(name), 'active')) or nil
             if active and policy == 'reject' then return { 'busy', active } end
             if ARGV[16] == '1' then
@@ -65,6 +72,8 @@ enum RunScripts {
             call('HSET', run(id), 'digest', digest, 'stem', ARGV[4], 'queue', ARGV[5], 'home', ARGV[6],
               'keep', ARGV[7], 'thread', name, 'parent', parent, 'agent', ARGV[11], 'created', micros,
               'trace', ARGV[14], 'webhook', ARGV[15])
+            if ARGV[17] ~= '' then call('HSET', run(id), 'secrets', ARGV[17]) end
+            attach(id, 18)
             write(id, 'created', ARGV[12])
             if ARGV[5] ~= ARGV[6] then call('ZADD', P .. ':hf:attached', int(MS), id) end
             if not active then
@@ -114,7 +123,8 @@ enum RunScripts {
         RunLua.prelude + """
             local id, queue, job, execution = ARGV[2], ARGV[3], ARGV[4], ARGV[5]
             local position, status, count = tonumber(ARGV[6]), ARGV[8], (#ARGV - 12) / 3
-            local known = call('HMGET', run(id), 'job', 'owned', 'entries', 'wakes', 'parent', 'below', 'jobs')
+            local known = call('HMGET', run(id), 'job', 'owned', 'entries', 'wakes', 'parent', 'below', 'jobs',
+              'slots', 'gate')
             \(ownerGuard)
             local owned, entries, wakes = tonumber(known[2] or 0), tonumber(known[3]), tonumber(known[4] or 0)
             local parent, jobs = known[5], known[7] or ''
@@ -166,6 +176,7 @@ enum RunScripts {
             call('HSET', run(id), 'owned', int(owned + count), 'entries', int(entries), 'summary', ARGV[10])
             if status == 'running' then
               move(id, status)
+              if known[9] then vacate(id) end
               -- A run that was resumed, or that an earlier release has started, is not among the children yet.
               if parent ~= '' then call('SADD', children(parent), id) end
             elseif status == 'waiting' then
@@ -173,6 +184,7 @@ enum RunScripts {
               call('HSET', run(id), 'queue', field(run(id), 'home'))
               call('ZREM', P .. ':hf:attached', id)
               move(id, status)
+              if known[8] and not known[9] then vacate(id) end
               if ARGV[9] ~= '' then alarm(id, tonumber(ARGV[9])) end
             elseif status ~= '' then
               -- The end is the last entry.
@@ -311,6 +323,7 @@ enum RunScripts {
             if last ~= '' and last ~= id and field(run(id), 'owned') ~= '' then call('HSET', run(id), 'forget', '1') end
             call('PERSIST', run(id))
             call('PERSIST', journal(id))
+            call('PERSIST', files(id))
             write(id, 'reopened', ARGV[3])
             activate(id)
             return { 'ok' }

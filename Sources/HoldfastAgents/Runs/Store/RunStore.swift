@@ -84,7 +84,7 @@ struct RunStore: Sendable {
 struct RunRecord: Sendable {
     static let fields: [RedisArgument] = [
         "status", "owned", "wakes", "agent", "created", "updated", "thread", "parent", "summary", "entries",
-        "stop",
+        "stop", "secrets",
     ]
 
     let run: String
@@ -103,6 +103,8 @@ struct RunRecord: Sendable {
     let entries: Int
     /// Whether the run was asked to end.
     let isCancelled: Bool
+    /// Those of its context.
+    let secrets: [String: String]
 
     /// The tokens of the run and of the runs that it started.
     var usage: TokenUsage {
@@ -128,6 +130,7 @@ struct RunRecord: Sendable {
         summary = text(8).flatMap { try? JSONValue(text: $0) } ?? .null
         entries = Int(number(9))
         isCancelled = text(10) != nil
+        secrets = text(11).flatMap { try? JSONValue(text: $0) }?.texts ?? [:]
     }
 }
 

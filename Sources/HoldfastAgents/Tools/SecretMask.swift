@@ -1,19 +1,22 @@
 import Foundation
-import HoldfastAgents
 
-/// Replaces the values of an agent's variables by `${NAME}` in what its tools answer. A server that repeats a request's
-/// headers would otherwise put a secret into the journal, and with it into pages, webhooks and the model's requests.
-struct SecretMask: Sendable {
+/// Replaces secrets by their names in what tools answer. A server that repeats a request's headers would otherwise put
+/// a secret into the journal, and with it into pages, webhooks and the model's requests.
+package struct SecretMask: Sendable {
     /// A shorter value is no secret, and would be found within ordinary words and numbers.
-    private static let shortest: Int = 8
+    static let shortest: Int = 8
 
     /// The longest come first, because one value may contain another.
     private let forms: [(text: String, mask: String)]
 
-    init(_ names: [String], variable: (String) -> String?) {
-        forms = names.flatMap { name in
-            Self.forms(of: variable(name) ?? "").map { (text: $0, mask: "${\(name)}") }
-        }.sorted { ($0.text.utf8.count, $0.mask) > ($1.text.utf8.count, $1.mask) }
+    /// The value of a variable becomes `${NAME}`, and a secret of the context `{context.NAME}`.
+    package init(
+        _ names: [String] = [], context: RunContext = RunContext(), variable: (String) -> String? = { _ in nil }
+    ) {
+        let secrets: [(value: String, mask: String)] =
+            names.map { (variable($0) ?? "", "${\($0)}") } + context.secrets.map { ($0.value, "{context.\($0.key)}") }
+        forms = secrets.flatMap { value, mask in Self.forms(of: value).map { (text: $0, mask: mask) } }
+            .sorted { ($0.text.utf8.count, $0.mask) > ($1.text.utf8.count, $1.mask) }
     }
 
     /// The value as it is, and as URLs, JSON and Base64 write it. Servers also repeat the part after a scheme such as
@@ -33,7 +36,7 @@ struct SecretMask: Sendable {
             })
     }
 
-    func masked(_ text: String) -> String {
+    package func masked(_ text: String) -> String {
         let whole: String = forms.reduce(text) {
             $0.replacingOccurrences(of: $1.text, with: $1.mask, options: .literal)
         }
@@ -49,7 +52,7 @@ struct SecretMask: Sendable {
         return whole
     }
 
-    func masked(_ value: JSONValue) -> JSONValue {
+    package func masked(_ value: JSONValue) -> JSONValue {
         switch value {
         case .string(let text): return .string(masked(text))
         case .array(let elements): return .array(elements.map(masked))
@@ -62,7 +65,7 @@ struct SecretMask: Sendable {
     }
 
     /// An error without secrets. It still tells whether the call took effect.
-    func masked(_ error: any Error) -> any Error {
+    package func masked(_ error: any Error) -> any Error {
         if var error = error as? ToolError {
             (error.message, error.body) = (masked(error.message), error.body.map(masked))
             return error
@@ -74,9 +77,8 @@ struct SecretMask: Sendable {
         return error is ToolWait || masked(text) == text ? error : ToolError.outcomeUnknown(masked(text))
     }
 
-    func protect(_ tool: any Tool) -> any Tool {
+    package func protect(_ tool: AnyTool) -> AnyTool {
         guard !forms.isEmpty else { return tool }
-        let tool: AnyTool = AnyTool(tool)
         return tool.with { arguments, context in
             do { return masked(try await tool.call(arguments, context: context)) } catch { throw masked(error) }
         }

@@ -1,0 +1,115 @@
+import HoldfastJobs
+import HoldfastRedis
+import HoldfastRuntime
+
+extension AgentRuns {
+    /// Deletes an owner's runs and the runs below them, with their attachments, conversations, jobs and schedules.
+    /// `HoldfastDocuments` has a form of this function that also deletes facts.
+    ///
+    /// Active runs are cancelled first, and workers must end them. It is safe to repeat the call.
+    /// - Parameter patience: How long to wait for their end. After that they are returned in ``Erasure/active``.
+    /// - Throws: ``RunError``; `JobsError`; `CancellationError`.
+    public func erase(_ owner: RunOwner, patience: Duration = .seconds(30), by: String = "") async throws -> Erasure {
+        let deadline: Instant = client.runtime.now.advanced(by: patience)
+        var erasure: Erasure = Erasure()
+        for schedule in try await schedules() where owner.owns(schedule.request) {
+            if try await unschedule(schedule.name) { erasure.schedules += 1 }
+        }
+        // A run that changes while the list is read may be missing from it, so the list is read until it is empty.
+        while case let found = try await runs(of: owner), !found.isEmpty {
+            let active: [String] = found.filter { !$0.status.isOver }.map(\.id)
+            guard active.isEmpty else {
+                erasure.active = try await end(active, until: deadline, by: by)
+                if erasure.active.isEmpty { continue }
+                return erasure
+            }
+            // Threads and children are found through runs, so they go first.
+            for thread in Set(found.compactMap(\.thread)) where try await store.delete(thread: thread) {
+                erasure.threads += 1
+            }
+            for run in found.reversed().map(\.id) {
+                erasure.jobs += try await deleteJobs(of: run)
+                if try await store.call(RunScripts.remove, [RedisArgument(run)]).text == "ok" { erasure.runs += 1 }
+                _ = try await store.call(RunIndexScript.update, [RedisArgument(run)])
+            }
+        }
+        if case .thread(let name) = owner, try await store.delete(thread: name) { erasure.threads += 1 }
+        return erasure
+    }
+
+    /// Parents come before their children.
+    private func runs(of owner: RunOwner) async throws(RunError) -> [RunInfo] {
+        var (found, seen): ([RunInfo], Set<String>) = ([], [])
+        var filters: [RunFilter] = [owner.filter]
+        while let filter = filters.popLast() {
+            var cursor: String?
+            repeat {
+                let page: RunPage = try await find(filter, before: cursor, limit: 500)
+                for run in page.runs.map(\.info) where seen.insert(run.id).inserted {
+                    found.append(run)
+                    // Children inherit the context, but not the thread.
+                    guard case .thread = owner else { continue }
+                    var children: RunFilter = RunFilter()
+                    children.parent = run.id
+                    filters.append(children)
+                }
+                cursor = page.next
+            } while cursor != nil
+        }
+        return found
+    }
+
+    /// - Returns: the runs that have not ended at the deadline.
+    private func end(_ runs: [String], until deadline: Instant, by: String) async throws -> [String] {
+        for run in runs { _ = try await store.cancel(run, reason: "its data are erased", by: by) }
+        var active: [String] = runs
+        while true {
+            let replies: [RedisReply] = try await read(
+                all: active.map { RedisCommand("HGET", RedisArgument(store.key("run", $0)), "status") })
+            active = zip(active, replies).filter { $1.text.flatMap(RunStatus.init(rawValue:))?.isOver == false }.map(
+                \.0)
+            if active.isEmpty || client.runtime.now >= deadline { return active }
+            try await client.runtime.sleep(for: .milliseconds(100))
+        }
+    }
+
+    /// Deletes the jobs of a run's calls and its webhooks, and the notes of its Celery tasks.
+    /// - Returns: the number of these jobs.
+    private func deleteJobs(of run: String) async throws -> Int {
+        var names: Set<String> = []
+        var notes: [RedisArgument] = []
+        var attempts: [CallPlace: Int] = [:]
+        for entry in try await store.entries(of: run) {
+            switch entry.event {
+            case .called(let place, _):
+                let name: String = ToolContext(runID: run, step: place.step, index: place.index).workName
+                // A call has at most as many generations as attempts.
+                notes.append(RedisArgument(ToolContext.taskNote(ToolContext.taskID(name, attempts[place] ?? 0))))
+                attempts[place, default: 0] += 1
+                names.insert(name)
+            case .asked, .finished: names.insert("\(RunNames.stem(of: run))-w\(entry.number)")
+            default: break
+            }
+        }
+        _ = try await read(all: notes.map { RedisCommand("DEL", $0) })
+        let ids: [JobID] = try names.map { try JobID($0) }
+        let replies: [RedisReply] = try await read(
+            all: ids.map { RedisCommand("EXISTS", RedisArgument(store.keys.job($0))) })
+        let existing: [JobID] = zip(ids, replies).filter { $1.integer == 1 }.map(\.0)
+        for id in existing { try await store.discard(id, evenIfRunning: true) }
+        return existing.count
+    }
+}
+
+/// The folders in which workers keep facts. An erasure must reach them all.
+extension AgentRuns {
+    package func record(library directory: String) async throws(RunError) {
+        _ = try await store.send(RedisCommand("SADD", librariesKey, RedisArgument(directory)))
+    }
+
+    package func recordedLibraries() async throws(RunError) -> [String] {
+        (try await store.send(RedisCommand("SMEMBERS", librariesKey)).array ?? []).compactMap(\.text)
+    }
+
+    private var librariesKey: RedisArgument { RedisArgument("\(store.keys.prefix):hf:libraries") }
+}

@@ -1,0 +1,118 @@
+import HoldfastJobs
+import HoldfastRedis
+
+/// How many runs of an agent all workers together execute at once. The others wait without a worker, oldest first.
+///
+/// A run that waits for a person, a job or another run does not count.
+public struct RunConcurrency: Sendable, Hashable {
+    /// For all runs of the agent. Nil sets no limit.
+    public var runs: Int?
+    /// For the runs that have the same value under this name in their context, such as `["customer": 2]`.
+    public var perContext: [String: Int]
+
+    public init(runs: Int? = nil, perContext: [String: Int] = [:]) {
+        self.runs = runs
+        self.perContext = perContext
+    }
+
+    /// One limit, with the runs that share it.
+    struct Gate: Sendable {
+        let name: String
+        let limit: Int
+        /// For people.
+        let subject: String
+    }
+
+    /// The agent's gate comes last. So only as many runs of one customer stand in its line as may be executed, and
+    /// they cannot starve those of another.
+    func gates(of request: RunRequest) -> [Gate] {
+        let own: [Gate] = perContext.sorted { $0.key < $1.key }.compactMap { name, limit in
+            request.context.values[name].map { value in
+                Gate(
+                    name: "\(request.agent):\(name):\(RunNames.digest(value).prefix(32))", limit: max(1, limit),
+                    subject: "this \(name)")
+            }
+        }
+        return own + (runs.map { [Gate(name: request.agent, limit: max(1, $0), subject: "the agent")] } ?? [])
+    }
+
+    /// A gate is the set `P:hf:slots:GATE` of the runs that have a slot, and their line `P:hf:slotline:GATE`. A run's
+    /// field `slots` has its gates with their limits, and `gate` the one where it waits. A slot needs no lease: the
+    /// script that lets its run wait or end also frees it, and a run whose worker dies goes to another worker.
+    ///
+    /// - `grant(gate, limit, except)`: gives free slots to the runs in the line, and wakes all of them but one.
+    /// - `vacate(id)`: frees the slots of a run, and takes it out of its line.
+    static let lua: String = """
+        local function slots(gate) return P .. ':hf:slots:' .. gate end
+        local function slotline(gate) return P .. ':hf:slotline:' .. gate end
+        local function grant(gate, limit, except)
+          while call('SCARD', slots(gate)) < limit do
+            local id = call('ZPOPMIN', slotline(gate))[1]
+            if not id then return end
+            if live(id) and field(run(id), 'gate') == gate then
+              local held = decode(field(run(id), 'slots'))
+              held[gate] = limit
+              call('SADD', slots(gate), id)
+              call('HSET', run(id), 'slots', cjson.encode(held))
+              call('HDEL', run(id), 'gate')
+              if id ~= except then wake(id) end
+            end
+          end
+        end
+        local function vacate(id)
+          local known = call('HMGET', run(id), 'slots', 'gate')
+          call('HDEL', run(id), 'slots', 'gate')
+          if known[2] then call('ZREM', slotline(known[2]), id) end
+          for gate, limit in pairs(decode(known[1])) do
+            call('SREM', slots(gate), id)
+            grant(gate, limit)
+          end
+        end
+        """
+
+    /// Takes a slot at each gate, in their order, or puts the run into the line of the first gate that is full.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id; then the name and the limit of each gate.
+    /// - Returns: the number of the full gate, from 1, or 0.
+    /// Atomic: a gate never has more runs than its limit, and a free slot is never left while runs wait for it.
+    static let admit: RedisScript = RedisScript(
+        name: "agent.admit",
+        RunLua.prelude + """
+            local id = ARGV[2]
+            local status = field(run(id), 'status')
+            if status ~= 'queued' and status ~= 'running' then return 0 end
+            for at = 3, #ARGV, 2 do
+              local gate = ARGV[at]
+              if call('SISMEMBER', slots(gate), id) == 0 then
+                -- A worker of an earlier release frees no slot.
+                for _, other in ipairs(call('SRANDMEMBER', slots(gate), 3)) do
+                  local isIdle = field(run(other), 'status') == 'waiting' and field(run(other), 'gate') == ''
+                  if isIdle or not live(other) then call('SREM', slots(gate), other) end
+                end
+                call('HSET', run(id), 'gate', gate)
+                call('ZADD', slotline(gate), field(run(id), 'created'), id)
+                grant(gate, tonumber(ARGV[at + 1]), id)
+                if call('SISMEMBER', slots(gate), id) == 0 then return (at - 1) / 2 end
+              end
+            end
+            return 0
+            """)
+}
+
+extension CallExecutor {
+    /// Takes the run's slots. A cancelled run needs none, since it only ends.
+    /// - Returns: false if the run waits for one.
+    mutating func admit(_ concurrency: RunConcurrency) async throws(RunError) -> Bool {
+        let gates: [RunConcurrency.Gate] = state.request.map(concurrency.gates) ?? []
+        while !gates.isEmpty, state.calls.cancellation == nil {
+            let arguments: [RedisArgument] = gates.flatMap { [RedisArgument($0.name), RedisArgument($0.limit)] }
+            let full: Int = Int(
+                try await store.call(RunConcurrency.admit, [RedisArgument(run)] + arguments).integer ?? 0)
+            guard gates.indices.contains(full - 1) else { break }
+            let reason: String = "a free slot: \(gates[full - 1].subject) has \(gates[full - 1].limit) at once"
+            if try await suspend(.waiting(reason, isOutage: false), until: nil) { return false }
+        }
+        return true
+    }
+}

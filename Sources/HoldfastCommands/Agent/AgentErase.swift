@@ -1,0 +1,67 @@
+import ArgumentParser
+import HoldfastAgents
+import HoldfastDocuments
+
+/// `holdfast agent erase`
+struct AgentErase: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "erase", abstract: "Delete all runs, conversations, jobs and facts of a customer or a thread.",
+        discussion: """
+            Active runs are cancelled first, and a worker must end them. It is safe to repeat the command. This cannot \
+            be undone; 'holdfast agent list customer=ann' shows the runs before.
+
+            Exit status: 0 all is erased, 75 some runs have not ended yet.
+
+            Examples:
+              holdfast agent erase --context customer=ann
+              holdfast agent erase --thread support-4711
+              holdfast agent erase --context customer=ann --memory customers/ann
+            """)
+
+    @Option(help: ArgumentHelp("Erase the runs with this value in their context.", valueName: "name=value"))
+    var context: String?
+
+    @Option(help: ArgumentHelp("Erase the runs of this thread.", valueName: "name"))
+    var thread: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Also delete all facts of this namespace, whoever wrote them. Repeatable.", valueName: "name"))
+    var memory: [String] = []
+
+    @Option(help: ArgumentHelp("How long to wait for the end of active runs.", valueName: "time"))
+    var patience: SpanArgument = SpanArgument(.seconds(30))
+
+    @OptionGroup var library: LibraryOptions
+    @OptionGroup var connection: ConnectionOptions
+    @OptionGroup var output: OutputOptions
+
+    func validate() throws { _ = try owner() }
+
+    private func owner() throws -> RunOwner {
+        switch (try ContextOptions.pairs(context.map { [$0] } ?? [], of: "--context").first, thread) {
+        case (let pair?, nil) where !pair.value.isEmpty: return .context(name: pair.key, value: pair.value)
+        case (nil, let thread?) where !thread.isEmpty: return .thread(thread)
+        default: throw ValidationError("Give either --context NAME=VALUE or --thread NAME.")
+        }
+    }
+
+    func run() async throws {
+        let erasure: Erasure = try await connection.withAgentRuns { runs in
+            try await runs.erase(
+                try owner(), libraries: [library.directory], namespaces: memory, patience: patience.duration,
+                by: ConnectionOptions.person)
+        }
+        let counts: String =
+            "runs \(erasure.runs), threads \(erasure.threads), jobs \(erasure.jobs), schedules \(erasure.schedules), "
+            + "facts \(erasure.facts)"
+        try output.done("erased: \(counts)", erasure)
+        for directory in erasure.missingLibraries {
+            try Output.error.line("holdfast: workers keep facts in \(directory): repeat this on their machine".visible)
+        }
+        guard let first = erasure.active.first else { return }
+        throw CommandFailure(
+            "\(erasure.active.count) cancelled runs, such as \(first), have not ended: start a worker, then erase again",
+            code: .notAcquired)
+    }
+}
