@@ -9,7 +9,7 @@ import Synchronization
 import TestWorld
 import Testing
 
-private enum Examples {
+enum Examples {
     static let package = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent().path
     static let python = "\(package)/.build/examples-venv/bin/python"
