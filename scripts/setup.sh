@@ -73,6 +73,7 @@ fi
 
 if [[ "$level" == tests ]]; then
     has_daemon rabbitmq-server || missing+=(rabbitmq-server) # for tests with Celery
+    compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || has initdb || missing+=(postgresql) # for its fences
     has pandoc || missing+=(pandoc) # writes office files
     has openssl || missing+=(openssl) # makes the certificates of the TLS tests
     # The gateway is tested in a browser and behind a proxy, and its metrics with Prometheus' checker.
@@ -108,6 +109,7 @@ for package in "${missing[@]}"; do
     case "$package" in
         redis-server | prometheus) has "$package" || services+=("$package") ;;
         nginx-light) services+=(nginx) ;;
+        postgresql) services+=(postgresql) ;;
         rabbitmq-server)
             services+=(rabbitmq-server)
             has epmd || services+=(epmd.service epmd.socket) # Erlang's own, which is installed with it

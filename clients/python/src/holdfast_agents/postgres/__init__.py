@@ -1,0 +1,127 @@
+"""Fences and idempotency keys for your own tables in PostgreSQL, with psycopg 3 or SQLAlchemy.
+
+    with hf.lock("account/7") as lease, connection.transaction():
+        if postgres.guard(connection, lease, key="refund 17").is_first:
+            connection.execute("UPDATE accounts SET cents = cents + 500 WHERE id = 7")
+
+The rules are in holdfast.sql. This module only calls its functions.
+"""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass
+from importlib import resources
+from typing import Any, Protocol
+
+from ._drivers import KeyReused, NotInstalled, NoTransaction, Statement, aexecute, execute
+
+__all__ = [
+    "Guarded",
+    "Holder",
+    "KeyReused",
+    "NoTransaction",
+    "NotInstalled",
+    "aguard",
+    "ainstall",
+    "aremember",
+    "guard",
+    "install",
+    "remember",
+    "schema",
+]
+
+_IDLE_SECONDS_WITHOUT_LEASE: float = 10.0
+
+
+class Holder(Protocol):
+    """What `guard` reads from a lease, such as that of `hf.lock`."""
+
+    @property
+    def name(self) -> str: ...
+
+    @property
+    def token(self) -> int: ...
+
+    @property
+    def ttl(self) -> float: ...
+
+
+@dataclass(frozen=True)
+class Guarded:
+    is_first: bool
+    """False if a transaction with this key has committed. Then skip the effect."""
+    result: Any
+    """What that transaction gave to `remember`, or None."""
+
+    def __bool__(self) -> bool:
+        # Otherwise `if guard(…):` would repeat every effect.
+        return self.is_first
+
+
+def schema() -> str:
+    """The SQL that creates the schema `holdfast`, for a migration of your own."""
+    return resources.files(__name__).joinpath("holdfast.sql").read_text(encoding="utf-8")
+
+
+def install(connection: Any) -> None:
+    """Creates or updates the schema `holdfast` in the connection's transaction. You commit it."""
+    execute(connection, Statement(schema()))
+
+
+async def ainstall(connection: Any) -> None:
+    """`install` for an asynchronous connection."""
+    await aexecute(connection, Statement(schema()))
+
+
+def guard(connection: Any, lease: Holder | None = None, *, key: str | None = None, request: object = None) -> Guarded:
+    """Checks the lease's token and records the key. Call it first in your transaction, before you read.
+
+    `connection` is a connection of psycopg, or a connection or session of SQLAlchemy. `request` is any JSON value that
+    describes the effect; the same key with another one raises `KeyReused`. A former holder gets `hf.StaleToken`.
+    PostgreSQL closes the connection if the transaction idles for longer than the lease's ttl, or 10 s without a lease.
+    """
+    return _guarded(execute(connection, _guard(lease, key, request)))
+
+
+async def aguard(
+    connection: Any, lease: Holder | None = None, *, key: str | None = None, request: object = None
+) -> Guarded:
+    """`guard` for an asynchronous connection or session."""
+    return _guarded(await aexecute(connection, _guard(lease, key, request)))
+
+
+def remember(connection: Any, key: str, result: object) -> None:
+    """Stores a JSON value, which `guard` returns to repeats of the key. Call it in the transaction of the effect."""
+    execute(connection, _remember(key, result))
+
+
+async def aremember(connection: Any, key: str, result: object) -> None:
+    """`remember` for an asynchronous connection or session."""
+    await aexecute(connection, _remember(key, result))
+
+
+def _guard(lease: Holder | None, key: str | None, request: object) -> Statement:
+    # One text column reads the same with every driver, row factory and JSON loader.
+    return Statement(
+        "SELECT CAST(to_jsonb(g) AS text) FROM holdfast.guard(CAST(:resource AS text), CAST(:token AS bigint), "
+        "CAST(:key AS text), CAST(:request AS text), make_interval(secs => CAST(:seconds AS float8))) g",
+        {
+            "resource": None if lease is None else lease.name,
+            "token": None if lease is None else lease.token,
+            "key": key,
+            "request": None if request is None else json.dumps(request, sort_keys=True),
+            "seconds": _IDLE_SECONDS_WITHOUT_LEASE if lease is None else float(lease.ttl),
+        },
+    )
+
+
+def _remember(key: str, result: object) -> Statement:
+    return Statement(
+        "SELECT holdfast.remember(CAST(:key AS text), CAST(CAST(:result AS text) AS jsonb))",
+        {"key": key, "result": json.dumps(result, allow_nan=False)},
+    )
+
+
+def _guarded(row: str) -> Guarded:
+    return Guarded(**json.loads(row))
