@@ -1,0 +1,35 @@
+"""An agent of the OpenAI Agents SDK that survives crashes. Repeat the command to continue it.
+
+pip install 'holdfast-agents[openai-agents]'
+BANK_URL=https://bank.example python durable_openai_agents.py ticket-17 "Refund 5 euros for order 7."
+"""
+
+import json
+import os
+import sys
+import urllib.request
+
+from agents import Agent, function_tool
+
+import holdfast_agents as hf
+from holdfast_agents.openai_agents import DurableRunner
+
+
+@function_tool
+def refund(order: str, cents: int) -> str:
+    """Pays money back for an order."""
+    body = json.dumps({"order": order, "cents": cents}).encode()
+    headers = {"Content-Type": "application/json", "Idempotency-Key": hf.call().key}
+    request = urllib.request.Request(os.environ["BANK_URL"] + "/refunds", body, headers)
+    with urllib.request.urlopen(request, timeout=30) as answer:
+        return str(answer.read().decode())
+
+
+# The bank recognises keys. If yours does not, leave the effect out: then a person is asked after a crash.
+runner = DurableRunner({"refund": "idempotent"})
+agent = Agent("support", model="gpt-6.1-terra", tools=[refund])
+ticket, prompt = sys.argv[1:]
+try:
+    print(runner.run_sync(agent, prompt, id=ticket).final_output)
+except hf.RunWaiting as waiting:
+    sys.exit(str(waiting))

@@ -1,0 +1,34 @@
+"""An agent of Pydantic AI that survives crashes. Repeat the command to continue it.
+
+pip install 'holdfast-agents[pydantic-ai]' openai
+BANK_URL=https://bank.example python durable_pydantic_ai.py ticket-17 "Refund 5 euros for order 7."
+"""
+
+import json
+import os
+import sys
+import urllib.request
+
+from pydantic_ai import Agent
+
+import holdfast_agents as hf
+from holdfast_agents.pydantic_ai import HoldfastDurability, run_sync
+
+
+def refund(order: str, cents: int) -> str:
+    """Pays money back for an order."""
+    body = json.dumps({"order": order, "cents": cents}).encode()
+    headers = {"Content-Type": "application/json", "Idempotency-Key": hf.call().key}
+    request = urllib.request.Request(os.environ["BANK_URL"] + "/refunds", body, headers)
+    with urllib.request.urlopen(request, timeout=30) as answer:
+        return str(answer.read().decode())
+
+
+# The bank recognises keys. If yours does not, leave the effect out: then a person is asked after a crash.
+durability: HoldfastDurability[None] = HoldfastDurability({"refund": "idempotent"})
+agent = Agent("openai-chat:gpt-6.1-terra", name="support", tools=[refund], capabilities=[durability])
+ticket, prompt = sys.argv[1:]
+try:
+    print(run_sync(agent, prompt, id=ticket).output)
+except hf.RunWaiting as waiting:
+    sys.exit(str(waiting))

@@ -1,0 +1,195 @@
+"""What the adapters for frameworks share: they all make the call of a tool a step in the same way."""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import json
+import os
+import string
+import threading
+from collections import Counter
+from collections.abc import Awaitable, Callable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import Any, Literal, TypedDict, TypeVar, get_args
+from weakref import WeakKeyDictionary
+
+import holdfast_agents as hf
+
+# "unprotected-fail" is left out: a framework would show that failure to the model, which would call the tool again.
+# A tool with "delegate" is no step. It only runs another agent, which records its own steps.
+Effect = Literal["pure", "idempotent", "unprotected", "unprotected-repeat", "delegate"]
+
+
+class ToolOptions(TypedDict, total=False):
+    effect: Effect
+    lock: str
+    approve: bool | dict[str, Any]
+    timeout: float
+    attempts: int
+
+
+Tools = Mapping[str, Effect | ToolOptions]
+"""The effect or the options of tools, by their names. All other tools are unprotected."""
+
+_T = TypeVar("_T")
+_LARGEST_SHOWN_INPUT: int = 16_000
+# The envelope tells a tool's result from one that a person gave. It holds JSON text, because the journal keeps neither
+# the order of keys nor the difference between 1.0 and 1.
+_ENVELOPE: str = "$returned"
+_counters: WeakKeyDictionary[hf.Run, Counter[str]] = WeakKeyDictionary()
+_thread: threading.local = threading.local()
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """How a call ended, for the model."""
+
+    kind: Literal["returned", "failed", "settled"]
+    value: Any
+    """What the adapter's function returned; why the call had no effect; or the result that a person gave."""
+    note: str = ""
+    """Tells the model that a person has changed the arguments."""
+
+
+@dataclass(frozen=True)
+class ToolStep:
+    """One call that a model has asked for."""
+
+    name: str
+    key: str
+    arguments: Any
+    options: ToolOptions
+
+    async def perform(self, run: hf.Run, function: Callable[[Any], Awaitable[Any]]) -> Outcome:
+        """`function` gets the arguments if a person has edited them, and otherwise None. It returns JSON."""
+
+        async def call() -> Any:
+            return self._envelope(await function(self._edited()))
+
+        try:
+            return self._lacks_lock_name() or _outcome(await run.step(call, **self._step_options()))
+        except hf.StepFailed as failure:
+            return _failure(failure)
+
+    def perform_sync(self, run: hf.Run, function: Callable[[Any], Any]) -> Outcome:
+        def call() -> Any:
+            return self._envelope(function(self._edited()))
+
+        try:
+            return self._lacks_lock_name() or _outcome(run.sync.step(call, **self._step_options()))
+        except hf.StepFailed as failure:
+            return _failure(failure)
+
+    def _step_options(self) -> dict[str, Any]:
+        options = {"name": self.name, "key": self.key, "arguments": self.arguments, **self.options}
+        rules = self.options.get("approve")
+        if isinstance(rules, dict) and not rules.keys() <= self.arguments.keys():
+            options["approve"] = True  # The model has left an argument out, and its default may match the rule.
+        return options
+
+    def _lacks_lock_name(self) -> Outcome | None:
+        for _, argument, _, _ in string.Formatter().parse(self.options.get("lock", "")):
+            if argument is not None and argument not in self.arguments:
+                return Outcome("failed", f"the call needs the argument {argument!r}")
+        return None
+
+    def _edited(self) -> Any:
+        arguments = hf.call().arguments
+        return None if arguments == self.arguments else arguments
+
+    def _envelope(self, value: Any) -> dict[str, Any]:
+        envelope, edited = {_ENVELOPE: json.dumps(value)}, self._edited()
+        return envelope if edited is None else {**envelope, "edited": edited}
+
+
+def _failure(failure: hf.StepFailed) -> Outcome:
+    # The traceback is for people. It stays in the journal.
+    return Outcome("failed", failure.message.partition("\nTraceback (most recent call last)")[0])
+
+
+def _outcome(result: Any) -> Outcome:
+    if not isinstance(result, dict) or _ENVELOPE not in result:
+        return Outcome("settled", result)
+    note = f"A person changed the arguments to {as_text(result['edited'])}." if "edited" in result else ""
+    return Outcome("returned", json.loads(result[_ENVELOPE]), note)
+
+
+def tool_options(tools: Tools | None) -> dict[str, ToolOptions]:
+    """Checks what a user has declared, before any run depends on it."""
+    checked: dict[str, ToolOptions] = {}
+    for name, declared in (tools or {}).items():
+        options: ToolOptions = {"effect": declared} if isinstance(declared, str) else declared
+        if unknown := sorted(options.keys() - ToolOptions.__annotations__.keys()):
+            known = ", ".join(ToolOptions.__annotations__)
+            raise ValueError(f"{name!r} has the unknown option {unknown[0]!r}: the options are {known}")
+        if options.get("effect", "unprotected") not in get_args(Effect):
+            known = ", ".join(get_args(Effect))
+            raise ValueError(f"{name!r} has the unknown effect {options['effect']!r}: the effects are {known}")
+        if options.get("effect") == "delegate" and len(options) > 1:
+            raise ValueError(f"{name!r} delegates, so it takes no other option: give them to the other agent's tools")
+        checked[name] = options
+    return checked
+
+
+def recording_run() -> hf.Run | None:
+    """The current run, unless the caller is inside a step, which is recorded as a whole."""
+    return hf.current_run() if hf.current_call() is None else None
+
+
+def reject_inside_step(name: str, options: ToolOptions) -> None:
+    """A call inside a step is not a step, so it would silently get neither its approval nor its lock."""
+    outer = hf.current_call()
+    if outer is not None and (options.get("approve") or "lock" in options):
+        raise hf.Error(
+            f"{name!r} needs an approval or a lock, but its agent runs inside the step {outer.name!r}: "
+            f'give {outer.name!r} the effect "delegate"'
+        )
+
+
+def numbered(run: hf.Run, stem: str) -> str:
+    """Makes a key from a stem and the number of its uses. Each execution of a run counts from the start."""
+    counter = _counters.setdefault(run, Counter())
+    counter[stem] += 1
+    return f"{stem}#{counter[stem]}"
+
+
+def digest(value: Any) -> str:
+    return hashlib.sha256(json.dumps(value, sort_keys=True).encode()).hexdigest()[:24]
+
+
+def as_text(value: Any) -> str:
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+
+
+def shown(value: Any) -> Any:
+    """The input of a run: the JSON value itself, or its digest and its beginning if it is large."""
+    text = json.dumps(value)
+    return value if len(text) <= _LARGEST_SHOWN_INPUT else {"begins": text[:1000], "digest": digest(value)}
+
+
+@contextmanager
+def original_error() -> Iterator[None]:
+    """Raises the exception of a step's function in place of StepFailed, because frameworks handle errors by type."""
+    try:
+        yield
+    except hf.StepFailed as failure:
+        if isinstance(failure.__cause__, Exception):
+            raise failure.__cause__ from failure.__cause__.__cause__
+        raise
+
+
+def wait_for(work: Awaitable[_T]) -> _T:
+    """Like the frameworks' own run_sync, this keeps the thread's loop: a model's HTTP client stays bound to it."""
+    # A forked process must not use its parent's loop, with which it shares the selector.
+    loops: dict[int, asyncio.AbstractEventLoop] = vars(_thread).setdefault("loops", {})
+    if os.getpid() not in loops:
+        loops[os.getpid()] = asyncio.new_event_loop()
+    loop = loops[os.getpid()]
+    task = asyncio.ensure_future(work, loop=loop)
+    try:
+        return loop.run_until_complete(task)
+    finally:
+        if task.cancel():  # A KeyboardInterrupt has stopped the loop. The run must be handed back.
+            loop.run_until_complete(asyncio.wait([task]))
