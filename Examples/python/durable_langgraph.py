@@ -1,6 +1,8 @@
 """An agent of LangGraph that survives crashes. Repeat the command to continue it.
 
-pip install 'holdfast-agents[langgraph]' langchain langchain-openai
+Install holdfast-agents as docs/python.md says, and then:
+
+pip install langchain langchain-openai
 BANK_URL=https://bank.example python durable_langgraph.py ticket-17 "Refund 5 euros for order 7."
 """
 
@@ -9,10 +11,9 @@ import os
 import sys
 import urllib.request
 
-from langchain.agents import create_agent
-
 import holdfast_agents as hf
 from holdfast_agents.langgraph import durable
+from langchain.agents import create_agent
 
 
 def refund(order: str, cents: int) -> str:

@@ -1,6 +1,8 @@
 """An agent of the OpenAI Agents SDK that survives crashes. Repeat the command to continue it.
 
-pip install 'holdfast-agents[openai-agents]'
+Install holdfast-agents as docs/python.md says, and then:
+
+pip install openai-agents
 BANK_URL=https://bank.example python durable_openai_agents.py ticket-17 "Refund 5 euros for order 7."
 """
 
@@ -9,9 +11,8 @@ import os
 import sys
 import urllib.request
 
-from agents import Agent, function_tool
-
 import holdfast_agents as hf
+from agents import Agent, function_tool
 from holdfast_agents.openai_agents import DurableRunner
 
 

@@ -1,6 +1,8 @@
 """An agent of Pydantic AI that survives crashes. Repeat the command to continue it.
 
-pip install 'holdfast-agents[pydantic-ai]' openai
+Install holdfast-agents as docs/python.md says, and then:
+
+pip install 'pydantic-ai-slim[openai]'
 BANK_URL=https://bank.example python durable_pydantic_ai.py ticket-17 "Refund 5 euros for order 7."
 """
 
@@ -9,10 +11,9 @@ import os
 import sys
 import urllib.request
 
-from pydantic_ai import Agent
-
 import holdfast_agents as hf
 from holdfast_agents.pydantic_ai import HoldfastDurability, run_sync
+from pydantic_ai import Agent
 
 
 def refund(order: str, cents: int) -> str:

@@ -1,4 +1,4 @@
-"""The agent of a shop, as a process that test_crashes.py kills and pauses."""
+"""The agent of a shop, as a process that test_framework_crashes.py kills and pauses."""
 
 import os
 import signal

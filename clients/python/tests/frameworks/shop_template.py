@@ -1,4 +1,4 @@
-"""The process from which test_crashes.py forks its agents.
+"""The process from which test_framework_crashes.py forks its agents.
 
 The frameworks take seconds to import, and another second for their first request. This does both once.
 """

@@ -67,12 +67,12 @@ def test_a_person_denies_and_edits_calls_and_a_lock_is_held(build, scripted, cli
 
     def pay(cents: int) -> str:
         """Pays."""
-        with pytest.raises(hf.LockBusy), hf.lock(name, wait=0):
+        with pytest.raises(hf.LockBusy), hf.lock(f"{name}/{cents}", wait=0):
             pass
         payments.append(cents)
         return f"paid {cents}"
 
-    ask = build([pay], {"pay": {"approve": {"cents": {"minimum": 100}}, "lock": name}})
+    ask = build([pay], {"pay": {"approve": {"cents": {"minimum": 100}}, "lock": name + "/{cents}"}})
     for decide in (lambda q: client.deny(q, "too much"), lambda q: client.approve(q, {"cents": 80})):
         with pytest.raises(hf.RunWaiting) as waiting:
             ask("Pay.", name)

@@ -81,7 +81,7 @@ class TestConformance(DurableEngineSuite):
 
     @pytest.fixture
     def can_fork_mid_run(self):
-        return False  # test_crashes.py recovers from every point of a run.
+        return False  # test_framework_crashes.py recovers from every point of a run.
 
 
 def calling(tool, **arguments):

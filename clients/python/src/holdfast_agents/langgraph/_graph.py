@@ -12,13 +12,13 @@ from typing import Any
 from langchain_core.messages import BaseMessage
 from langchain_core.runnables import RunnableConfig
 from langchain_core.runnables.config import merge_configs
-from pydantic import BaseModel
-
-import holdfast_agents as hf
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.prebuilt import ToolNode
 from langgraph.pregel import Pregel
 from langgraph.types import Command
+from pydantic import BaseModel
+
+import holdfast_agents as hf
 
 from .._tool_steps import ToolOptions, Tools, numbered, recording_run, shown, tool_options
 from ._invocation import LATEST, Invocation, current_invocation

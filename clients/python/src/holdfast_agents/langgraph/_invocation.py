@@ -17,10 +17,10 @@ from dataclasses import replace
 from typing import Any
 
 from langchain_core.runnables import RunnableConfig
-
-import holdfast_agents as hf
 from langgraph.pregel import Pregel
 from langgraph.types import Command, GraphOutput
+
+import holdfast_agents as hf
 
 from ._saver import HoldfastSaver, Writer, current_writer
 

@@ -9,13 +9,13 @@ from typing import Any
 
 from langchain_core.messages import ToolMessage
 from langchain_core.runnables import Runnable, RunnableConfig
-
-import holdfast_agents as hf
 from langgraph.errors import GraphInterrupt, ParentCommand
 from langgraph.prebuilt import ToolNode
 from langgraph.prebuilt.tool_node import ToolCallRequest, ToolInvocationError
 from langgraph.pregel import Pregel
 from langgraph.runtime import get_runtime
+
+import holdfast_agents as hf
 
 from .._tool_steps import Outcome, ToolOptions, ToolStep, as_text, digest, recording_run, reject_inside_step
 from ._invocation import Invocation, current_invocation

@@ -22,8 +22,6 @@ from typing import Any
 from urllib.parse import quote, unquote
 
 from langchain_core.runnables import RunnableConfig
-
-import holdfast_agents as hf
 from langgraph.checkpoint.base import (
     WRITES_IDX_MAP,
     BaseCheckpointSaver,
@@ -36,6 +34,8 @@ from langgraph.checkpoint.base import (
     writes_sort_key,
 )
 from langgraph.checkpoint.serde.base import SerializerProtocol
+
+import holdfast_agents as hf
 
 
 @dataclass(frozen=True)

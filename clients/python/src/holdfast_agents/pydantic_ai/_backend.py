@@ -8,9 +8,6 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from pydantic import ValidationError
-from pydantic_core import to_jsonable_python
-
-import holdfast_agents as hf
 from pydantic_ai import ModelAPIError
 from pydantic_ai.durable_exec import (
     CapabilityOperationId,
@@ -22,6 +19,9 @@ from pydantic_ai.durable_exec import (
     WorkspaceCallParams,
     durable_unit_scope,
 )
+from pydantic_core import to_jsonable_python
+
+import holdfast_agents as hf
 
 from .._tool_steps import Outcome, ToolOptions, ToolStep, digest, numbered, original_error, recording_run
 

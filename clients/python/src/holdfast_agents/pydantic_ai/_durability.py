@@ -6,15 +6,15 @@ from collections.abc import Mapping
 from contextvars import ContextVar
 from typing import Any, ClassVar
 
-from pydantic_core import to_jsonable_python
-
-import holdfast_agents as hf
 from pydantic_ai import AgentRunResult, RunContext
 from pydantic_ai.agent import EventStreamHandler
 from pydantic_ai.capabilities import WrapRunHandler
 from pydantic_ai.durable_exec import JSON_CODEC, BaseDurabilityCapability, DurabilityEngineSpec
 from pydantic_ai.models import Model
 from pydantic_ai.tools import AgentDepsT
+from pydantic_core import to_jsonable_python
+
+import holdfast_agents as hf
 
 from .._tool_steps import ToolOptions, Tools, digest, numbered, recording_run, reject_inside_step, tool_options
 from ._backend import StepBackend

@@ -8,12 +8,12 @@ from collections.abc import Sequence
 from typing import Any, get_type_hints
 
 from pydantic import TypeAdapter
-from pydantic_core import to_jsonable_python
-
-import holdfast_agents as hf
 from pydantic_ai import AgentRunResult, ModelMessagesTypeAdapter, UserContent, UserError
 from pydantic_ai.agent import AbstractAgent
 from pydantic_ai.output import NativeOutput, PromptedOutput, TextOutput, ToolOutput
+from pydantic_core import to_jsonable_python
+
+import holdfast_agents as hf
 
 from .._tool_steps import shown, wait_for
 from ._durability import HoldfastDurability
