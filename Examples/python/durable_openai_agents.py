@@ -2,8 +2,8 @@
 
 Install holdfast-agents as docs/python.md says, and then:
 
-pip install openai-agents
-BANK_URL=https://bank.example python durable_openai_agents.py ticket-17 "Refund 5 euros for order 7."
+    pip install openai-agents
+    BANK_URL=https://bank.example python durable_openai_agents.py ticket-17 "Refund 5 euros for order 7."
 """
 
 import json

@@ -2,8 +2,8 @@
 
 Install holdfast-agents as docs/python.md says, and then:
 
-pip install 'pydantic-ai-slim[openai]'
-BANK_URL=https://bank.example python durable_pydantic_ai.py ticket-17 "Refund 5 euros for order 7."
+    pip install 'pydantic-ai-slim[openai]'
+    BANK_URL=https://bank.example python durable_pydantic_ai.py ticket-17 "Refund 5 euros for order 7."
 """
 
 import json
@@ -27,7 +27,7 @@ def refund(order: str, cents: int) -> str:
 
 # The bank recognises keys. If yours does not, leave the effect out: then a person is asked after a crash.
 durability: HoldfastDurability[None] = HoldfastDurability({"refund": "idempotent"})
-agent = Agent("openai-chat:gpt-6.1-terra", name="support", tools=[refund], capabilities=[durability])
+agent = Agent("openai:gpt-6.1-terra", name="support", tools=[refund], capabilities=[durability])
 ticket, prompt = sys.argv[1:]
 try:
     print(run_sync(agent, prompt, id=ticket).output)
