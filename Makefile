@@ -23,7 +23,7 @@ FORMATTED := Sources Tests Package.swift $(wildcard Benchmarks Examples)
 .PHONY: help setup build demo chaos-smoke chaos chaos-long test test-jobs-long test-servers check-released
 .PHONY: record-release fuzz compare-rq model format lint install package bench bench-locks bench-jobs bench-agents
 .PHONY: bench-documents bench-gateway other-locks soak clean test-llm test-slow test-quick search-calls failovers
-.PHONY: bench-waiting test-python
+.PHONY: bench-waiting bench-python test-python
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -157,6 +157,10 @@ bench-jobs: setup-tools ## jobs beside the limit of the scripts and other job qu
 bench-agents: setup-tools ## a step of a durable agent and of a graph beside LangGraph and DBOS, which sync as it does
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/peers/agents.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
+
+bench-python: setup-tools ## Python's tools, jobs, steps and locks beside RQ, DBOS and aioredlock
+	$(SWIFT) build -c release --product holdfast
+	@Benchmarks/peers/python.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
 
 bench-waiting: setup-tools ## durable runs that wait: a thousand for a slow model, one for a job at each step
 	$(SWIFT) build -c release --product holdfast

@@ -1,0 +1,184 @@
+"""Prints what the Python package costs beside its peers. The contestants take turns in each round."""
+
+import argparse
+import asyncio
+import contextlib
+import itertools
+import json
+import os
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from redis import Redis
+from rq import Queue
+
+import holdfast_agents as hf
+
+HERE = Path(__file__).parent
+BUILD = HERE.parents[2] / ".build"
+PROGRAM = os.environ["HOLDFAST_PROGRAM"]
+STEPS, JOBS, SECONDS = 400, 2000, 2
+
+
+@dataclass
+class Cluster:
+    directory: str
+    nodes: list[str]
+    store: str
+
+
+# Each contestant returns the microseconds of one operation. The first one is the peer.
+Contestants = dict[str, Callable[[], float]]
+
+
+def output(*command: str | Path, **variables: str) -> str:
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, env=os.environ | variables).stdout
+
+
+def median_gap(times: list[float]) -> float:
+    return 1e6 * statistics.median(after - before for before, after in itertools.pairwise(times))
+
+
+@contextlib.contextmanager
+def servers(fsync: str) -> Iterator[Cluster]:
+    with tempfile.TemporaryDirectory() as directory:
+        options = ("--dir", directory, "--node-fsync", fsync, "--store-fsync", fsync)
+        report = json.loads(output(PROGRAM, "cluster", "up", "--json", *options))
+        try:
+            yield Cluster(directory, report["nodes"], report["stores"][0])
+        finally:
+            output(PROGRAM, "cluster", "down", "--dir", directory)
+
+
+def tools(cluster: Cluster) -> Contestants:
+    """A whole turn of an agent. The difference from the turn with a Swift function is the cost of calling Python."""
+
+    def swift() -> float:
+        report = output(PROGRAM, "bench", "agents", "--json", "--fsync", "no", "--steps", str(STEPS))
+        return float(json.loads(report)["step_us"]["p50"])
+
+    def turn(tool: dict[str, Any], turns: int) -> float:
+        folder = Path(cluster.directory)
+        script = {"turns": [{"calls": [{"tool": "now"}]}] * turns + [{"say": "done"}]}
+        (folder / "script.json").write_text(json.dumps(script))
+        limits = {"turns": 1000, "tool_calls": 1000}
+        agent = {"name": "bench", "model": "scripted:script.json", "limits": limits, "tools": [tool]}
+        (folder / "agent.yml").write_text(json.dumps(agent))
+        run = os.urandom(8).hex()
+        command = (PROGRAM, "agent", "run", folder / "agent.yml", "go", "--id", run, "--dir", folder, "--quiet")
+        output(*command, HOLDFAST_WITNESS="off", HOLDFAST_PYTHON=sys.executable)
+        with hf.Client(directory=folder) as client:
+            return median_gap([entry["at"] for entry in client.journal(run) if entry["kind"] == "answered"])
+
+    program = {"command": [sys.executable, str(HERE / "trivial.py")], "name": "now", "description": "Tells the time."}
+    return {
+        "a Swift function": swift,
+        "a warm Python tool": lambda: turn({"python": "trivial"}, STEPS),
+        "a Python program for each call": lambda: turn(program | {"effect": "idempotent"}, 10),
+    }
+
+
+def jobs(cluster: Cluster) -> Contestants:
+    """From the first job of a full queue to the last, in one process."""
+    queue = Queue("bench", connection=Redis.from_url(cluster.store), serializer="json")
+
+    def drain(*command: str | Path) -> float:
+        enqueued = queue.enqueue_many([Queue.prepare_data("trivial.now") for _ in range(JOBS)])
+        output(*command, "--burst", "--quiet", "bench", HOLDFAST_PYTHON=sys.executable)
+        first, last = (float(job.return_value(refresh=True) or 0) for job in (enqueued[0], enqueued[-1]))
+        return 1e6 * (last - first) / (JOBS - 1)
+
+    rq = (Path(sys.executable).with_name("rq"), "worker", "-u", cluster.store, "-S", "json")
+    ours = (PROGRAM, "worker", "--store", cluster.store, "--python", "trivial", "--concurrency", "1")
+    return {
+        "RQ's SimpleWorker": lambda: drain(*rq, "-w", "rq.worker.SimpleWorker"),
+        "holdfast worker --python": lambda: drain(*ours),
+    }
+
+
+def steps(cluster: Cluster) -> Contestants:
+    """A step that does nothing, in a workflow in which a model and a tool take turns. All writes are synced."""
+
+    def dbos() -> float:
+        report = output(BUILD / "peers-agents/bin/python", HERE.parent / "agents/dbos_steps.py", "--steps", str(STEPS))
+        return float(json.loads(report)["p50_us"]) / 2
+
+    def ours(model: hf.Effect, nodes: list[str] | None = None) -> float:
+        times: list[float] = []
+
+        def code(run: hf.SyncRun) -> None:
+            for _ in range(STEPS):
+                run.step(lambda: times.append(time.perf_counter()), name="model", effect=model)
+                run.step(lambda: None, name="tool", effect="idempotent")
+
+        with hf.Client(store=cluster.store, nodes=nodes) as client:
+            hf.run_sync("bench", code, client=client)
+        return median_gap(times) / 2
+
+    return {
+        "DBOS, SQLite": dbos,
+        "holdfast, each step has an effect": lambda: ours("idempotent"),
+        "holdfast, the model is pure": lambda: ours("pure"),
+        "holdfast, pure, marks on five nodes": lambda: ours("pure", cluster.nodes),
+    }
+
+
+def locks(cluster: Cluster) -> Contestants:
+    """One client takes and releases a lock on five nodes."""
+
+    def aioredlock() -> float:
+        ports = ",".join(node.rpartition(":")[2].partition("/")[0] for node in cluster.nodes)
+        command = (BUILD / "peers-aio/bin/python", HERE.parent / "aio_redlock.py")
+        return 1e6 / float(json.loads(output(*command, "--ports", ports, "--seconds", str(SECONDS)))["cycles_per_s"])
+
+    async def ours(blocks: bool) -> float:
+        with hf.Client(nodes=cluster.nodes) as client:
+            times: list[float] = []
+            while len(times) < 2 or times[-1] - times[0] < SECONDS:
+                if blocks:
+                    with hf.lock("bench", client=client):
+                        pass
+                else:
+                    async with hf.lock("bench", client=client):
+                        pass
+                times.append(time.perf_counter())
+        return 1e6 * (times[-1] - times[0]) / (len(times) - 1)
+
+    return {
+        "aioredlock": aioredlock,
+        "holdfast, async with": lambda: asyncio.run(ours(False)),
+        "holdfast, with": lambda: asyncio.run(ours(True)),
+    }
+
+
+WORKS = {"tools": (tools, "no"), "jobs": (jobs, "no"), "steps": (steps, "always"), "locks": (locks, "no")}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("works", nargs="*", metavar="WORK", help=f"some of {', '.join(WORKS)}; default: all")
+    parser.add_argument("--rounds", type=int, default=3)
+    arguments = parser.parse_args()
+    if unknown := set(arguments.works) - set(WORKS):
+        parser.error(f"there is no work {unknown.pop()}")
+    for name in arguments.works or WORKS:
+        make, fsync = WORKS[name]
+        with servers(fsync) as cluster:
+            contestants = make(cluster)
+            rounds = [[measure() for measure in contestants.values()] for _ in range(arguments.rounds)]
+        medians = [statistics.median(figures) for figures in zip(*rounds, strict=True)]
+        print(f"\n{f'{name}, fsync {fsync}':<38}{'us each':>9}{'a second':>10}{'speed':>8}{'us more':>9}")
+        for contestant, span in zip(contestants, medians, strict=True):
+            figures = f"{span:>9.0f}{1e6 / span:>10.0f}{medians[0] / span:>7.2f}x{span - medians[0]:>9.0f}"
+            print(f"{contestant:<38}{figures}", flush=True)
+
+
+if __name__ == "__main__":
+    main()
