@@ -216,7 +216,7 @@ let package = Package(
                 "HoldfastMCP",
                 "HoldfastMeasurement", "HoldfastMetrics", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
                 "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces", arguments, log, metrics,
-                tracing, "HoldfastCrashTesting",
+                nioCore, nioPosix, tracing, "HoldfastCrashTesting",
             ]),
         .executableTarget(name: "HoldfastMain", dependencies: ["HoldfastCommands"], swiftSettings: strict),
 

@@ -16,10 +16,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+import holdfast_agents as hf
 from redis import Redis
 from rq import Queue
-
-import holdfast_agents as hf
 
 HERE = Path(__file__).parent
 BUILD = HERE.parents[2] / ".build"
@@ -72,7 +71,7 @@ def tools(cluster: Cluster) -> Contestants:
         agent = {"name": "bench", "model": "scripted:script.json", "limits": limits, "tools": [tool]}
         (folder / "agent.yml").write_text(json.dumps(agent))
         run = os.urandom(8).hex()
-        command = (PROGRAM, "agent", "run", folder / "agent.yml", "go", "--id", run, "--dir", folder, "--quiet")
+        command = (PROGRAM, "agent", "run", folder / "agent.yml", "go", "--run-id", run, "--dir", folder, "--quiet")
         output(*command, HOLDFAST_WITNESS="off", HOLDFAST_PYTHON=sys.executable)
         with hf.Client(directory=folder) as client:
             return median_gap([entry["at"] for entry in client.journal(run) if entry["kind"] == "answered"])

@@ -38,6 +38,7 @@ extension AgentDescription {
         }
         for tool in tools ?? [] {
             if let command = tool.command { needs.insert(.program(command, directory: directory)) }
+            if let module = tool.python { needs.insert(.program(["python", "-m", module], directory: directory)) }
             if let server = tool.mcp {
                 needs.insert(
                     tool.mcpURL.map { .server($0, variables: Set(tool.variableNames).sorted()) }

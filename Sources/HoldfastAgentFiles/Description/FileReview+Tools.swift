@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastBridge
 import HoldfastDocuments
 import HoldfastHTTP
 import HoldfastJobs
@@ -94,6 +95,9 @@ extension FileReview {
             checkHeader(name, value, node, place)
         }
         checkLibrary(tool, node, place)
+        if let module = tool.python, !PythonCommand.isModule(module) || module.hasSuffix(".py") {
+            note(node, place, ["python"], "the name of a module is expected: shop.tools for the file shop/tools.py")
+        }
         if tool.celery != nil { checkCelery(tool, node, place) }
         for queue in (tool.jobs ?? []) + (tool.celery == nil ? tool.queue.map { [$0] } ?? [] : []) {
             do { _ = try QueueName(queue) } catch {
@@ -168,8 +172,7 @@ extension FileReview {
     private mutating func checkApproval(_ tool: ToolDescription, _ node: FileNode, _ place: String) {
         let known = argumentNames(tool, node)
         if let names = tool.approve?.array {
-            // What an MCP server has is known when it runs.
-            for name in names.compactMap(\.string) where tool.mcp == nil && !tool.names.contains(name) {
+            for name in names.compactMap(\.string) where !tool.isListedLater && !tool.names.contains(name) {
                 note(
                     node, place, ["approve"],
                     "there is no tool '\(name)' in this set; \(Spelling.advice(for: name, in: tool.names))")
@@ -190,7 +193,9 @@ extension FileReview {
         if tool.approveWithin != nil, tool.approve == nil || tool.approve == "never" {
             note(node, place, ["approve_within"], "no call needs permission; add 'approve'")
         }
-        if tool.approvers != nil || tool.starterMayApprove != nil, tool.approve == nil || tool.approve == "never" {
+        if tool.approvers != nil || tool.starterMayApprove != nil, tool.python == nil,
+            tool.approve == nil || tool.approve == "never"
+        {
             let field: String = tool.approvers != nil ? "approvers" : "starter_may_approve"
             note(node, place, [field], "no call needs permission; add 'approve'")
         }
@@ -201,7 +206,7 @@ extension FileReview {
             note(node, place, ["effect"], "a fenced tool needs the token of a lock; add 'lock'")
         }
         // A set has tools with several effects.
-        guard tool.mcp == nil else { return }
+        guard !tool.isListedLater else { return }
         if tool.keyLifetime != nil, !["idempotent", "fenced"].contains(tool.effect) {
             note(node, place, ["key_lifetime"], "only the effects 'idempotent' and 'fenced' rely on a key")
         }

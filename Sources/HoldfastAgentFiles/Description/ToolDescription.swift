@@ -27,6 +27,9 @@ struct ToolDescription: Codable, Sendable, Hashable {
     var shared: Bool?
     /// The command of an MCP server, or its URL alone.
     var mcp: [String]?
+    /// A module with tools.
+    var python: String?
+    var processes: Int?
     var only: [String]?
     var effects: [String: String]?
     var trustsAnnotations: Bool?
@@ -76,6 +79,7 @@ struct ToolDescription: Codable, Sendable, Hashable {
             celery,
             broker, results, expires, agent, described, ledger, values, locks, jobs,
             documents, load, memory, embeddings, library
+        case python, processes
         case arguments, effect, lock, approve, approvers, fixed, shared
         case headerArguments = "header_arguments"
         case bodyNames = "body_names"
@@ -94,6 +98,9 @@ struct ToolDescription: Codable, Sendable, Hashable {
         case starterMayApprove = "starter_may_approve"
         case timeLimit = "time_limit"
     }
+
+    /// Whether the tools of this set are known only when a program or a server has listed them.
+    var isListedLater: Bool { mcp != nil || python != nil }
 
     /// The names that the model sees.
     var names: [String] {

@@ -60,6 +60,13 @@ enum ToolFormat {
                 Form.Field("shared", .boolean, "Whether all runs of a worker use one session; false if not given."),
                 headers, fixed, asked,
             ] + ofSet),
+        kind(
+            "python", .text, "The functions with @hf.tool in this Python module, such as shop.tools.",
+            [
+                Form.Field("only", .list(.text), "The tools to take, by name; all if not given."),
+                Form.Field("processes", .integer(1...1000), "How many calls a worker makes at once; 8 if not given."),
+                keyLifetime, onRepeat, fixed, asked,
+            ]),
         kind("ledger", .text, "The tools accounts, balance and transfer of this ledger.", [asked]),
         kind("values", .text, "The tools read_value and write_value for fenced values whose names begin so.", [asked]),
         kind("locks", .text, "The tool lock_holder, for locks whose names begin so.", [asked]),

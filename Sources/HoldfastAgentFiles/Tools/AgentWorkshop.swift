@@ -1,4 +1,5 @@
 public import HoldfastAgents
+import HoldfastBridge
 public import HoldfastHTTP
 public import HoldfastLocks
 public import HoldfastJobs
@@ -20,6 +21,7 @@ public struct AgentWorkshop: Sendable {
     let variable: @Sendable (String) -> String?
     let guardian = GroupGuard()
     private let servers = ToolServers()
+    private let modules: PythonModules = PythonModules()
     private let celery = CeleryClients()
     /// That of the run whose agent is being made.
     private var context: RunContext = RunContext()
@@ -95,10 +97,11 @@ public struct AgentWorkshop: Sendable {
     /// - Throws: `ToolSet.Mistake` if no tool of an MCP server has one, since a misspelt name would protect nothing.
     private func fixing(_ tools: [AnyTool], _ set: ToolDescription) throws -> [AnyTool] {
         let fixed: [String: String] = (set.fixed ?? [:]).mapValues { Template.fill($0, context) { $0 } }
-        guard set.mcp != nil, !fixed.isEmpty else { return tools.map { $0.fixing(fixed) } }
+        guard set.isListedLater, !fixed.isEmpty else { return tools.map { $0.fixing(fixed) } }
         func has(_ tool: AnyTool, _ name: String) -> Bool { tool.parameters.json["properties"]?[name] != nil }
         if let name = fixed.keys.sorted().first(where: { name in !tools.contains { has($0, name) } }) {
-            throw ToolSet.Mistake.badParameters(tool: set.mcp?.first ?? "", "no tool has the fixed argument '\(name)'")
+            throw ToolSet.Mistake.badParameters(
+                tool: set.mcp?.first ?? set.python ?? "", "no tool has the fixed argument '\(name)'")
         }
         return tools.map { tool in tool.fixing(fixed.filter { has(tool, $0.key) }) }
     }
@@ -112,6 +115,10 @@ public struct AgentWorkshop: Sendable {
     private func tools(_ tool: ToolDescription, in directory: String) async throws -> [any Tool] {
         if tool.mcp != nil {
             return try await servers.tools(tool, in: directory, context, runtime, variable).map { try locked($0, tool) }
+        }
+        if tool.python != nil {
+            return permitted(
+                try await modules.tools(tool, in: directory, guardian, runtime).map { try locked($0, tool) }, tool)
         }
         if let ledger = tool.ledger {
             return permitted(
@@ -199,6 +206,13 @@ public struct AgentWorkshop: Sendable {
         return tool.following(set).with(effect: set.applyingPolicy(to: tool.effect)) { arguments, context in
             try await scope.run(arguments, context) { _ in try await tool.call(arguments, context: context) }
         }
+    }
+
+    private func locked(_ function: PythonTool, _ set: ToolDescription) throws -> AnyTool {
+        let scope: LockScope = try scope(of: ToolDescription(lock: function.locks), timeLimit: function.timeLimit)
+        return function.tool { arguments, context in
+            try await scope.run(arguments, context) { lease in try await function.call(arguments, context, lease) }
+        }.following(set)
     }
 
     private func scope(of tool: ToolDescription, timeLimit: Duration) throws -> LockScope {

@@ -24,6 +24,7 @@ package final class WarmPool: Sendable {
     private let guardian: GroupGuard
     private let places: AsyncSemaphore
     private let idle: Mutex<[WarmProcess]> = Mutex([])
+    private let lastGreeting: Mutex<Fields?> = Mutex(nil)
 
     /// - Parameters:
     ///   - size: The most processes. Further calls wait.
@@ -33,9 +34,12 @@ package final class WarmPool: Sendable {
         places = AsyncSemaphore(permits: size)
     }
 
-    /// What the processes say at their start. It starts one if there is none.
+    /// What the newest process said at its start. This starts the first one.
     /// - Throws: ``NotStarted``
-    func greeting() async throws -> Fields { try await withProcess { $0.greeting } }
+    func greeting() async throws -> Fields {
+        if let known = lastGreeting.withLock({ $0 }) { return known }
+        return try await withProcess { $0.greeting }
+    }
 
     /// - Throws: ``NotStarted``, ``Crash``, `CancellationError`.
     func call(_ event: JSONValue, serve: (Fields) async throws -> JSONValue) async throws -> Fields {
@@ -84,7 +88,11 @@ package final class WarmPool: Sendable {
             do { try await process.greet() } catch { return .failure(error) }
             return .success(process)
         }
-        do { return try raced.value.get() } catch {
+        do {
+            let process: WarmProcess = try raced.value.get()
+            lastGreeting.withLock { $0 = process.greeting }
+            return process
+        } catch {
             let status: ExitStatus = await end(child, hasEnded: error is WarmProcess.Broken)
             throw NotStarted(description: reason(error, status))
         }

@@ -89,7 +89,10 @@ extension BridgeSession {
 
 extension Fields {
     func runRequest() throws(BridgeError) -> RunRequest {
-        RunRequest(agent: try text("name"), input: try text("input"), thread: try optionalText("thread"))
+        var request: RunRequest = RunRequest(
+            agent: try text("name"), input: try text("input"), thread: try optionalText("thread"))
+        request.context = RunContext(try textsByName("context"), secrets: try textsByName("secrets"))
+        return request
     }
 
     func threadPolicy() throws(BridgeError) -> AgentRuns.ThreadPolicy {

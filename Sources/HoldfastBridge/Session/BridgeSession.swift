@@ -23,9 +23,14 @@ package final class BridgeSession: Sendable {
     /// Stands in the journal for what the client decides.
     let person: String
     private let release: String
+    private let executor: any TaskExecutor
     private let requests: Mutex<[Int64: OpenRequest]> = Mutex([:])
 
-    package init(servers: BridgeServers, release: String, person: String, runtime: any Runtime) {
+    /// - Parameter executor: That of the servers' connections. A request then needs no other thread.
+    package init(
+        servers: BridgeServers, release: String, person: String, executor: any TaskExecutor, runtime: any Runtime
+    ) {
+        self.executor = executor
         (self.servers, self.release, self.person, self.runtime) = (servers, release, person, runtime)
     }
 
@@ -37,11 +42,11 @@ package final class BridgeSession: Sendable {
         client: @escaping @Sendable () -> ClientState
     ) async throws {
         let failure: (any Error)? = await withTaskGroup(of: (any Error)?.self) { group in
-            group.addTask {
+            group.addTask(executorPreference: executor) {
                 do { try await self.receive(read) } catch { return error }
                 return nil
             }
-            group.addTask {
+            group.addTask(executorPreference: executor) {
                 try? await self.peer.run(write)
                 return nil
             }
@@ -94,7 +99,7 @@ package final class BridgeSession: Sendable {
             return peer.fail(request.id, BridgeError(.unavailable, "\(count) requests are open: wait for some of them"))
         }
         requests.withLock { $0[request.id] = request }
-        request.start(on: runtime) {
+        request.start(on: executor, runtime) {
             let result: Result<JSONValue, any Error>
             do { result = .success(try await self.perform(operation, request)) } catch { result = .failure(error) }
             self.requests.withLock { $0[request.id] = nil }

@@ -23,8 +23,8 @@ final class OpenRequest: Sendable {
     /// Whether it was cancelled because the client was paused for too long.
     var isExpired: Bool { state.withLock { $0.isExpired } }
 
-    func start(on runtime: any Runtime, _ body: @escaping @Sendable () async -> Void) {
-        state.withLock { $0.task = runtime.own(body) }
+    func start(on executor: any TaskExecutor, _ runtime: any Runtime, _ body: @escaping @Sendable () async -> Void) {
+        state.withLock { $0.task = runtime.own(on: executor, body) }
     }
 
     /// From now on the request holds something that a client loses if it is paused for `span`.

@@ -3,7 +3,7 @@ import HoldfastAgents
 /// Which calls need a person's permission: all, or those whose arguments fit rules such as `{"minimum": 10000}`.
 ///
 /// The client checks the types of arguments later. So a value that a rule cannot judge, such as the text `"20000"`
-/// for `minimum`, needs permission.
+/// for `minimum`, needs permission. So does a missing one, which gets its value later.
 enum ApprovalCondition {
     private static let bounds: [String] = ["minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems"]
 
@@ -39,7 +39,7 @@ enum ApprovalCondition {
             case "enum": return limit.array?.contains { $0 == value || $0.real != nil && $0.real == value.real } == true
             case "properties":
                 guard let members = value.object else { return true }
-                return (limit.object ?? [:]).allSatisfy { name, rule in members[name].map { fits($0, rule) } ?? false }
+                return (limit.object ?? [:]).allSatisfy { name, rule in members[name].map { fits($0, rule) } ?? true }
             case "minimum", "maximum": size = value.real
             case "minLength", "maxLength": size = value.string.map { Double($0.count) }
             default: size = value.array.map { Double($0.count) }

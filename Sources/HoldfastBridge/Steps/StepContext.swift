@@ -109,7 +109,7 @@ extension ToolContext {
     func fields(token: Int64?) -> [String: JSONValue] {
         [
             "run": .string(runID), "key": .string(idempotencyKey), "attempt": .integer(Int64(attempt)),
-            "token": token.map { .integer($0) } ?? .null,
+            "token": token.map { .integer($0) } ?? .null, "context": .object(values.all.mapValues { .string($0) }),
         ]
     }
 }

@@ -7,6 +7,8 @@ import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
+import NIOCore
+import NIOPosix
 
 struct BridgeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -30,8 +32,10 @@ struct BridgeCommand: AsyncParsableCommand {
         let (input, output): (StandardInput, StandardOutput) = (try StandardInput(), try StandardOutput())
         Interruption.current?.ignore { $0 == .terminate }
         let parent: Int32 = getppid()
+        let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
         let session: BridgeSession = BridgeSession(
-            servers: servers, release: Version.release, person: ConnectionOptions.person, runtime: LiveRuntime())
+            servers: servers(on: loop), release: Version.release, person: ConnectionOptions.person,
+            executor: NIOTransport(group: loop).makeStrand().executor, runtime: LiveRuntime())
         try await session.run(read: { try await input.read() }, write: output.write) {
             // A fork of the parent may keep the input open after the parent's end.
             if getppid() != parent { return .ended }
@@ -39,16 +43,18 @@ struct BridgeCommand: AsyncParsableCommand {
         }
     }
 
-    private var servers: BridgeServers {
+    private func servers(on loop: any EventLoop) -> BridgeServers {
         BridgeServers { [connection] in
             let nodes: [RedisConfiguration] = try Self.explained { try connection.nodeConfigurations() }
             return try await LockCluster.connect(
-                LockClusterConfiguration(nodes: nodes), transport: try connection.transport(to: nodes))
+                LockClusterConfiguration(nodes: nodes),
+                transport: NIOTransport(tls: try connection.tls.provider(for: nodes), group: loop))
         } runs: { [connection] in
             let store: RedisConfiguration = try Self.explained { try connection.storeConfiguration() }
             let keys: RQKeys = try RQKeys.configured()
             let client: RedisClient = RedisClient(
-                store, scripts: JobScripts.all + AgentRuns.scripts, transport: try connection.transport(to: [store]))
+                store, scripts: JobScripts.all + AgentRuns.scripts,
+                transport: NIOTransport(tls: try connection.tls.provider(for: [store]), group: loop))
             do { try await keys.checkServer(of: client) } catch {
                 await client.close()
                 throw error

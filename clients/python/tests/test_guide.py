@@ -18,3 +18,9 @@ def test_the_lock(client):
 def test_the_workflow(client, capsys):
     exec(code("Workflows"), {})
     assert capsys.readouterr().out == "reserved\ncharged with the key order-7:3:0\nreceipt\n"
+
+
+def test_the_tool():
+    names = {}
+    exec(code("Tools for agents"), names)
+    assert [parameter["name"] for parameter in names["refund"]._describe()["parameters"]] == ["order", "cents"]

@@ -310,3 +310,11 @@ def test_a_failed_undo_stops_the_undoing_until_the_run_is_reopened(client, name)
         with pytest.raises(ValueError, match="sold out"):
             hf.run_sync("undo", code, id=name, reopen=True)
     assert done == ["release C", "release B", "release A"]
+
+
+def test_steps_read_the_context_and_the_journal_has_no_secret(client, name):
+    seen = []
+    options = {"context": {"customer": "7"}, "secrets": {"token": "very-secret"}}
+    hf.run_sync("context", lambda run: run.step(lambda: seen.append(hf.call().context)), id=name, **options)
+    assert seen == [{"customer": "7", "token": "very-secret"}]
+    assert "very-secret" not in str(client.journal(name))

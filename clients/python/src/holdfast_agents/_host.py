@@ -20,7 +20,7 @@ from ._blocking import awaited
 from ._connection import Message, encode, result
 from ._program import GREETING
 from ._values import to_json
-from .errors import Invalid, NotStorable, describe, to_answer
+from .errors import Invalid, NotStorable, Refused, describe, to_answer
 from .tools import Tool
 
 
@@ -107,6 +107,8 @@ class Host:
             return encode({"op": "answer", "error": to_answer(error)})
 
     def _call_tool(self, event: Message) -> Message:
+        if event["tool"] not in self._tools:
+            return {"error": to_answer(Refused(f"the tool {event['tool']} no longer exists"))}
         tool, arguments = self._tools[event["tool"]], event["arguments"]
         context = event.get("context") or {}
         calls.current.set(

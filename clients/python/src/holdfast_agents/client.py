@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import threading
 import weakref
-from collections.abc import AsyncIterator, Iterator, Sequence
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from typing import Any, Literal
 
 from ._blocking import blocking, finish
@@ -62,10 +62,12 @@ class AsyncClient:
         id: str | None = None,
         thread: str | None = None,
         on_busy: OnBusy = "reject",
+        context: Mapping[str, str] | None = None,
+        secrets: Mapping[str, str] | None = None,
     ) -> str:
         """Start a run of an agent or a workflow for the workers, and return its id. The same request starts it once."""
-        text = to_text(input, "the input")
-        return str(await self._call("run.start", name=name, input=text, run=id, thread=thread, on_busy=on_busy))
+        fields = {"input": to_text(input, "the input"), "context": dict(context or {}), "secrets": dict(secrets or {})}
+        return str(await self._call("run.start", name=name, run=id, thread=thread, on_busy=on_busy, **fields))
 
     async def info(self, id: str) -> RunInfo | None:
         """Return the state of a run, or None if there is no such run."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -25,6 +25,8 @@ async def run_async(
     id: str | None = None,
     thread: str | None = None,
     on_busy: OnBusy = "reject",
+    context: Mapping[str, str] | None = None,
+    secrets: Mapping[str, str] | None = None,
     patience: float = 30.0,
     reopen: bool = False,
     checkpoints: bool = False,
@@ -35,7 +37,7 @@ async def run_async(
     Raises `RunWaiting` if the run needs a person, `RunBusy` if another process executes it for more than `patience`
     seconds, `LeaseLost`, `RunFailed`, and what `function` raises.
     """
-    order = Order(name, input, id, thread, on_busy, patience, reopen, checkpoints, client)
+    order = Order(name, input, id, thread, on_busy, context, secrets, patience, reopen, checkpoints, client)
     return (await attach(order, function, blocks=False)).result
 
 
@@ -47,23 +49,27 @@ def run_sync(
     id: str | None = None,
     thread: str | None = None,
     on_busy: OnBusy = "reject",
+    context: Mapping[str, str] | None = None,
+    secrets: Mapping[str, str] | None = None,
     patience: float = 30.0,
     reopen: bool = False,
     checkpoints: bool = False,
     client: Client | None = None,
 ) -> Any:
     """Like `run_async`, for blocking code."""
-    order = Order(name, input, id, thread, on_busy, patience, reopen, checkpoints, client)
+    order = Order(name, input, id, thread, on_busy, context, secrets, patience, reopen, checkpoints, client)
     return finish(attach(order, function, blocks=True)).result
 
 
-@dataclass
+@dataclass(repr=False)
 class Order:
     name: str
     input: Any
     id: str | None
     thread: str | None
     on_busy: OnBusy
+    context: Mapping[str, str] | None
+    secrets: Mapping[str, str] | None
     patience: float
     reopen: bool
     checkpoints: bool
@@ -80,6 +86,8 @@ async def attach(order: Order, function: Callable[[Any], Any], blocks: bool) -> 
         run=order.id,
         thread=order.thread,
         on_busy=order.on_busy,
+        context=dict(order.context or {}),
+        secrets=dict(order.secrets or {}),
         patience=order.patience,
         reopen=order.reopen,
         checkpoints=order.checkpoints,

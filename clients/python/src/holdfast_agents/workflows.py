@@ -8,7 +8,7 @@ import functools
 import inspect
 import signal
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any, overload
 
 from ._blocking import finish
@@ -43,12 +43,16 @@ class Workflow:
         id: str | None = None,
         thread: str | None = None,
         on_busy: OnBusy = "reject",
+        context: Mapping[str, str] | None = None,
+        secrets: Mapping[str, str] | None = None,
         client: Client | None = None,
         **kwargs: Any,
     ) -> str:
         """Start a run for the workers that serve this workflow, and return its id."""
         input = self._input(args, kwargs)
-        return (client or default_client()).start(self.name, input, id=id, thread=thread, on_busy=on_busy)
+        return (client or default_client()).start(
+            self.name, input, id=id, thread=thread, on_busy=on_busy, context=context, secrets=secrets
+        )
 
     def run(self, /, *args: Any, **keywords: Any) -> Any:
         """Execute a run in this process, and return its result. It takes the options of `hf.run_sync` too."""
@@ -63,7 +67,8 @@ class Workflow:
         return self._result((await attach(self._order(args, keywords), self._code, blocks=False)).text)
 
     def _order(self, args: tuple[Any, ...], keywords: dict[str, Any]) -> Order:
-        usual = {"id": None, "thread": None, "on_busy": "reject", "patience": 30.0, "reopen": False, "client": None}
+        usual = dict.fromkeys(("id", "thread", "context", "secrets", "client"))
+        usual |= {"on_busy": "reject", "patience": 30.0, "reopen": False}
         options = {name: keywords.pop(name, value) for name, value in usual.items()}
         return Order(self.name, self._input(args, keywords), checkpoints=self.checkpoints, **options)
 
