@@ -23,7 +23,7 @@ from rq import Queue
 HERE = Path(__file__).parent
 BUILD = HERE.parents[2] / ".build"
 PROGRAM = os.environ["HOLDFAST_PROGRAM"]
-STEPS, JOBS, SECONDS = 400, 2000, 2
+TURNS, STEPS, JOBS, SECONDS = 50, 400, 2000, 2
 
 
 @dataclass
@@ -60,7 +60,7 @@ def tools(cluster: Cluster) -> Contestants:
     """A whole turn of an agent. The difference from the turn with a Swift function is the cost of calling Python."""
 
     def swift() -> float:
-        report = output(PROGRAM, "bench", "agents", "--json", "--fsync", "no", "--steps", str(STEPS))
+        report = output(PROGRAM, "bench", "agents", "--json", "--fsync", "no", "--steps", str(TURNS))
         return float(json.loads(report)["step_us"]["p50"])
 
     def turn(tool: dict[str, Any], turns: int) -> float:
@@ -79,7 +79,7 @@ def tools(cluster: Cluster) -> Contestants:
     program = {"command": [sys.executable, str(HERE / "trivial.py")], "name": "now", "description": "Tells the time."}
     return {
         "a Swift function": swift,
-        "a warm Python tool": lambda: turn({"python": "trivial"}, STEPS),
+        "a warm Python tool": lambda: turn({"python": "trivial"}, TURNS),
         "a Python program for each call": lambda: turn(program | {"effect": "idempotent"}, 10),
     }
 

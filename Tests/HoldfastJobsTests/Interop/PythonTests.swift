@@ -61,7 +61,8 @@ import Testing
                     "child finished SUCCESSFUL {'sum': 11, 'text': 'grüße/'} True",
                     "pickle failed FAILED None True", "kaputt 'ü'",
                     "the job was enqueued with RQ's pickle serializer, which only Python can read: enqueue it with "
-                        + "Queue(..., serializer='json')", "['add', 'child', 'nothing']",
+                        + "Queue(..., serializer='json'), or run it with "
+                        + "'holdfast worker --python MODULE --allow-pickle'", "['add', 'child', 'nothing']",
                     "['fail', 'pickle', 'unknown']",
                     "0 True",
                 ])
