@@ -21,6 +21,14 @@ extension AgentDescription {
         }
     }
 
+    /// A made-up value for each name that the agent's runs must have in their context.
+    package var standInContext: RunContext {
+        func values(_ names: [String]?) -> [String: String] {
+            Dictionary((names ?? []).map { ($0, "stand-in-\($0)") }) { first, _ in first }
+        }
+        return RunContext(values(context), secrets: values(secrets))
+    }
+
     /// The script of the file's model, if that is a scripted one.
     package var script: String? { model.script }
 
@@ -33,11 +41,14 @@ extension AgentDescription {
     package func withStandIns(modelURL: String, scope: String) -> AgentDescription {
         var agent: AgentDescription = self
         agent.model = ModelDescription(name: "stand-in", baseURL: modelURL, api: model.api, stream: model.stream)
+        // Runs side by side must not wait for each other, and no real model may step in for the stand-in.
+        (agent.fallback, agent.concurrency) = (nil, nil)
         agent.tools = tools?.compactMap { tool in
             guard tool.hasStandIn else { return (tool.values ?? tool.locks) != nil || tool.jobs != nil ? tool : nil }
             var tool: ToolDescription = tool
             (tool.command, tool.job, tool.celery, tool.broker, tool.results) = (nil, nil, nil, nil, nil)
             (tool.headers, tool.query, tool.styles, tool.bodyType, tool.variables) = (nil, nil, nil, nil, nil)
+            (tool.headerArguments, tool.bodyNames, tool.bodyArgument, tool.idempotencyKey) = (nil, nil, nil, nil)
             tool.http = "POST ${\(StandInTool.variable)}/\(tool.name ?? "")"
             tool.lock = tool.lock?.map { "\(scope)/\($0)" }
             return tool

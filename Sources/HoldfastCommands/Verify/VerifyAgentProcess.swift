@@ -26,7 +26,7 @@ struct VerifyAgentProcess: AsyncParsableCommand {
             let request: RunRequest = RunRequest(agent: agent.name, input: "Do your task.")
             let begun = try await runs.begin(request, id: id, policy: .reject, by: "starter")
             return try await AgentSession(runs, run: id, .steps) { try Output.standard.line($0) }.show {
-                try await runs.perform(begun) { _ in try await workshop?.agent(agent) }
+                try await runs.perform(begun) { _ in try await workshop?.agent(agent, context: agent.standInContext) }
             }
         }
         try outcome.check()
