@@ -179,6 +179,11 @@ other-locks: setup-tools ## judge lock libraries from pip beside ours, with faul
 	@scripts/build.sh --product holdfast
 	@scripts/other-locks.sh 4 20
 
+.PHONY: other-agents
+other-agents: setup-tools ## crash-test one payment agent on other frameworks and on ours, in one table
+	@scripts/build.sh --product holdfast
+	@scripts/other-agents.sh
+
 soak: setup-program ## a million lock cycles, optimised, with failures among them; fails if anything leaks
 	$(SWIFT) run -c release holdfast-bench soak --cycles 1000000
 

@@ -90,14 +90,18 @@ struct SlowCommandTests {
                 let agent = """
                     name: clerk
                     model: anthropic:any
+                    fallback: [{name: other, base_url: "\(server.url)", api_key_env: UNSET_KEY}]
+                    context: [customer]
+                    secrets: [token]
                     tools:
                       - name: refund
                         description: Refunds.
                         http: POST \(server.url)/orders/{order}/refund
-                        headers: {Authorization: "Bearer ${UNSET_TOKEN}"}
+                        headers: {Authorization: "Bearer {context.token}", Shop: "${UNSET_SHOP}"}
+                        idempotency_key: {header: Request-Id}
                         arguments: {order: string}
                         effect: idempotent
-                        lock: order/{order}
+                        lock: "{context.customer}/{order}"
                         approve: always
                       - {name: mail, description: Mails., command: touch mailed}
                       - {name: log, description: Logs., command: touch logged, on_unknown: repeat}
@@ -115,5 +119,13 @@ struct SlowCommandTests {
             #expect(seen.all.isEmpty)
             #expect(try FileManager.default.contentsOfDirectory(atPath: folder).sorted() == ["clerk.yml", "plan.json"])
         }
+    }
+
+    /// The first process must end, although another one has taken its run over and finished it.
+    @Test func aPausedRunOfAnAgentFileEndsWhenItWakes() async throws {
+        let arguments = ["agent-keys.yml", "--model", "scripted:plan.json", "--only", "pause@effect-1", "--quiet"]
+        let test = try await Payer.run(
+            [Self.program, "verify", "agent"] + arguments, in: "\(Payer.root)/Benchmarks/other-agents")
+        #expect(test.status == .exited(0) && test.output == "No effect was repeated or lost in 2 runs.\n", "\(test)")
     }
 }
