@@ -132,3 +132,14 @@ def test_a_map_keeps_its_order_and_refuses_an_earlier_token(client, name):
     )
     entries.write(clear=True)
     assert entries.range() == []
+
+
+def test_the_loss_of_the_nodes_cancels_the_block(name):
+    async def hold(cluster):
+        async with hf.lock(name, ttl=3):
+            await asyncio.to_thread(cluster._command, "down")
+            await asyncio.sleep(PATIENCE)
+            raise AssertionError("the block went on")
+
+    with hf.LocalCluster(nodes=1) as cluster, pytest.raises(hf.LeaseLost, match=name):
+        asyncio.run(hold(cluster))
