@@ -16,6 +16,8 @@ public final class AgentCatalogue: Sendable {
     private struct Known {
         var agents: [String: AgentDescription] = [:]
         var needs: Set<AgentNeed> = []
+        /// The settings of the runs that began with these very files, by the agents' names.
+        var settings: [String: JSONValue] = [:]
 
         init(_ files: [AgentFile], _ trusted: AgentDescription?) {
             let trusted = trusted.map { [$0] } ?? []
@@ -23,6 +25,7 @@ public final class AgentCatalogue: Sendable {
                 if agents[agent.name] == nil { agents[agent.name] = agent }
                 needs.formUnion(agent.needs)
             }
+            settings = agents.compactMapValues { try? $0.settings() }
         }
     }
 
@@ -51,6 +54,11 @@ public final class AgentCatalogue: Sendable {
     /// - Returns: nil if there is no such agent here.
     /// - Throws: ``Refusal``; `DecodingError` for a description that this version cannot read.
     public func description(for request: RunRequest) throws -> AgentDescription? {
+        // A run that waits comes here at each step, and decoding takes much longer than comparing.
+        if let same = known.withLock({ $0.settings[request.agent] == request.settings ? $0.agents[request.agent] : nil }
+        ) {
+            return same
+        }
         let carried = try AgentDescription(settings: request.settings)
         if carried == nil, request.settings != .null { return nil }
         if carried != nil, let found = try? find(request, carried) { return found }

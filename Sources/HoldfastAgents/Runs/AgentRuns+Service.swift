@@ -21,12 +21,16 @@ extension AgentRuns.Service {
 
     private func proceed(with run: String, _ context: JobContext) async throws {
         while true {
-            // Read the record before the entries: entries that arrive in between then count as news.
+            // Both reads share a round trip.
+            async let early: [RunEntry]? = try? journals.entries(of: run, in: runs.store)
             guard let record = try await runs.store.record(of: run), !record.status.isOver else {
+                _ = await early
                 journals.remove(run)
                 return left(.interrupted)
             }
-            let entries: [RunEntry] = try await journals.entries(of: run, in: runs.store)
+            // The entries must not be older than the record. Newer ones count as news.
+            var entries: [RunEntry] = await early ?? []
+            if entries.last?.number != record.entries { entries = try await journals.entries(of: run, in: runs.store) }
             guard case .created(var request)? = entries.first?.event else {
                 throw RunError.damaged("the journal does not begin with a request")
             }

@@ -99,8 +99,13 @@ extension RunStore {
                 guard let outcome = try await result(ofJob: id, in: queue, effect: effect, mayHaveActed: mayHaveActed)
                 else { return nil }
                 let (alarm, watch) = try Self.followers(of: run, at: place)
-                try await discard(alarm)
+                // Side by side, they share one sync of the store.
+                async let other: JobsError? = {
+                    do throws(JobsError) { try await discard(alarm) } catch { return error }
+                    return nil
+                }()
                 try await discard(watch, evenIfRunning: true)
+                if let error = await other { throw error }
                 return (outcome, TokenUsage())
             } catch {
                 throw RunError(error)
