@@ -61,7 +61,7 @@ struct AgentErase: AsyncParsableCommand {
         }
         guard let first = erasure.active.first else { return }
         throw CommandFailure(
-            "\(erasure.active.count) cancelled runs, such as \(first), have not ended: start a worker, then erase again",
+            "\(erasure.active.count) runs, such as \(first), have not ended: start a worker, then erase again",
             code: .notAcquired)
     }
 }

@@ -46,8 +46,8 @@ extension MemoryStore {
 }
 
 extension AgentRuns {
-    /// Erases an owner's runs like ``HoldfastAgents/AgentRuns/erase(_:patience:by:)``, and then the facts that they have
-    /// written.
+    /// Erases an owner's runs like ``HoldfastAgents/AgentRuns/erase(_:patience:by:)``, and then the facts that they
+    /// have written.
     ///
     /// - Parameters:
     ///   - libraries: The directories to look in, beside those that workers of agent files have used.

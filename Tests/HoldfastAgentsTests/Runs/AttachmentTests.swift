@@ -6,8 +6,13 @@ import Testing
 
 /// Pictures, PDFs and long results.
 @Suite(.timeLimit(.minutes(1))) struct AttachmentTests {
-    private let picture = try! ModelAttachment([0x89, 0x50, 0x4E, 0x47] + Array("picture of a receipt".utf8))
-    private let paper = try! ModelAttachment(Array("%PDF-1.7 an invoice".utf8))
+    private let picture: ModelAttachment
+    private let paper: ModelAttachment
+
+    init() throws {
+        picture = try ModelAttachment([0x89, 0x50, 0x4E, 0x47] + Array("picture of a receipt".utf8))
+        paper = try ModelAttachment(Array("%PDF-1.7 an invoice".utf8))
+    }
 
     @Test func filesAreStoredOnceAndReachOnlyTheirThread() async throws {
         try await RunFixture.with { fixture in

@@ -22,7 +22,8 @@ extension ToolContext {
     /// The key as 64 hexadecimal digits.
     package var keyDigest: String { RunNames.digest(idempotencyKey) }
 
-    /// The id of a Celery task. Workers remember a revoked id, and the backend its result, so a repetition needs another.
+    /// The id of a Celery task. Workers remember a revoked id, and the backend its result, so a repetition needs
+    /// another id.
     package static func taskID(_ workName: String, _ generation: Int) -> String {
         generation == 0 ? workName : "\(workName)-\(generation)"
     }
