@@ -66,10 +66,10 @@ extension Injector {
     private func lagAndKill(_ primary: ClusterMember, replicas: [ClusterMember]) async throws {
         // Such a replica also forgets its offset, so the Sentinels cannot tell which has more. Therefore the primary
         // takes no writes until all have stopped at the same place.
-        for server in [primary] + replicas {
-            _ = await ask(server, RedisCommand("CLIENT", "PAUSE", 30_000, "WRITE"))
-            if server === primary { try await runtime.sleep(for: .milliseconds(100)) }
-        }
+        let pause: RedisCommand = RedisCommand("CLIENT", "PAUSE", 30_000, "WRITE")
+        _ = await ask(primary, pause)
+        try await catchUp(replicas, with: primary)
+        for replica in replicas { _ = await ask(replica, pause) }
         _ = await ask(primary, RedisCommand("CLIENT", "UNPAUSE"))
         try await runtime.sleep(for: Self.lostSpan / 3)
         // Clients repeat their requests on new connections, and scripts answer that these are done already.
@@ -79,6 +79,23 @@ extension Injector {
         for replica in replicas {
             _ = await ask(replica, RedisCommand("CLIENT", "KILL", "TYPE", "master"))
             _ = await ask(replica, RedisCommand("CLIENT", "UNPAUSE"))
+        }
+    }
+
+    /// A replica that has just joined counts as online before it has the writes that followed its copy.
+    private func catchUp(_ replicas: [ClusterMember], with primary: ClusterMember) async throws {
+        func offset(_ server: ClusterMember, _ field: String) async -> Int? {
+            let info: String = await ask(server, RedisCommand("INFO", "replication"))?.text ?? ""
+            return info.split(whereSeparator: \.isNewline).first { $0.hasPrefix(field) }
+                .flatMap { Int($0.dropFirst(field.count)) }
+        }
+        let deadline: Instant = runtime.now.advanced(by: .seconds(20))
+        let wanted: Int = await offset(primary, "master_repl_offset:") ?? .max
+        for replica in replicas {
+            while await offset(replica, "slave_repl_offset:") ?? -1 < wanted {
+                guard runtime.now < deadline else { throw ChaosError("\(replica.name) does not catch up") }
+                try await runtime.sleep(for: .milliseconds(10))
+            }
         }
     }
 
