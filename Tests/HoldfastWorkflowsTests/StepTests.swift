@@ -175,10 +175,10 @@ import Testing
             let info = try await fixture.runs.run(workflow, "go", id: "r")
             #expect(info.status == .completed)
             let commands = costs.all.compactMap { Int($0) }
-            let twenties = stride(from: 0, to: steps - 20, by: 20).map { commands[$0 + 20] - commands[$0] }
+            let fours = stride(from: 0, to: steps - 4, by: 4).map { commands[$0 + 4] - commands[$0] }
             // The worker's heartbeats, and pure steps that the machine delays, cost more in some of them.
-            #expect(twenties.prefix(7).min() == 20, "\(twenties)")
-            #expect(twenties.suffix(7).min() == 20, "\(twenties)")
+            #expect(fours.prefix(35).min() == 4, "\(fours)")
+            #expect(fours.suffix(35).min() == 4, "\(fours)")
         }
     }
 
