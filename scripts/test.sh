@@ -58,7 +58,7 @@ loads='HoldfastCommandsTests\.Verify[A-Za-z]*Tests|HoldfastChaosTests\.(ChaosCom
 loads+='|HoldfastLocksTests\.SoakTests|HoldfastCommandsTests\.TutorialTests'
 loads+='|HoldfastCrashTestingTests\.Slow[A-Za-z]*Tests'
 peers='HoldfastJobsTests\.(Dashboard|Interop|Producer|RQToday)Tests|HoldfastMCPTests\.PythonPeerTests'
-peers+='|HoldfastAgentFilesTests\.CeleryThrough[A-Za-z]*Tests'
+peers+='|HoldfastAgentFilesTests\.CeleryThrough[A-Za-z]*Tests|HoldfastMCPTests\.ShopExampleTests'
 peers+='|HoldfastGatewayTests\.OpenAPITests/theGatewayDoesWhatTheDocumentSays'
 slow="^($loads|$peers)"
 
