@@ -37,6 +37,11 @@ import Testing
               operationId: patch
               parameters: [{name: id, in: path, schema: {type: string}}]
               requestBody: {content: {application/json: {schema: {type: array, items: {type: integer}}}}}
+          /payouts:
+            post:
+              operationId: payOut
+              parameters: [{name: idempotency_key, in: query, schema: {type: string}}]
+              requestBody: {content: {application/json: {schema: {properties: {cents: {type: integer}}}}}}
           /balance:
             get:
               operationId: balance
@@ -94,6 +99,16 @@ import Testing
         #expect(
             sent[0]["paypal-request-id"]?.count == 24 && sent[0]["paypal-request-id"] == sent[1]["paypal-request-id"])
         #expect(sent[1]["region"] == "eu")
+    }
+
+    @Test func aLengthAloneLeavesTheKeyWhereTheDocumentWantsIt() async throws {
+        let fields = "effects: {refund: idempotent, payOut: idempotent}, idempotency_key: {max_length: 45}"
+        let sent = try await requests(
+            { "  - {openapi: api.yml, server: '\($0)', \(fields)}" },
+            [("refund", ["Region": "eu"]), ("payOut", ["cents": 5])])
+        #expect(sent.map { $0["paypal-request-id"] } == ["r1:1:0", "r1:1:0", nil])
+        #expect(sent.last?.text == #"{"cents":5}"#)
+        #expect(sent.last?.path.hasPrefix("/payouts?idempotency_key=r1") == true)
     }
 
     private func file(_ fields: String) throws -> AgentFile {

@@ -33,7 +33,9 @@ struct OpenAPIOperation {
         tool.name = String(String(name).prefix(64))
         tool.description = summary.isEmpty ? request : String(summary.joined(separator: "\n").prefix(2000))
         (tool.http, tool.arguments) = (request, arguments)
-        tool.idempotencyKey = givenKey?.field == nil ? givenKey ?? declaredKey : declaredKey
+        // A length alone names no place, so the place that the document declares still holds.
+        let fallback: KeyPlacement? = givenKey?.field == nil ? givenKey : nil
+        tool.idempotencyKey = givenKey?.header != nil ? givenKey : declaredKey ?? fallback
         tool.idempotencyKey?.maxLength = [givenKey?.maxLength, declaredKey?.maxLength].compactMap(\.self).min()
         // The usual header keeps its usual form.
         if tool.idempotencyKey?.header?.lowercased() == "idempotency-key", tool.idempotencyKey?.maxLength == nil {
@@ -49,7 +51,7 @@ struct OpenAPIOperation {
             return "its key has at most \(limit) characters, and a safe one needs \(KeyPlacement.shortest)"
         }
         if let field = givenKey?.field, declaredKey?.field != field { return "it has no field '\(field)' for the key" }
-        guard let others, declaredKey == nil, givenKey == nil else { return nil }
+        guard let others, declaredKey == nil, givenKey?.header == nil else { return nil }
         return "other operations take the key in \(others), and this one does not; 'idempotency_key' overrides this"
     }
 
@@ -60,8 +62,8 @@ struct OpenAPIOperation {
         switch place {
         case "path": break
         case "query":
-            if try takeKey(name, schema) { return }
             tool.query = (tool.query ?? []) + [name]
+            if try takeKey(name, schema) { return }
             if let style = QueryStyle(parameter: parameter) {
                 tool.styles = (tool.styles ?? [:]).merging([name: style]) { $1 }
             }
