@@ -22,7 +22,11 @@ class Trap:
     def spring(self, place, pid):
         if place == self.place and not self.marker.is_symlink():
             self.marker.symlink_to(str(pid))
-            os.kill(pid, self.signal)
+            if pid == os.getpid():
+                # Another thread could take a signal for the process, while this one goes on to the effect.
+                signal.raise_signal(self.signal)
+            else:
+                os.kill(pid, self.signal)
 
 
 def main(framework, environment, id, trap, ledger, report):
