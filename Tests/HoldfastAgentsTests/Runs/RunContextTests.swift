@@ -51,7 +51,7 @@ import Testing
             let result = try await agent.run("go")
             #expect(result.stopReason == .completed)
             guard case .tool(_, let read) = result.messages[2] else { throw Unexpected(result.messages) }
-            #expect(read.utf8.count < 1350 && read.contains("\n[cut: 5000 bytes in all;"), "\(read.suffix(50))")
+            #expect(read.utf8.count < 1300 && read.hasSuffix("wo\n[cut: 5000 bytes in all]"), "\(read.suffix(50))")
         }
     }
 
