@@ -30,6 +30,7 @@ extension AgentRuns {
             copied[step - 1][copied[step - 1].count - 1].stage = .ended(.succeeded(.array(own + changes)))
         }
         var request = original
+        request.context.secrets = try await secrets(of: run)
         request.steps = copied
         request.detach()
         return Fork(request: request, calls: copied.flatMap { $0.map(\.wanted) })
