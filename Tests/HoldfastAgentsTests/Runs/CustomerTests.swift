@@ -31,6 +31,26 @@ import Testing
         }
     }
 
+    @Test func aRenewedSecretReachesTheChildren() async throws {
+        try await RunFixture.with { fixture in
+            let mail = AnyTool.job(
+                name: "mail", description: "Mails.", parameters: .object([]), function: "mail",
+                queue: try Queue("mail", client: fixture.client))
+            let ask = AnyTool.agent(name: "ask", description: "Asks.", agent: "child", runs: fixture.runs)
+            let parent = try Agent.scripted([ask], .init(calls: [.init("ask", ["input": "x"])]))
+            let child = try Agent.scripted([mail], .init(calls: [.init("mail")]))
+            var request = RunRequest(of: "ann")
+            request.context.secrets = ["token": "sk-expired-123"]
+            try await fixture.runs.start(request, id: "r")
+            try await fixture.serving({ $0.agent == "child" ? child : parent }) {
+                try await fixture.until(.waiting, id: "r:1:0")
+            }
+            request.context.secrets = ["token": Self.token]
+            try await fixture.runs.start(request, id: "r")
+            #expect(try await fixture.keys(containing: Self.token).sorted() == ["rq:hf:run:r", "rq:hf:run:r:1:0"])
+        }
+    }
+
     @Test func anIDDoesNotLeadToAnotherCustomersRun() async throws {
         try await RunFixture.with { fixture in
             try await fixture.runs.start(RunRequest(of: "ann"), id: "r")

@@ -54,11 +54,20 @@ enum RunScripts {
         name: "agent.create",
         RunLua.prelude + RunLua.stop + RunStore.attachmentLua + """
             local id, digest, name, policy, parent = ARGV[2], ARGV[3], ARGV[8], ARGV[9], ARGV[10]
-            local known = call('HMGET', run(id), 'digest', 'status')
+            local known = call('HMGET', run(id), 'digest', 'status', 'secrets')
             if known[1] and known[1] ~= digest then return { 'other' } end
             if known[1] then
               -- Credentials expire, so the same request may bring newer ones.
-              if ARGV[17] ~= '' and known[2] ~= 'completed' then call('HSET', run(id), 'secrets', ARGV[17]) end
+              local function renew(one)
+                local status = field(run(one), 'status')
+                if status == '' or status == 'completed' then return end
+                call('HSET', run(one), 'secrets', ARGV[17])
+                for _, child in ipairs(call('SMEMBERS', children(one))) do
+                  -- A child that was started with other secrets keeps them.
+                  if field(run(child), 'secrets') == known[3] then renew(child) end
+                end
+              end
+              if ARGV[17] ~= '' then renew(id) end
               return { 'exists', known[2] }
             end
             local active = name ~= '' and live(field(thread(name), 'active')) or nil
