@@ -24,6 +24,7 @@ fi
 # Python must keep what it has compiled, because each process imports some more. No framework may send traces.
 unset PYTHONDONTWRITEBYTECODE
 export LANGSMITH_TRACING=false LANGCHAIN_TRACING_V2=false OPENAI_AGENTS_DISABLE_TRACING=1 OTEL_SDK_DISABLED=true
-export TEMPORAL_VERSION_CHECK_DISABLED=1 PYTHONPYCACHEPREFIX="$work/bytecode" PYTHONPATH="$PWD/clients/python/src"
+export TEMPORAL_VERSION_CHECK_DISABLED=1 PYTHONPYCACHEPREFIX="$work/bytecode"
+export PYTHONPATH="$PWD/clients/python/src:$PWD/Benchmarks/servers"
 [[ $# != 0 ]] || rm -rf "$work/reports"
 exec "$work/python/bin/python" Benchmarks/other-agents/compare.py "$holdfast" "$work/reports" "$@"

@@ -3,7 +3,8 @@
 #
 #   scripts/setup.sh program   what builds the program and runs the demonstration
 #   scripts/setup.sh tools     also what reads documents, injects faults, checks scripts and the model, makes packages
-#   scripts/setup.sh           also what only tests need: a browser, and the servers of other projects
+#   scripts/setup.sh peers     the tools, and the servers that benchmarks compare with
+#   scripts/setup.sh           the tools, and what only tests need: a browser, and the servers of other projects
 set -euo pipefail
 
 say() { echo "setup: $*" >&2; }
@@ -11,8 +12,8 @@ has() { command -v "$1" >/dev/null 2>&1; }
 has_daemon() { has "$1" || [[ -x "/usr/sbin/$1" ]]; } # only root has that directory in PATH
 
 level="${1:-tests}"
-if [[ ! "$level" =~ ^(program|tools|tests)$ ]]; then
-    say "program, tools or nothing, not $level"
+if [[ ! "$level" =~ ^(program|tools|peers|tests)$ ]]; then
+    say "program, tools, peers or nothing, not $level"
     exit 2
 fi
 
@@ -71,9 +72,18 @@ if [[ "$level" != program ]]; then
     has gcc || missing+=(gcc)
 fi
 
+if [[ "$level" == peers || "$level" == tests ]]; then
+    compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || has initdb || missing+=(postgresql)
+    has etcd || missing+=(etcd-server)
+fi
+
+if [[ "$level" == peers ]]; then
+    [[ -e /usr/share/java/zookeeper.jar ]] || missing+=(libzookeeper-java)
+    has java || missing+=(default-jre-headless)
+fi
+
 if [[ "$level" == tests ]]; then
     has_daemon rabbitmq-server || missing+=(rabbitmq-server) # for tests with Celery
-    compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || has initdb || missing+=(postgresql) # for its fences
     has pandoc || missing+=(pandoc) # writes office files
     has openssl || missing+=(openssl) # makes the certificates of the TLS tests
     # The gateway is tested in a browser and behind a proxy, and its metrics with Prometheus' checker.
@@ -109,6 +119,7 @@ for package in "${missing[@]}"; do
     case "$package" in
         redis-server | prometheus) has "$package" || services+=("$package") ;;
         nginx-light) services+=(nginx) ;;
+        etcd-server) services+=(etcd) ;;
         postgresql) services+=(postgresql) ;;
         rabbitmq-server)
             services+=(rabbitmq-server)

@@ -7,20 +7,17 @@ REPORTS is a folder. It gets each test's crash file, JSON and page, and the tabl
 
 import json
 import os
-import pwd
 import shlex
-import shutil
-import socket
 import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass
 from importlib.metadata import version
 from pathlib import Path
-from typing import Any
+
+import local_servers
 
 HERE: Path = Path(__file__).resolve().parent
 HOLDFAST: str = str(Path(sys.argv[1]).resolve())
@@ -31,50 +28,15 @@ Variables = dict[str, str]
 
 
 @contextmanager
-def server(command: list[str], probe: list[str], **options: Any) -> Iterator[None]:
-    quiet: dict[str, Any] = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
-    with subprocess.Popen(command, **quiet, **options) as process:
-        try:
-            while subprocess.run(probe, **quiet).returncode:
-                if process.poll() is not None:
-                    sys.exit(f"this server did not start: {shlex.join(command)}")
-                time.sleep(0.2)
-            yield
-        finally:
-            process.terminate()
-
-
-def free_port() -> str:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return str(listener.getsockname()[1])
-
-
-@contextmanager
 def postgresql() -> Iterator[Variables]:
-    initdb = max(Path("/usr/lib/postgresql").glob("*/bin/initdb"), default=None) or shutil.which("initdb")
-    if not initdb:
-        sys.exit("PostgreSQL is missing: sudo apt-get install postgresql")
-    programs, port = Path(initdb).resolve().parent, free_port()
-    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
-        options: dict[str, Any] = {"cwd": folder}
-        if os.geteuid() == 0:  # PostgreSQL refuses to run as root.
-            nobody = pwd.getpwnam("nobody")
-            os.chown(folder, nobody.pw_uid, nobody.pw_gid)
-            options |= {"user": nobody.pw_uid, "group": nobody.pw_gid}
-        create = [f"{programs}/initdb", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--no-locale", "data"]
-        subprocess.run(create, check=True, stdout=subprocess.DEVNULL, **options)
-        start = [f"{programs}/postgres", "-D", "data", "-k", folder, "-h", "127.0.0.1", "-p", port]
-        with server(start, [f"{programs}/pg_isready", "-h", "127.0.0.1", "-p", port], **options):
-            yield {"DATABASE_URL": f"postgresql://postgres@127.0.0.1:{port}/postgres"}
+    with local_servers.postgresql() as url:
+        yield {"DATABASE_URL": url}
 
 
 @contextmanager
 def temporal() -> Iterator[Variables]:
-    port = free_port()
-    start = ["temporal", "server", "start-dev", "--headless", "--ip", "127.0.0.1", "--port", port]
-    probe = ["temporal", "operator", "namespace", "describe", "-n", "default", "--address", f"127.0.0.1:{port}"]
-    with server(start, probe):
-        yield {"TEMPORAL_ADDRESS": f"127.0.0.1:{port}"}
+    with local_servers.temporal() as address:
+        yield {"TEMPORAL_ADDRESS": address}
 
 
 @contextmanager
@@ -92,7 +54,7 @@ def preloaded(modules: list[str]) -> Iterator[list[str]]:
     """Gives the command that starts a script."""
     with tempfile.TemporaryDirectory(dir="/tmp") as folder:
         preload, path = str(HERE / "preload.py"), f"{folder}/socket"
-        with server([sys.executable, preload, "serve", path, *modules], ["test", "-S", path]):
+        with local_servers.servers([[sys.executable, preload, "serve", path, *modules]], Path(path).is_socket):
             yield [sys.executable, "-S", preload, "run", path]
 
 

@@ -41,8 +41,11 @@ struct Ground: Sendable {
     }
 
     /// - Throws: ``ChaosError`` for nodes before which no link can stand.
-    private static func given(_ urls: [String]) throws -> [Node] {
+    static func given(_ urls: [String]) throws -> [Node] {
         try urls.enumerated().map { index, url in
+            if let server = try HTTPNode(url) {
+                return Node(name: "node-\(index + 1)", url: url, host: server.host, port: server.port)
+            }
             let configuration = try RedisConfiguration(url: url)
             guard !configuration.secure, case .tcp(let host, let port) = configuration.address else {
                 throw ChaosError(

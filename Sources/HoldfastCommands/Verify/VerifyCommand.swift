@@ -19,8 +19,9 @@ struct VerifyCommand: AsyncParsableCommand {
             All lock names begin with holdfast-verify/. The counters are kept on a store that the run starts, or on \
             --store, and are deleted at the end.
 
-            --adapter tests another lock library in the same way, on any Redis servers without other data. \
-            docs/other-locks.md describes the protocol, and chaos/adapters in the source code has adapters.
+            --adapter tests another lock library in the same way, on any Redis servers without other data, or \
+            on servers with http:// URLs, such as etcd's. docs/other-locks.md describes the protocol, and \
+            chaos/adapters in the source code has adapters.
 
             --failover tests the store instead. Jobs, runs and fenced writes go on while you fail it over or restart \
             it. Nothing that was acknowledged may be lost, and no effect may happen twice. All keys begin with \
@@ -101,17 +102,19 @@ struct VerifyCommand: AsyncParsableCommand {
     private func verify() async throws {
         try OutputFile.check([common.junit, common.html, history].compactMap(\.self))
         if failover { return try finish(try await verifyStore()) }
-        let nodes = try connection.nodeConfigurations()
+        let adapter = adapterLine
         let urls = try connection.nodeURLs()
+        let areRedis: Bool = try adapter == nil || !HTTPNode.areAll(urls)
+        let nodes = areRedis ? try connection.nodeConfigurations() : []
         let store = try connection.storeURL().map { try RedisConfiguration(url: $0) }
         let servers = nodes + (store.map { [$0] } ?? [])
-        if faults?.kinds.contains(.ring) == true, nodes.count < 3 {
+        if faults?.kinds.contains(.ring) == true, urls.count < 3 {
             throw CommandFailure("the fault 'ring' needs at least three lock nodes", code: .usage)
         }
         let transport = try connection.transport(to: servers)
         let examination = NodeExamination(nodes: nodes, transport: transport, force: force)
-        let adapter = adapterLine
-        let summary = try await adapter == nil ? examination.asLockCluster() : examination.asServers()
+        var summary: String = "\(urls.count.counted("server")) with HTTP, not checked"
+        if areRedis { summary = try await adapter == nil ? examination.asLockCluster() : examination.asServers() }
         let place = if let store { try await examination.ofStore(store) } else { "" }
         try output.remark("\(summary)\(place); \(clients) clients, \(seconds.count) s")
         var options = Verification.Options(nodes: urls, program: try OwnProgram.path())
