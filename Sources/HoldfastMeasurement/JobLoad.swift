@@ -38,19 +38,14 @@ public struct JobLoad: Sendable {
 
     /// Runs the load, and removes its keys before and after.
     ///
-    /// - Parameters:
-    ///   - connect: Creates a client that knows ``JobScripts/all``. The load closes it.
-    ///   - progress: Called with the name of each phase when it begins.
+    /// - Parameter connect: Creates a client that knows ``JobScripts/all``. The load closes it.
     /// - Throws: `JobsError` or `RedisError`, ``JobLoadError`` when jobs are missing at the end, `CancellationError`.
-    public func run(
-        connect: @escaping @Sendable () throws -> RedisClient,
-        progress: @escaping @Sendable (String) -> Void = { _ in }
-    ) async throws -> JobFigures {
+    public func run(connect: @escaping @Sendable () throws -> RedisClient) async throws -> JobFigures {
         let client = try connect()
         do {
             try await client.ready()
             try await Self.clear(client)
-            let figures = try await measure(client, connect, progress)
+            let figures = try await measure(client, connect)
             try await Self.clear(client)
             await client.close()
             return figures
@@ -62,33 +57,30 @@ public struct JobLoad: Sendable {
     }
 
     private func measure(
-        _ client: RedisClient, _ connect: @escaping @Sendable () throws -> RedisClient,
-        _ progress: @Sendable (String) -> Void
+        _ client: RedisClient, _ connect: @escaping @Sendable () throws -> RedisClient
     ) async throws -> JobFigures {
         var figures = JobFigures(jobs: jobs)
         let queue = Queue(try QueueName("bench"), client: client, keys: Self.keys)
         let single = max(1, min(jobs / 10, 20_000))
-        progress("enqueueing \(single) jobs one by one")
         figures.enqueue = try await enqueue(single, from: 0, callers: Self.producers, batch: 1, queue)
         if jobs > single {
-            progress("enqueueing \(jobs - single) jobs in bulk")
             figures.bulk = try await enqueue(
                 jobs - single, from: single, callers: Self.bulkProducers, batch: Self.bulk, queue)
         }
-        progress("draining \(jobs) jobs")
         try await drain(queue, connect, &figures)
-        progress("waiting for an idle worker, \(pickups) times")
         figures.pickup = try await pickUp(queue, connect)
         return figures
     }
 
     // MARK: - Enqueueing
 
+    var options: JobOptions { JobOptions(resultTTL: keepsResults ? nil : .span(.zero)) }
+
     private func enqueue(
         _ count: Int, from first: Int, callers: Int, batch: Int, _ queue: Queue
     ) async throws -> Throughput {
         let text = String(repeating: "x", count: payload)
-        let options = JobOptions(resultTTL: keepsResults ? nil : .span(.zero))
+        let options = options
         let shared = Shared()
         let runtime = queue.client.runtime
         let start = runtime.now
@@ -158,7 +150,7 @@ public struct JobLoad: Sendable {
         guard finished == jobs else { throw JobLoadError(expected: jobs, finished: finished) }
     }
 
-    private func worker(
+    func worker(
         _ queue: QueueName, _ client: RedisClient, _ handlers: HandlerRegistry,
         _ configure: (inout WorkerConfiguration) -> Void
     ) throws -> Worker {
@@ -223,7 +215,7 @@ public struct JobLoad: Sendable {
         let spans = Mutex(Latencies())
     }
 
-    private static func clear(_ client: RedisClient) async throws {
+    static func clear(_ client: RedisClient) async throws {
         var cursor = "0"
         repeat {
             let reply = try await client.send(

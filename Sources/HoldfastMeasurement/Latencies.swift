@@ -24,3 +24,23 @@ public struct Latencies: Sendable {
         count == 0 ? nil : .nanoseconds(Int64(histogram.valueAtPercentile(percentile)))
     }
 }
+
+/// Stored as pairs of nanoseconds and a count, because nearly all of a histogram's buckets are empty.
+extension Latencies: Codable {
+    public init(from decoder: any Decoder) throws {
+        self.init()
+        var pairs: any UnkeyedDecodingContainer = try decoder.unkeyedContainer()
+        while !pairs.isAtEnd {
+            let nanoseconds: UInt64 = try pairs.decode(UInt64.self)
+            _ = histogram.record(min(nanoseconds, Self.longest), count: try pairs.decode(UInt32.self))
+        }
+    }
+
+    public func encode(to encoder: any Encoder) throws {
+        var pairs: any UnkeyedEncodingContainer = encoder.unkeyedContainer()
+        for bucket in histogram.recordedValues() {
+            try pairs.encode(bucket.value)
+            try pairs.encode(bucket.count)
+        }
+    }
+}

@@ -1,49 +1,51 @@
 import HoldfastRuntime
 
-/// The results of a ``LockLoad``. Results of several runs of the same load can be added.
-public struct LockFigures: Sendable {
-    /// The number of acquisitions with their releases.
-    public var cycles: Int
-    public var elapsed: Duration
-    /// The time from requesting a lock to holding it.
-    public var acquire: Latencies
-    /// The time from requesting a lock to requesting the next one.
-    public var cycle: Latencies
-    /// The time from the beginning of a release until the next client holds the lock. Only for shared names.
-    public var handOver: Latencies
+/// The results of a ``LockLoad``. The results of processes that ran parts of one load can be added.
+public struct LockFigures: Sendable, Codable {
+    /// The number of acquisitions with their releases, for each client of the whole load.
+    public var cyclesByClient: [Int]
+    public var elapsed: Duration = .zero
+    /// The time from requesting a lock to holding it. In an open loop it counts from when the request was due.
+    public var acquire: Latencies = Latencies()
+    /// The time from the same moment until the lock has been released.
+    public var cycle: Latencies = Latencies()
     /// The number of message rounds, including those of failed attempts.
-    public var rounds: Int
+    public var rounds: Int = 0
     /// The number of acquisitions whose last attempt needed one phase, without a write-back of the token.
-    public var fast: Int
+    public var fast: Int = 0
     /// The number of writes to sockets, including those for subscriptions.
-    public var writes: Int
-    /// The processor time of the whole process, without the servers.
-    public var cpu: Duration
+    public var writes: Int = 0
+    /// The processor time of the clients' processes, without the servers.
+    public var cpu: Duration = .zero
+    /// The acquisitions over time.
+    package var timeline: TimeSeries
+    /// Empty unless the clients share a name.
+    var tenures: TenureLog = TenureLog()
 
-    init(_ outcome: ClosedLoop.Outcome<LockLoad.Record>, spent: LockLoad.Meters) {
-        cycles = outcome.turns
-        elapsed = outcome.elapsed
-        cycle = outcome.latencies
-        acquire = outcome.record.acquire
-        handOver = outcome.record.handOver
-        fast = outcome.record.fast
-        rounds = spent.rounds
-        writes = spent.writes
-        cpu = spent.cpu
+    init(clients: Int, from start: Instant, for span: Duration) {
+        cyclesByClient = Array(repeating: 0, count: clients)
+        timeline = TimeSeries(from: start, for: span)
     }
 
+    /// - Parameter other: The results of other clients, which ran at the same time.
     public mutating func add(_ other: LockFigures) {
-        cycles += other.cycles
-        elapsed += other.elapsed
+        cyclesByClient = zip(cyclesByClient, other.cyclesByClient).map { $0 + $1 }
+        elapsed = max(elapsed, other.elapsed)
         acquire.add(other.acquire)
         cycle.add(other.cycle)
-        handOver.add(other.handOver)
         rounds += other.rounds
         fast += other.fast
         writes += other.writes
         cpu += other.cpu
+        timeline.add(other.timeline)
+        tenures.add(other.tenures)
     }
 
+    public var cycles: Int { cyclesByClient.reduce(0, +) }
+    /// The time from the beginning of a release until the next client holds the lock. Only for shared names.
+    public var handOver: Latencies { tenures.handOvers }
+    /// The cycles of the client with the fewest, divided by those of the client with the most.
+    public var smallestShare: Double { Double(cyclesByClient.min() ?? 0) / Double(max(1, cyclesByClient.max() ?? 0)) }
     public var cyclesPerSecond: Double { elapsed > .zero ? Double(cycles) / elapsed.seconds : 0 }
     public var roundTripsPerAcquire: Double { perCycle(Double(rounds)) }
     /// The share of acquisitions that needed one phase, from 0 to 1.

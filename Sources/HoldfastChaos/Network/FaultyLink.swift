@@ -179,9 +179,9 @@ final class FaultyLink: Sendable {
         case .pass:
             count { $0.passed += 1 }
             pair.deliver(bytes, direction, after: .zero)
-        case .delay(let limit):
+        case .delay(let least, let jitter):
             count { $0.delayed += 1 }
-            pair.deliver(bytes, direction, after: .nanoseconds(runtime.jitter(upTo: limit).nanoseconds))
+            pair.deliver(bytes, direction, after: .nanoseconds((least + runtime.jitter(upTo: jitter)).nanoseconds))
         case .hold:
             count { $0.held += 1 }
             pair.hold(bytes, direction)

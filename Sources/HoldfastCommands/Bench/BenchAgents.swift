@@ -1,12 +1,11 @@
 import ArgumentParser
-import Foundation
 import HoldfastAgents
+import HoldfastChaos
 import HoldfastCluster
 import HoldfastJobs
 import HoldfastLocks
 import HoldfastMeasurement
 import HoldfastRedis
-import HoldfastRuntime
 
 struct BenchAgents: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -21,7 +20,8 @@ struct BenchAgents: AsyncParsableCommand {
             is the throughput of short runs, 64 at once.
 
             Examples:
-              holdfast bench agents
+              holdfast bench agents --html agents.html
+              holdfast bench agents --delay 1ms
               holdfast bench agents --steps 1000 --fsync no --json
               holdfast bench agents --replicas 2 --nodes 3
             """)
@@ -41,56 +41,46 @@ struct BenchAgents: AsyncParsableCommand {
     @Flag(help: "Measure a graph with a node for the model and a node for the tool.")
     var graph = false
 
+    @OptionGroup var common: BenchOptions
     @OptionGroup var output: OutputOptions
 
     func validate() throws {
         guard (50...1000).contains(steps) else { throw ValidationError("--steps must be 50 to 1000.") }
     }
 
-    private struct Report: Codable {
-        struct Spans: Codable {
-            var p50: Double
-            var p99: Double
-        }
-
-        var steps: Int
-        var step_us: Spans
-        var early_us: Double
-        var late_us: Double
-        var round_trips_per_step: Double
-        var runs_per_s: Double
+    private var loadDescription: String {
+        var parts: [String] = ["\(graph ? "a graph" : "an agent") of \(steps) steps", "fsync \(fsync.rawValue)"]
+        if replicas > 0 { parts.append(replicas.counted("replica")) }
+        if nodes > 0 { parts.append(nodes.counted("lock node")) }
+        return (parts + common.distance).joined(separator: ", ")
     }
 
     func run() async throws {
-        let figures = try await withTemporaryCluster(nodes: nodes, replicas: replicas, storeFsync: fsync) { cluster in
-            let store = try RedisConfiguration(url: cluster.storeURLs[0])
-            var load = AgentLoad(steps: steps)
-            load.isGraph = graph
-            if nodes > 0 {
-                let configuration: LockClusterConfiguration = try LockClusterConfiguration(urls: cluster.nodeURLs)
-                _ = try await LockCluster.initialize(configuration)
-                load.locks = try await LockCluster.connect(configuration)
+        if common.isDelayed, replicas > 0 { throw BenchOptions.delayedSentinels }
+        let subject: BenchPage.Subject = BenchPage.Subject(
+            title: "Durable agents", unit: "runs",
+            latency: "The time of a step: an answer of the model, a tool call and its result.")
+        let session: BenchSession = try BenchSession(subject, loads: [loadDescription], common, output)
+        try await withTemporaryCluster(nodes: nodes, replicas: replicas, storeFsync: fsync) { cluster in
+            if nodes > 0 { _ = try await LockCluster.initialize(LockClusterConfiguration(urls: cluster.nodeURLs)) }
+            try await BenchNetwork.with(cluster.storeURLs + cluster.nodeURLs, delay: common.delay.duration) { urls in
+                let store: RedisConfiguration = try RedisConfiguration(url: urls[0])
+                try await session.run(beside: BenchSession.Reference(server: store)) { _ in
+                    try await measure(store, nodes: Array(urls.dropFirst()))
+                }
             }
-            let figures: AgentFigures = try await load.run {
-                RedisClient(store, scripts: JobScripts.all + AgentRuns.scripts)
-            }
-            await load.locks?.close()
-            return figures
         }
-        func us(_ span: Duration?) -> Double { (Double(span?.nanoseconds ?? 0) / 100).rounded() / 10 }
-        let report = Report(
-            steps: steps, step_us: .init(p50: us(figures.step.percentile(50)), p99: us(figures.step.percentile(99))),
-            early_us: us(figures.early), late_us: us(figures.late),
-            round_trips_per_step: (figures.roundTripsPerStep * 100).rounded() / 100,
-            runs_per_s: figures.runs.perSecond.rounded())
-        if output.json { return try Output.standard.json(report) }
-        var table = Table(["", "value"], right: [1])
-        for (name, value) in [
-            ("a step, p50", "\(report.step_us.p50) us"), ("a step, p99", "\(report.step_us.p99) us"),
-            ("the first steps, mean", "\(report.early_us) us"), ("the last steps, mean", "\(report.late_us) us"),
-            ("round trips per step", "\(report.round_trips_per_step)"),
-            ("runs per second, 64 at once", "\(report.runs_per_s)"),
-        ] { table.add([.init(name), .init(value)]) }
-        for line in table.lines(Palette(for: .standard)) { try Output.standard.line(line) }
+    }
+
+    private func measure(_ store: RedisConfiguration, nodes: [String]) async throws -> BenchAgentsReport {
+        var load: AgentLoad = AgentLoad(steps: steps)
+        load.isGraph = graph
+        if !nodes.isEmpty { load.locks = try await LockCluster.connect(LockClusterConfiguration(urls: nodes)) }
+        let figures: Result<AgentFigures, any Error>
+        do {
+            figures = .success(try await load.run { RedisClient(store, scripts: JobScripts.all + AgentRuns.scripts) })
+        } catch { figures = .failure(error) }
+        await load.locks?.close()
+        return BenchAgentsReport(try figures.get(), name: graph ? "graph" : "agent")
     }
 }

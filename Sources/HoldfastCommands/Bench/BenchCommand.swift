@@ -7,10 +7,11 @@ struct BenchCommand: AsyncParsableCommand {
             The benchmarks start servers on this machine for the measurement, unless you name your own.
 
             Examples:
-              holdfast bench locks
+              holdfast bench locks --html locks.html
+              holdfast bench locks --rate 2000 --fault kill --html fault.html
               holdfast bench locks --clients 64 --names shared --json
               holdfast bench jobs --jobs 100000
               holdfast bench agents --json
             """,
-        subcommands: [BenchLocks.self, BenchJobs.self, BenchAgents.self])
+        subcommands: [BenchLocks.self, BenchJobs.self, BenchAgents.self, BenchClientCommand.self])
 }

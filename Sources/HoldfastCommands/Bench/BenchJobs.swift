@@ -1,4 +1,5 @@
 import ArgumentParser
+import HoldfastChaos
 import HoldfastCluster
 import HoldfastJobs
 import HoldfastMeasurement
@@ -16,17 +17,16 @@ struct BenchJobs: AsyncParsableCommand {
             Then the workers in this process run all jobs. Finally an idle worker picks up single jobs that become due \
             every 10 ms.
 
-            Fields of --json: pickup_us is the time from the moment a job is due to the first step of its handler, \
-            whether or not the previous job had been picked up; round_trips_per_job counts the workers' writes, \
-            including renewals and heartbeats; commands_per_job counts all commands that the server executed \
-            meanwhile, including those inside scripts; cpu_us_per_job is the processor time of this process, \
-            server_cpu_us_per_job that of the server; rss_mb is the peak memory of this process while the jobs ran. \
-            The two fields about the server are missing if it does not allow INFO.
+            With --rate or --fault, jobs instead arrive at a fixed rate while the workers run them. With --html and \
+            without those or --concurrency, it measures 1, 8 and 64 jobs at once. docs/reference/benchmarks.md \
+            explains the fields of --json.
 
-            Exit status: 0 measured, 1 jobs are missing, 69 the server does not answer, 130 interrupted.
+            Exit status: 0 measured, 1 jobs are missing or a ratio is worse than the baseline, 69 the server does not \
+            answer, 130 interrupted.
 
             Examples:
-              holdfast bench jobs
+              holdfast bench jobs --html jobs.html
+              holdfast bench jobs --rate 2000 --fault failover --html failover.html
               holdfast bench jobs --jobs 100000 --concurrency 64 --payload 1000
               holdfast bench jobs --drop-results --concurrency 1
               holdfast bench jobs --redis redis://127.0.0.1:6379 --json
@@ -41,8 +41,26 @@ struct BenchJobs: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The number of workers, 1 to 100.", valueName: "count"))
     var workers = 1
 
-    @Option(help: ArgumentHelp("How many jobs each worker runs at the same time, 1 to 10000.", valueName: "count"))
-    var concurrency = 32
+    @Option(
+        help: ArgumentHelp(
+            "How many jobs each worker runs at the same time, 1 to 10000, or several numbers to compare.",
+            valueName: "count,…"))
+    var concurrency: CountList = CountList(default: 32)
+
+    @Option(
+        help: ArgumentHelp(
+            "Enqueue so many jobs a second, also while the store stalls. Default: none, or 1000 with --fault.",
+            valueName: "count"))
+    var rate: Int?
+
+    @Option(help: ArgumentHelp("How long jobs arrive at --rate, 0.1 to 3600. Default: 10.", valueName: "seconds"))
+    var seconds: Double?
+
+    @Option(
+        help: ArgumentHelp(
+            "Kill or pause the store for the middle third of the time, or give it two replicas and kill its primary.",
+            valueName: "kill|pause|failover"), completion: .list(["kill", "pause", "failover"]))
+    var fault: BenchFaultArgument?
 
     @Option(help: ArgumentHelp("The bytes of text in each job, 0 to 1000000.", valueName: "bytes"))
     var payload = 64
@@ -50,45 +68,92 @@ struct BenchJobs: AsyncParsableCommand {
     @Flag(help: "Store no results. By default results stay for 500 s, as in RQ.")
     var dropResults = false
 
+    @OptionGroup var common: BenchOptions
     @OptionGroup var tls: TLSOptions
     @OptionGroup var output: OutputOptions
 
     func validate() throws {
         guard (1...10_000_000).contains(jobs) else { throw ValidationError("--jobs must be 1 to 10000000.") }
         guard (1...100).contains(workers) else { throw ValidationError("--workers must be 1 to 100.") }
-        guard (1...10_000).contains(concurrency) else { throw ValidationError("--concurrency must be 1 to 10000.") }
+        try concurrency.validate("--concurrency", 1...10_000)
         guard (0...1_000_000).contains(payload) else { throw ValidationError("--payload must be 0 to 1000000.") }
-    }
-
-    func run() async throws {
-        if let redis {
-            try await measure(try RedisConfiguration(url: redis))
-        } else {
-            try await withTemporaryCluster(nodes: 0, stores: 1, storeFsync: .never) { cluster in
-                try await measure(try RedisConfiguration(url: cluster.storeURLs[0]))
-            }
+        guard (0.1...3600).contains(span) else { throw ValidationError("--seconds must be 0.1 to 3600.") }
+        if let pace, pace < 1 || Double(pace) * span > 10_000_000 {
+            throw ValidationError("--rate must be at least 1, and give at most 10000000 jobs in --seconds.")
+        }
+        if pace == nil, seconds != nil { throw ValidationError("--seconds needs --rate; without it, give --jobs.") }
+        guard let fault else { return }
+        try common.validateFault(loads: concurrency.counts.count)
+        if fault.count != nil { throw ValidationError("There is one store: give --fault without a count.") }
+        if redis != nil {
+            throw ValidationError("--fault strikes only a store that the benchmark starts; leave it out with --redis.")
         }
     }
 
-    private func measure(_ server: RedisConfiguration) async throws {
-        var load = JobLoad(jobs: jobs)
-        load.workers = workers
-        load.concurrency = concurrency
-        load.payload = payload
-        load.keepsResults = !dropResults
-        load.pickups = min(200, jobs)
-        let view = output.json || output.quiet ? nil : LiveView()
-        let transport: NIOTransport = NIOTransport(tls: try tls.provider(for: [server]))
-        let figures: Result<JobFigures, any Error>
-        do {
-            figures = .success(
-                try await load.run(
-                    connect: { RedisClient(server, scripts: JobScripts.all, transport: transport) },
-                    progress: { phase in try? view?.show([phase], plain: phase) }))
-        } catch { figures = .failure(error) }
-        try view?.clear()
-        let report = BenchJobsReport(load, try figures.get())
-        if output.json { try Output.standard.json(report) } else { try report.write(to: .standard) }
+    /// The rate of jobs; nil if they are enqueued first and drained then.
+    private var pace: Int? { rate ?? (fault == nil ? nil : 1000) }
+    private var span: Double { seconds ?? 10 }
+
+    private var loads: [JobLoad] {
+        let isSweep: Bool = common.html != nil && !concurrency.isGiven && pace == nil
+        return (isSweep ? [1, 8, 64] : concurrency.counts).map { concurrency in
+            var load: JobLoad = JobLoad(jobs: jobs)
+            (load.workers, load.concurrency, load.payload) = (workers, concurrency, payload)
+            (load.keepsResults, load.pickups) = (!dropResults, min(200, jobs))
+            return load
+        }
+    }
+
+    private func description(of load: JobLoad) -> String {
+        let amount: String = pace.map { "\($0) jobs a second" } ?? "\(jobs) jobs"
+        let parts: [String] = [
+            "\(amount) of \(payload) bytes", workers.counted("worker"), "\(load.concurrency) at once",
+        ]
+        return (parts + (dropResults ? ["results dropped"] : []) + common.distance).joined(separator: ", ")
+    }
+
+    func run() async throws {
+        let subject: BenchPage.Subject = BenchPage.Subject(
+            title: "Jobs", unit: "jobs",
+            latency: "The time from when a job is due to be enqueued to the start of its handler"
+                + (pace == nil ? ", on an idle worker." : "."))
+        let session: BenchSession = try BenchSession(subject, loads: loads.map(description), common, output)
+        if let redis { return try await measure(session, on: redis, fault: nil) }
+        try await withTemporaryCluster(nodes: 0, replicas: fault?.kind == .failover ? 2 : 0, storeFsync: .never) {
+            cluster in
+            try await cluster.waitForReplicas()
+            try await measure(session, on: cluster.storeURLs[0], fault: fault.map { BenchFault($0.kind, of: cluster) })
+        }
+    }
+
+    private func measure(_ session: BenchSession, on url: String, fault: BenchFault?) async throws {
+        let server: RedisConfiguration = try RedisConfiguration(url: url)
+        let provider: NIOTransport.TLSProvider? = try tls.provider(for: [server])
+        guard common.isDelayed else { return try await measure(session, server, NIOTransport(tls: provider), fault) }
+        guard server.sentinels == nil else { throw BenchOptions.delayedSentinels }
+        try await BenchNetwork.with([url], delay: common.delay.duration, tls: provider) { urls in
+            try await measure(session, try RedisConfiguration(url: urls[0]), NIOTransport(), fault)
+        }
+    }
+
+    private func measure(
+        _ session: BenchSession, _ server: RedisConfiguration, _ transport: NIOTransport, _ fault: BenchFault?
+    ) async throws {
+        let reference: BenchSession.Reference = BenchSession.Reference(server: server, transport: transport)
+        let connect: @Sendable () -> RedisClient = {
+            RedisClient(server, scripts: JobScripts.all, transport: transport)
+        }
+        guard let pace else {
+            return try await session.run(beside: reference) { index in
+                BenchJobsReport(loads[index], try await loads[index].run(connect: connect))
+            }
+        }
+        try await session.run(beside: reference) { index in
+            let (figures, record) = try await BenchStart.run(for: .seconds(span), with: fault) { ready in
+                try await JobStream(loads[index], rate: pace, for: .seconds(span)).run(connect: connect, ready: ready)
+            }
+            return BenchJobStreamReport(loads[index], rate: pace, figures, fault: record)
+        }
     }
 }
 

@@ -1,28 +1,24 @@
-import Foundation
+import HoldfastChaos
 import HoldfastMeasurement
 import HoldfastRuntime
 
-/// The figures of `holdfast bench jobs`, as `--json` prints them.
-struct BenchJobsReport: Codable, Sendable {
-    struct Spans: Codable, Sendable {
-        var p50: Double
-        var p99: Double
-    }
-
-    var jobs: Int
-    var workers: Int
-    var concurrency: Int
-    var payload: Int
-    var keepsResults: Bool
-    var enqueuePerSecond: Double
-    var bulkEnqueuePerSecond: Double
-    var drainPerSecond: Double
-    var pickup: Spans
-    var roundTripsPerJob: Double
-    var commandsPerJob: Double?
-    var cpuPerJob: Double
-    var serverCPUPerJob: Double?
-    var residentMegabytes: Double
+/// The figures of one load of `holdfast bench jobs` without a rate.
+struct BenchJobsReport: BenchRun {
+    private let jobs: Int
+    private let workers: Int
+    private let concurrency: Int
+    private let payload: Int
+    private let keepsResults: Bool
+    private let enqueuePerSecond: Double
+    private let bulkEnqueuePerSecond: Double
+    private let drainPerSecond: Double
+    private let pickup: BenchSpans?
+    private let roundTripsPerJob: Double
+    private let commandsPerJob: Double?
+    private let cpuPerJob: Double
+    private let serverCPUPerJob: Double?
+    private let residentMegabytes: Double
+    private(set) var summary: BenchPage.Load
 
     private enum CodingKeys: String, CodingKey {
         case jobs, workers, concurrency, payload
@@ -39,50 +35,49 @@ struct BenchJobsReport: Codable, Sendable {
     }
 
     init(_ load: JobLoad, _ figures: JobFigures) {
-        func us(_ percentile: Double) -> Double {
-            Self.rounded(Double(figures.pickup.percentile(percentile)?.nanoseconds ?? 0) / 1000)
-        }
         jobs = load.jobs
         workers = load.workers
         concurrency = load.concurrency
         payload = load.payload
         keepsResults = load.keepsResults
-        enqueuePerSecond = Self.rounded(figures.enqueue.perSecond)
-        bulkEnqueuePerSecond = Self.rounded(figures.bulk.perSecond)
-        drainPerSecond = Self.rounded(figures.drain.perSecond)
-        pickup = Spans(p50: us(50), p99: us(99))
-        roundTripsPerJob = Self.rounded(figures.roundTripsPerJob)
-        cpuPerJob = Self.rounded(Double(figures.cpuPerJob.nanoseconds) / 1000)
-        if figures.hasServerFigures {
-            commandsPerJob = Self.rounded(figures.commandsPerJob)
-            serverCPUPerJob = Self.rounded(Double(figures.serverCPUPerJob.nanoseconds) / 1000)
-        }
-        residentMegabytes = Self.rounded(Double(figures.resident) / 1e6)
+        enqueuePerSecond = figures.enqueue.perSecond.thousandths
+        bulkEnqueuePerSecond = figures.bulk.perSecond.thousandths
+        drainPerSecond = figures.drain.perSecond.thousandths
+        pickup = BenchSpans(figures.pickup)
+        roundTripsPerJob = figures.roundTripsPerJob.thousandths
+        cpuPerJob = figures.cpuPerJob.inMicroseconds
+        commandsPerJob = figures.hasServerFigures ? figures.commandsPerJob.thousandths : nil
+        serverCPUPerJob = figures.hasServerFigures ? figures.serverCPUPerJob.inMicroseconds : nil
+        residentMegabytes = (Double(figures.resident) / 1e6).thousandths
+
+        summary = BenchPage.Load(name: "\(concurrency) at once", perSecond: drainPerSecond, latencies: figures.pickup)
+        summary.clients = concurrency
+        summary.details = [
+            ("enqueued per second, one per call", BenchText.amount(enqueuePerSecond)),
+            ("enqueued per second, \(JobLoad.bulk) per call", BenchText.amount(bulkEnqueuePerSecond)),
+            ("drained per second", BenchText.amount(drainPerSecond)),
+            ("picked up when idle, p50", BenchText.time(pickup?.p50 ?? 0)),
+            ("picked up when idle, p99", BenchText.time(pickup?.p99 ?? 0)),
+            ("round trips per job", BenchText.amount(roundTripsPerJob)),
+            ("server's commands per job", commandsPerJob.map(BenchText.amount) ?? "needs INFO"),
+            ("processor time per job", BenchText.time(cpuPerJob)),
+            ("server's processor time per job", serverCPUPerJob.map(BenchText.time) ?? "needs INFO"),
+            ("memory", "\(BenchText.amount(residentMegabytes)) MB"),
+        ]
     }
 
-    private static func rounded(_ number: Double) -> Double { (number * 1000).rounded() / 1000 }
-
-    /// Writes a table for people.
-    func write(to output: Output) throws {
-        let palette = Palette(for: output)
-        let who = workers == 1 ? "1 worker" : "\(workers) workers"
-        let results = keepsResults ? "" : ", results dropped"
-        try output.line("\(jobs) jobs of \(payload) bytes, \(who), \(concurrency) at once\(results)")
-        var table = Table(["", "value"], right: [1])
-        for (name, value) in [
-            ("enqueued per second, one per call", Self.text(enqueuePerSecond, 0)),
-            ("enqueued per second, \(JobLoad.bulk) per call", Self.text(bulkEnqueuePerSecond, 0)),
-            ("drained per second", Self.text(drainPerSecond, 0)),
-            ("picked up when idle, p50", Self.text(pickup.p50, 0) + " us"),
-            ("picked up when idle, p99", Self.text(pickup.p99, 0) + " us"),
-            ("round trips per job", Self.text(roundTripsPerJob, 3)),
-            ("server's commands per job", commandsPerJob.map { Self.text($0, 2) } ?? "needs INFO"),
-            ("processor time per job", Self.text(cpuPerJob, 1) + " us"),
-            ("server's processor time per job", serverCPUPerJob.map { Self.text($0, 1) + " us" } ?? "needs INFO"),
-            ("memory", Self.text(residentMegabytes, 0) + " MB"),
-        ] { table.add([Table.Cell(name), Table.Cell(value)]) }
-        for line in table.lines(palette) { try output.line(line) }
+    func ratios(write: Double) -> [(name: String, better: Ratio.Direction, value: Double)] {
+        var ratios: [(name: String, better: Ratio.Direction, value: Double)] = [
+            ("jobs drained in the time of a write", .higher, drainPerSecond * write / 1e6),
+            ("jobs enqueued in the time of a write", .higher, enqueuePerSecond * write / 1e6),
+        ]
+        if let pickup { ratios.append(("median pick-up, in writes", .lower, pickup.p50 / write)) }
+        if let commandsPerJob { ratios.append(("server's commands per job", .lower, commandsPerJob)) }
+        return ratios
     }
 
-    private static func text(_ number: Double, _ digits: Int) -> String { String(format: "%.\(digits)f", number) }
+    func write(_ description: String, to output: Output) throws {
+        try output.line(description)
+        try writeDetails(to: output)
+    }
 }

@@ -1,8 +1,8 @@
 public import ArgumentParser
+import HoldfastChaos
 import HoldfastCluster
 public import HoldfastLocks
 public import HoldfastMeasurement
-import HoldfastRedis
 
 struct BenchLocks: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -15,25 +15,49 @@ struct BenchLocks: AsyncParsableCommand {
             Each client repeats one cycle: acquire a lock, keep it for --hold, release it. Servers on this machine \
             share its processors with the clients, so compare runs on one machine, not absolute numbers.
 
-            Fields of --json, with all times in microseconds: acquire_us is the time from requesting a lock to holding \
-            it; cycle_us is the time from one request to the next; hand_over_us, with --names shared, is the time from \
-            the start of a release until the next client holds the lock; round_trips_per_acquire includes failed \
-            attempts; fast_path_share is the share of locks that were issued in one phase; writes_per_cycle counts \
-            writes to sockets; cpu_us_per_cycle is the processor time of this process.
+            With --html and without --clients, --processes, --rate or --fault, it measures 1, 4, 16 and 64 clients, \
+            and then 8 processes that compete for one lock. docs/reference/benchmarks.md explains the fields of --json.
 
-            Exit status: 0 measured, 69 no majority of the lock nodes answers, 75 a client did not get its lock, 130 \
-            interrupted.
+            Exit status: 0 measured, 1 worse than the baseline, 69 no majority of the lock nodes answers, 75 a client \
+            did not get its lock, 130 interrupted.
 
             Examples:
-              holdfast bench locks
-              holdfast bench locks --clients 64 --executor loop --seconds 10
-              holdfast bench locks --clients 64 --ask all
-              holdfast bench locks --clients 8 --names shared --hold 5ms
+              holdfast bench locks --html locks.html
+              holdfast bench locks --clients 1,8,64 --delay 1ms
+              holdfast bench locks --processes 8 --names shared --hold 5ms
+              holdfast bench locks --rate 2000 --clients 16 --fault pause:3 --html fault.html
+              holdfast bench locks --rounds 5 --json > old.json
+              holdfast bench locks --baseline old.json
+              holdfast bench locks --adapter 'python3 chaos/adapters/redlock_py.py'
               holdfast bench locks --nodes redis://a,redis://b,redis://c --clients 16
             """)
 
-    @Option(help: ArgumentHelp("The number of clients, 1 to 10000.", valueName: "count"))
-    var clients = 1
+    @Option(
+        help: ArgumentHelp("The number of clients, 1 to 10000, or several numbers to compare.", valueName: "count,…"))
+    var clients: CountList = CountList(default: 1)
+
+    @Option(
+        help: ArgumentHelp(
+            "Spread the clients over so many processes, 1 to 64. Without --clients each has one.", valueName: "count"))
+    var processes: Int = 1
+
+    @Option(
+        help: ArgumentHelp(
+            "Begin so many cycles a second, also while servers stall, and count latencies from when a cycle was due. "
+                + "Default: each client begins a cycle when its last one has ended.", valueName: "count"))
+    var rate: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "Kill or pause nodes for the middle third of the time: two of the five, or as many as in pause:3.",
+            valueName: "kill|pause[:count]"), completion: .list(["kill", "pause"]))
+    var fault: BenchFaultArgument?
+
+    @Option(
+        help: ArgumentHelp(
+            "Measure another lock library: the command line of its adapter, as for 'holdfast verify'.",
+            valueName: "command"))
+    var adapter: String?
 
     @Option(help: "Whether each client locks a name of its own, or all clients lock the same name.")
     var names = LockLoad.Names.own
@@ -64,11 +88,17 @@ struct BenchLocks: AsyncParsableCommand {
             """)
     var fsync: BenchFsync?
 
+    @OptionGroup var common: BenchOptions
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
 
     func validate() throws {
-        guard (1...10_000).contains(clients) else { throw ValidationError("--clients must be 1 to 10000.") }
+        try clients.validate("--clients", 1...(adapter == nil ? 10_000 : 64))
+        guard (1...64).contains(processes) else { throw ValidationError("--processes must be 1 to 64.") }
+        if clients.isGiven, clients.counts[0] < processes {
+            throw ValidationError("--clients counts the clients of all processes, so it must be at least --processes.")
+        }
+        guard (1...1_000_000).contains(rate ?? 1) else { throw ValidationError("--rate must be 1 to 1000000.") }
         guard (0.1...3600).contains(seconds) else { throw ValidationError("--seconds must be 0.1 to 3600.") }
         guard hold.duration < ttl.duration / 2 else {
             throw ValidationError("--hold must be less than half of --ttl: the benchmark does not renew leases.")
@@ -76,40 +106,30 @@ struct BenchLocks: AsyncParsableCommand {
         if fsync != nil, connection.namesNodes {
             throw ValidationError("--fsync is only for nodes that the benchmark starts; leave it out with your own.")
         }
-    }
-
-    func run() async throws {
-        if connection.namesNodes {
-            let configuration = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
-            try await measure(configuration, over: try connection.transport(to: configuration.nodes))
-        } else {
-            let fsync = self.fsync ?? .never
-            try await withTemporaryCluster(
-                nodes: 5, stores: 0, nodeFsync: fsync.policy, nodeSettings: fsync.settings
-            ) { cluster in
-                let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
-                _ = try await LockCluster.initialize(configuration, maximumTTL: max(ttl.duration, .seconds(60)))
-                try await measure(configuration, over: NIOTransport())
-            }
+        if adapter?.isEmpty == true { throw ValidationError("--adapter needs a command line.") }
+        if adapter != nil, processes > 1 || ask != .majority || executor != .pool {
+            throw ValidationError(
+                "With --adapter each client is a process of that library: leave out --processes, --ask and --executor.")
         }
+        if let fault { try validate(fault) }
     }
 
-    private func measure(_ configuration: LockClusterConfiguration, over transport: NIOTransport) async throws {
-        var configuration = configuration
-        configuration.asks = ask
-        let locks = try await LockCluster.connect(configuration, transport: transport)
-        var load = LockLoad(clients: clients, names: names, place: executor, for: .seconds(seconds))
-        load.hold = hold.duration
-        load.ttl = ttl.duration
-        let view = BenchView(isShown: !output.json && !output.quiet, seconds: seconds)
-        let figures: Result<LockFigures, any Error>
-        do {
-            figures = .success(try await load.run(on: locks, over: transport) { view.show(cycles: $0) })
-        } catch { figures = .failure(error) }
-        await locks.close()
-        try view.clear()
-        let report = BenchLocksReport(load, try figures.get(), on: configuration)
-        if output.json { try Output.standard.json(report) } else { try report.write(to: .standard) }
+    private func validate(_ fault: BenchFaultArgument) throws {
+        try common.validateFault(loads: clients.counts.count)
+        guard fault.kind != .failover else {
+            throw ValidationError("Lock nodes never fail over: use --fault kill, or 'bench jobs --fault failover'.")
+        }
+        guard !connection.namesNodes else {
+            throw ValidationError("--fault strikes only nodes that the benchmark starts; leave it out with your own.")
+        }
+        guard (1...Self.ownNodes).contains(fault.count ?? 1) else {
+            throw ValidationError("--fault strikes 1 to \(Self.ownNodes) nodes.")
+        }
+        if fault.kind == .kill, fault.count ?? 1 > Self.ownNodes / 2 {
+            throw ValidationError(
+                "--fault kills at most 2 nodes, because restarted ones may not vote at once. Pause more instead."
+            )
+        }
     }
 }
 

@@ -1,102 +1,138 @@
-import Foundation
-import HoldfastLocks
+import HoldfastChaos
 import HoldfastMeasurement
 import HoldfastRuntime
 
-/// The figures of `holdfast bench locks`, as `--json` prints them.
-struct BenchLocksReport: Codable, Sendable {
-    struct Spans: Codable, Sendable {
-        var p50: Double
-        var p99: Double
-        var p999: Double
-        var max: Double
-
-        /// Nil when there are none.
-        init?(_ latencies: Latencies) {
-            func us(_ percentile: Double) -> Double? {
-                latencies.percentile(percentile).map { BenchLocksReport.rounded(Double($0.nanoseconds) / 1000) }
-            }
-            guard let p50 = us(50), let p99 = us(99), let p999 = us(99.9), let max = us(100) else { return nil }
-            (self.p50, self.p99, self.p999, self.max) = (p50, p99, p999, max)
-        }
-    }
-
-    var nodes: Int
-    var asked: String
-    var clients: Int
-    var names: String
-    var executor: String
-    var seconds: Double
-    var cycles: Int
-    var cyclesPerSecond: Double
-    var acquire: Spans?
-    var cycle: Spans?
+/// The figures of one load of `holdfast bench locks`.
+struct BenchLocksReport: BenchRun {
+    private let nodes: Int
+    private let clients: Int
+    private let processes: Int
+    private let names: LockLoad.Names
+    private let seconds: Double
+    private let cycles: Int
+    private let cyclesPerSecond: Double
+    private let acquire: BenchSpans?
+    private let cycle: BenchSpans?
     /// Of shared names that went from one client to another.
-    var handOver: Spans?
-    var roundTripsPerAcquire: Double
-    var fastPathShare: Double
-    var writesPerCycle: Double
-    var cpuPerCycle: Double
+    private let handOver: BenchSpans?
+    private let cyclesByClient: [Int]
+    private let smallestShare: Double
+    private let rate: Int?
+    private let missed: Int?
+    private let timeline: [TimeSeries.Point]?
+    private let fault: BenchFault.Record?
+    // Only with Holdfast's locks.
+    private var asked: String?
+    private var executor: String?
+    private var roundTripsPerAcquire: Double?
+    private var fastPathShare: Double?
+    private var writesPerCycle: Double?
+    private var cpuPerCycle: Double?
+    // Only with an adapter.
+    private var library: String?
+    private var adapterCost: Double?
+
+    private let isHeld: Bool
+    private(set) var summary: BenchPage.Load
 
     private enum CodingKeys: String, CodingKey {
-        case nodes, asked, clients, names, executor, seconds, cycles
+        case nodes, asked, clients, processes, names, executor, seconds, cycles, rate, missed, timeline, fault, library
         case cyclesPerSecond = "cycles_per_s"
         case acquire = "acquire_us"
         case cycle = "cycle_us"
         case handOver = "hand_over_us"
+        case cyclesByClient = "cycles_by_client"
+        case smallestShare = "smallest_share"
         case roundTripsPerAcquire = "round_trips_per_acquire"
         case fastPathShare = "fast_path_share"
         case writesPerCycle = "writes_per_cycle"
         case cpuPerCycle = "cpu_us_per_cycle"
+        case adapterCost = "adapter_request_us"
     }
 
-    init(_ load: LockLoad, _ figures: LockFigures, on configuration: LockClusterConfiguration) {
-        nodes = configuration.nodes.count
-        asked = configuration.asks.rawValue
+    /// With Holdfast's locks.
+    init(_ plan: BenchLocks.Plan, _ figures: LockFigures, nodes: Int, asked: String, fault: BenchFault.Record?) {
+        self.init(plan, figures, nodes: nodes, processes: plan.processes, fault)
+        (self.asked, executor) = (asked, plan.load.place.rawValue)
+        roundTripsPerAcquire = figures.roundTripsPerAcquire.thousandths
+        fastPathShare = figures.fastPathShare.thousandths
+        writesPerCycle = figures.writesPerCycle.thousandths
+        cpuPerCycle = figures.cpuPerCycle.inMicroseconds
+        summary.details += [
+            ("round trips per acquisition", BenchText.amount(figures.roundTripsPerAcquire)),
+            ("issued in one phase", "\(BenchText.amount(figures.fastPathShare * 100)) %"),
+            ("writes per cycle", BenchText.amount(figures.writesPerCycle)),
+            ("processor time per cycle", figures.cpuPerCycle.shown),
+        ]
+    }
+
+    /// With another library.
+    init(_ plan: BenchLocks.Plan, _ outcome: AdapterLoad.Outcome, nodes: Int, fault: BenchFault.Record?) {
+        self.init(plan, outcome.figures, nodes: nodes, processes: plan.load.clients, fault)
+        (library, adapterCost) = (outcome.library, outcome.cost?.inMicroseconds)
+        summary.details += [
+            ("library", outcome.library),
+            ("the adapter's own time per request", outcome.cost?.shown ?? "unknown"),
+        ]
+    }
+
+    private init(
+        _ plan: BenchLocks.Plan, _ figures: LockFigures, nodes: Int, processes: Int, _ fault: BenchFault.Record?
+    ) {
+        let load: LockLoad = plan.load
+        let handOvers: Latencies = figures.handOver
+        self.nodes = nodes
+        self.processes = processes
+        self.fault = fault
         clients = load.clients
-        names = load.names.rawValue
-        executor = load.place.rawValue
-        seconds = Self.rounded(figures.elapsed.seconds)
+        names = load.names
+        rate = load.rate
+        isHeld = load.hold > .zero
+        seconds = figures.elapsed.seconds.thousandths
         cycles = figures.cycles
-        cyclesPerSecond = Self.rounded(figures.cyclesPerSecond)
-        acquire = Spans(figures.acquire)
-        cycle = Spans(figures.cycle)
-        handOver = Spans(figures.handOver)
-        roundTripsPerAcquire = Self.rounded(figures.roundTripsPerAcquire)
-        fastPathShare = Self.rounded(figures.fastPathShare)
-        writesPerCycle = Self.rounded(figures.writesPerCycle)
-        cpuPerCycle = Self.rounded(Double(figures.cpuPerCycle.nanoseconds) / 1000)
-    }
+        cyclesPerSecond = figures.cyclesPerSecond.thousandths
+        acquire = BenchSpans(figures.acquire)
+        cycle = BenchSpans(figures.cycle)
+        handOver = BenchSpans(handOvers)
+        cyclesByClient = figures.cyclesByClient
+        smallestShare = figures.smallestShare.thousandths
+        missed = load.cyclesDue.map { $0 - figures.cycles }
+        timeline = load.rate != nil || fault != nil ? figures.timeline.points : nil
 
-    /// Three places behind the point are more than any of it is worth.
-    private static func rounded(_ number: Double) -> Double { (number * 1000).rounded() / 1000 }
-
-    /// Writes a table for people.
-    func write(to output: Output) throws {
-        let palette = Palette(for: output)
-        let what = names == LockLoad.Names.own.rawValue ? "a lock of its own each" : "one lock for all"
-        let place = executor == LockLoad.Place.loop.rawValue ? "on the event loop" : "on the global pool"
-        let who = clients == 1 ? "1 client" : "\(clients) clients"
-        let whom = asked == LockClusterConfiguration.Asking.all.rawValue ? ", all asked at once" : ""
-        try output.line("\(nodes) lock nodes\(whom), \(who) \(place), \(what), \(Self.text(seconds, 1)) s")
-        var spans = Table(["us", "p50", "p99", "p99.9", "max"], right: [1, 2, 3, 4])
-        for (name, row) in [("acquire", acquire), ("cycle", cycle), ("hand-over", handOver)] {
-            guard let row else { continue }
-            spans.add(
-                [Table.Cell(name)] + [row.p50, row.p99, row.p999, row.max].map { Table.Cell(Self.text($0, 0)) })
+        summary = BenchPage.Load(name: plan.name, perSecond: figures.cyclesPerSecond, latencies: figures.acquire)
+        summary.clients = plan.isOnAxis ? clients : nil
+        summary.timeline = timeline ?? []
+        summary.fault = fault
+        summary.details = [("cycles per second", BenchText.amount(cyclesPerSecond))]
+        if let missed { summary.details.append(("due and never begun", "\(missed)")) }
+        if let fault { summary.details.append(fault.detail) }
+        if names == .shared {
+            (summary.shares, summary.handOver) = (cyclesByClient, handOvers)
+            summary.details.append(("smallest share, of the largest", BenchText.amount(smallestShare)))
         }
-        var rest = Table(["", "value"], right: [1])
-        for (name, value) in [
-            ("cycles per second", Self.text(cyclesPerSecond, 0)),
-            ("round trips per acquisition", Self.text(roundTripsPerAcquire, 2)),
-            ("issued in one phase", Self.text(fastPathShare * 100, 1) + " %"),
-            ("writes per cycle", Self.text(writesPerCycle, 2)),
-            ("processor time per cycle", Self.text(cpuPerCycle, 0) + " us"),
-        ] { rest.add([Table.Cell(name), Table.Cell(value)]) }
-        for line in spans.lines(palette) { try output.line(line) }
-        try output.line()
-        for line in rest.lines(palette) { try output.line(line) }
     }
 
-    private static func text(_ number: Double, _ digits: Int) -> String { String(format: "%.\(digits)f", number) }
+    func ratios(write: Double) -> [(name: String, better: Ratio.Direction, value: Double)] {
+        var ratios: [(name: String, better: Ratio.Direction, value: Double)] = []
+        // A rate and a time of holding do not change with the machine, so a write is no measure of what they decide.
+        if rate == nil, !isHeld {
+            ratios.append(("cycles in the time of a write", .higher, cyclesPerSecond * write / 1e6))
+        }
+        if names == .own, let acquire { ratios.append(("median acquisition, in writes", .lower, acquire.p50 / write)) }
+        if let handOver { ratios.append(("median hand-over, in writes", .lower, handOver.p50 / write)) }
+        if names == .shared { ratios.append(("smallest share", .higher, smallestShare)) }
+        if let roundTripsPerAcquire { ratios.append(("round trips per acquisition", .lower, roundTripsPerAcquire)) }
+        return ratios
+    }
+
+    func write(_ description: String, to output: Output) throws {
+        try output.line("\(description), \(BenchText.amount(seconds)) s")
+        var spans: Table = Table(["", "p50", "p99", "p99.9", "max"], right: [1, 2, 3, 4])
+        for (name, row) in [("acquire", acquire), ("cycle", cycle), ("hand-over", handOver)] {
+            if let row { spans.add([Table.Cell(name)] + row.cells) }
+        }
+        for line in spans.lines(Palette(for: output)) { try output.line(line) }
+        try output.line()
+        try writeDetails(to: output)
+    }
 }

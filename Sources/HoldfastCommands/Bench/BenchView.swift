@@ -1,21 +1,25 @@
-import Synchronization
+import HoldfastRuntime
 
 /// A running benchmark: one line, redrawn on a terminal.
 final class BenchView: Sendable {
     private let view: LiveView?
-    private let seconds: Double
-    private let elapsed = Atomic<Int>(0)
+    private let runtime: any Runtime = LiveRuntime()
 
-    init(isShown: Bool, seconds: Double) {
-        view = isShown ? LiveView() : nil
-        self.seconds = seconds
-    }
+    init(isShown: Bool) { view = isShown ? LiveView() : nil }
 
-    /// Called once a second. A watcher cannot throw; a closed pipe shows when the result is written.
-    func show(cycles: Int) {
-        let second = elapsed.add(1, ordering: .relaxed).newValue
-        let text = "\(second) of \(seconds) s: \(cycles) locks acquired and released"
-        try? view?.show([text], plain: text)
+    /// Shows what runs, and on a terminal for how long. A closed pipe is noticed when the result is written.
+    func showing<Value>(_ title: String, _ body: () async throws -> Value) async throws -> Value {
+        try? view?.show([title], plain: "measuring \(title)")
+        let clock: OwnedTask = runtime.own { [self] in
+            for second in 1... {
+                guard (try? await runtime.sleep(for: .seconds(1))) != nil else { return }
+                try? view?.show(["\(second) s, \(title)"])
+            }
+        }
+        let result: Result<Value, any Error>
+        do { result = .success(try await body()) } catch { result = .failure(error) }
+        await clock.end()
+        return try result.get()
     }
 
     func clear() throws { try view?.clear() }

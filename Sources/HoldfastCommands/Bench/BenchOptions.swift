@@ -1,0 +1,87 @@
+import ArgumentParser
+import HoldfastChaos
+
+/// The options that all benchmarks have.
+struct BenchOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("Write the results to this file as one HTML page with charts.", valueName: "file"),
+        completion: .file())
+    var html: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Fail if a ratio is worse than in this earlier output of --json, by more than the noise of both.",
+            valueName: "file"), completion: .file())
+    var baseline: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Measure so many times, 1 to 99, and report the median round. A baseline needs 3 or more. Default: 1, or "
+                + "as many as --baseline has.", valueName: "count"))
+    var rounds: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "Add this time to each round trip to a server, as a network does; at most 200ms.", valueName: "time"))
+    var delay: SpanArgument = SpanArgument(.zero)
+
+    func validate() throws {
+        guard (1...99).contains(rounds ?? 1) else { throw ValidationError("--rounds must be 1 to 99.") }
+        guard delay.duration <= .milliseconds(200) else {
+            throw ValidationError("--delay must be at most 200ms; a number without a unit means seconds.")
+        }
+    }
+
+    static let delayedSentinels: CommandFailure = CommandFailure(
+        "--delay cannot stand before a store with Sentinels, because they tell clients its real address", code: .usage)
+
+    var isDelayed: Bool { delay.duration > .zero }
+
+    /// The words about the delay in a load's description.
+    var distance: [String] { isDelayed ? ["\(delay.duration.shown) away"] : [] }
+
+    /// Servers that come back from a fault are not in the state in which the first measurement found them.
+    func validateFault(loads: Int) throws {
+        guard loads == 1, rounds ?? 1 == 1, baseline == nil else {
+            throw ValidationError("--fault is for one measurement: leave out --rounds, --baseline and lists of counts.")
+        }
+    }
+}
+
+/// One count or several, such as `1,4,16`.
+struct CountList: ExpressibleByArgument, Sendable {
+    let counts: [Int]
+    let isGiven: Bool
+
+    init(default count: Int) { (counts, isGiven) = ([count], false) }
+
+    init?(argument: String) {
+        let parts: [Substring] = argument.split(separator: ",", omittingEmptySubsequences: false)
+        let numbers: [Int] = parts.compactMap { Int($0.drop { $0 == " " }) }
+        guard numbers.count == parts.count else { return nil }
+        (counts, isGiven) = (Set(numbers).sorted(), true)
+    }
+
+    var defaultValueDescription: String { counts.map(String.init).joined(separator: ",") }
+
+    func validate(_ option: String, _ range: ClosedRange<Int>) throws {
+        guard counts.allSatisfy(range.contains) else {
+            throw ValidationError("\(option) must be \(range.lowerBound) to \(range.upperBound).")
+        }
+        guard counts.count <= 8 else { throw ValidationError("\(option) takes at most 8 counts.") }
+    }
+}
+
+/// A kind of fault, optionally with the number of nodes: `kill`, `pause:3`.
+struct BenchFaultArgument: ExpressibleByArgument, Sendable {
+    let kind: BenchFault.Kind
+    let count: Int?
+
+    init?(argument: String) {
+        let parts: [Substring] = argument.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+        guard let kind = BenchFault.Kind(rawValue: String(parts[0])) else { return nil }
+        self.kind = kind
+        count = parts.count > 1 ? Int(parts[1]) : nil
+        if parts.count > 1, count == nil { return nil }
+    }
+}

@@ -1,0 +1,48 @@
+public import HoldfastLocks
+public import HoldfastRedis
+public import HoldfastRuntime
+
+extension LockLoad {
+    /// Runs the load with Holdfast's locks.
+    ///
+    /// - Parameters:
+    ///   - transport: The transport that `locks` uses, to count its writes.
+    ///   - ready: Called when the clients are warm. It returns the time at which they start; nil starts them at once.
+    /// - Throws: The ``LockError`` of the first client that did not get its lock, although it waited until the end and
+    ///   for every client before it; `CancellationError`.
+    public func run(
+        on locks: LockCluster, over transport: NIOTransport, ready: (@Sendable () async throws -> Instant)? = nil
+    ) async throws -> LockFigures {
+        let wanted: [LockName] = try (0..<clients).map { try LockName(name(of: $0)) }
+        let runtime: any Runtime = locks.runtime
+        let wait: LockWait = .upTo(patience)
+        // A majority is enough to connect, but not to keep the counters in step.
+        let lastLook: Instant = runtime.now.advanced(by: .seconds(1))
+        while locks.votingNodes < locks.configuration.nodes.count, runtime.now < lastLook {
+            try await runtime.sleep(for: .milliseconds(5))
+        }
+        // Scripts are loaded, counters exist and buffers have their size before the clock starts.
+        for name in Set(wanted[localClients]) {
+            await locks.release(try await locks.acquire(name, ttl: ttl, wait: wait))
+        }
+        let start: Instant = try await ready?() ?? runtime.now
+        let (rounds, writes, cpu): (Int, Int, Duration) = (locks.acquisitionRounds, transport.writes, ProcessTime.used)
+        var figures: LockFigures = try await drive(
+            from: start, on: place == .loop ? locks.executor : nil, runtime: runtime
+        ) { client in
+            if names == .shared {
+                return try await locks.withLock(wanted[client], ttl: ttl, wait: wait) { lease in
+                    try await keepLock(isFast: lease.rounds <= 1, runtime)
+                }
+            }
+            let lease: Lease = try await locks.acquire(wanted[client], ttl: ttl, wait: wait)
+            let tenure: Tenure = try await keepLock(isFast: lease.rounds == 1, runtime)
+            await locks.release(lease)
+            return tenure
+        }
+        figures.rounds = locks.acquisitionRounds - rounds
+        figures.writes = transport.writes - writes
+        figures.cpu = ProcessTime.used - cpu
+        return figures
+    }
+}

@@ -1,0 +1,150 @@
+import Foundation
+import HoldfastCluster
+import HoldfastLocks
+import HoldfastProcess
+import TestWorld
+import Testing
+
+/// The pages, open loops, faults, baselines and adapters of `holdfast bench`, as a user runs them.
+@Suite("The suite of benchmarks", .serialized, .timeLimit(.minutes(5)))
+struct SlowBenchTests {
+    private struct Report: Decodable {
+        struct Spans: Decodable { var p50, max: Double }
+        struct Point: Decodable { var at_s, per_s: Double }
+        struct Fault: Decodable {
+            var what: String
+            var began_s, ended_s: Double
+        }
+        struct Comparison: Decodable { var name, verdict: String }
+
+        var clients, processes, cycles, jobs, missed: Int?
+        var cycles_by_client: [Int]?
+        var acquire_us, hand_over_us, pickup_us, step_us: Spans?
+        var library: String?
+        var adapter_request_us: Double?
+        var timeline: [Point]?
+        var fault: Fault?
+        var runs: [Report]?
+        var comparisons: [Comparison]?
+    }
+
+    private func bench(_ line: String, _ more: String...) async throws -> Invocation {
+        try await Invocation.run(
+            ["bench"] + line.split(separator: " ").map(String.init) + more,
+            variables: ["HOLDFAST_NODES": "", "HOLDFAST_DIR": ""])
+    }
+
+    private func report(_ outcome: Invocation, status: Int32 = 0) throws -> Report {
+        try #require(outcome.status == .exited(status), "\(outcome)")
+        return try JSONDecoder().decode(Report.self, from: Data(outcome.output.utf8))
+    }
+
+    @Test func aPageHasAllSubjectsAndNeedsNoOtherFile() async throws {
+        try await withTemporaryDirectory { directory in
+            let runs = try #require(
+                try report(try await bench("locks --seconds 0.2 --json --html", directory + "/p.html")).runs)
+            #expect(runs.map(\.clients) == [1, 4, 16, 64, 8] && runs.map(\.processes) == [1, 1, 1, 1, 8])
+            let turns = try #require(runs[4].cycles_by_client)
+            #expect(turns.count == 8 && turns.allSatisfy { $0 > 0 } && turns.reduce(0, +) == runs[4].cycles)
+            #expect(runs[4].hand_over_us != nil, "the holders are in different processes")
+            let page = try String(contentsOfFile: directory + "/p.html", encoding: .utf8)
+            for part in ["Throughput against clients", "Latency by percentile", "Fairness", "Machine and versions"] {
+                #expect(page.contains(part))
+            }
+            #expect(!page.contains(/<script|src=|href=|url\(|\bnan\b|\binf\b/))
+        }
+    }
+
+    @Test func aDelayIsInEveryRoundTrip() async throws {
+        let locks = try report(try await bench("locks --seconds 0.2 --delay 40ms --processes 2 --json"))
+        #expect(try #require(locks.acquire_us).p50 >= 40_000)
+        let agents = try report(try await bench("agents --steps 50 --fsync no --delay 5ms --json"))
+        #expect(try #require(agents.step_us).p50 >= 5000)
+    }
+
+    @Test func nothingIsGrantedWhileAMajorityIsPaused() async throws {
+        let result = try report(try await bench("locks --seconds 3 --ttl 2s --rate 50 --fault pause:3 --json"))
+        let fault = try #require(result.fault)
+        #expect(fault.what == "3 of 5 lock nodes paused")
+        #expect(try #require(result.cycles) + #require(result.missed) == 150)
+        // An interval is 0.05 s long. Fifty grants are due, and only one can have been on its way.
+        let during = try #require(result.timeline).filter {
+            (fault.began_s + 0.03...fault.ended_s - 0.03).contains($0.at_s)
+        }
+        #expect(during.reduce(0) { $0 + $1.per_s * 0.05 } < 1.5, "\(during)")
+    }
+
+    @Test func locksOutliveAKilledMinority() async throws {
+        let result = try report(try await bench("locks --seconds 0.6 --fault kill --json"))
+        #expect(result.fault?.what == "2 of 5 lock nodes killed and restarted" && result.timeline?.isEmpty == false)
+    }
+
+    @Test func jobsGoOnAfterAFailover() async throws {
+        try await withTemporaryDirectory { directory in
+            let result = try report(
+                try await bench("jobs --seconds 3 --rate 50 --fault failover --json --html", directory + "/p.html"))
+            #expect(try #require(result.jobs) > 0, "and the exit status says that every accepted job ran")
+            let page = try String(contentsOfFile: directory + "/p.html", encoding: .utf8)
+            #expect(page.contains("Latency over time") && page.contains("a replica promoted"))
+        }
+    }
+
+    @Test func aBaselineFailsOnlyWhatGotWorse() async throws {
+        try await withTemporaryDirectory { directory in
+            let (line, path) = ("locks --seconds 0.1 --json", directory + "/old.json")
+            let old = try await bench(line + " --rounds 3")
+            var content = try #require(JSONSerialization.jsonObject(with: Data(old.output.utf8)) as? [String: Any])
+            let ratio = try #require(
+                (content["ratios"] as? [[String: Any]])?.first { $0["better"] as? String == "higher" })
+            // No measurement on a busy machine is sure to equal another, so the baselines are far from any.
+            for (value, status) in [(1e11, 1), (1e-6, 0)] as [(Double, Int32)] {
+                content["ratios"] = [ratio.merging(["rounds": [value, value, value]]) { $1 }]
+                try JSONSerialization.data(withJSONObject: content).write(to: URL(filePath: path))
+                let outcome = try await bench(line + " --baseline", path)
+                #expect(try report(outcome, status: status).comparisons?.count == 1)
+                #expect(outcome.error.contains("worse than the baseline") == (status == 1))
+            }
+            let other = try await bench(line + " --clients 2 --baseline", path)
+            #expect(other.status == .exited(2) && other.error.contains("has no figures of"), "\(other)")
+            for (text, reason) in [("{}", "its noise is unknown"), ("cycles 12", "is not what")] {
+                try text.write(toFile: path, atomically: true, encoding: .utf8)
+                let outcome = try await bench(line + " --baseline", path)
+                #expect(outcome.status == .exited(2) && outcome.error.contains(reason), "\(outcome)")
+            }
+        }
+    }
+
+    @Test func anAdapterIsMeasuredAndItsSecretsStayOffThePage() async throws {
+        try await withTemporaryDirectory { directory in
+            let adapter = "KEY=hunter2 '\(CommandLineTests.path)' chaos adapter | sed -u 's/\"holdfast\"/\"<b>ours\"/'"
+            let result = try report(
+                try await bench(
+                    "locks --seconds 0.2 --clients 2 --names shared --json --adapter", adapter, "--html",
+                    directory + "/p.html"))
+            #expect(result.library == "<b>ours" && result.adapter_request_us != nil && result.hand_over_us != nil)
+            let page = try String(contentsOfFile: directory + "/p.html", encoding: .utf8)
+            #expect(page.contains("&lt;b&gt;ours") && !page.contains("<b>") && !page.contains("hunter2"))
+        }
+        let broken = try await bench("locks --adapter", "echo no such library >&2")
+        #expect(broken.status == .exited(1) && broken.error.contains("no such library"), "\(broken)")
+    }
+
+    @Test func aClientProcessReportsWhyItFailed() async throws {
+        try await withTemporaryCluster(nodes: 1, stores: 0) { cluster in
+            let outcome = try await bench("locks --processes 2 --nodes", cluster.nodeURLs[0])
+            #expect(outcome.status == .exited(69) && outcome.error.hasPrefix("holdfast: "), "\(outcome)")
+        }
+    }
+
+    @Test(arguments: [
+        "locks --clients 2 --processes 3", "locks --clients 1,x", "locks --rate 0", "locks --delay 1",
+        "locks --fault kill:3", "locks --fault failover", "locks --fault kill --rounds 3",
+        "locks --fault kill --nodes redis://127.0.0.1:1", "locks --adapter true --processes 2",
+        "locks --html /no/such/page.html", "jobs --seconds 3", "jobs --fault kill --redis redis://127.0.0.1:1",
+        "agents --replicas 2 --delay 1ms",
+    ])
+    func aWrongCommandLineIsRefused(_ line: String) async throws {
+        let outcome = try await bench(line)
+        #expect(outcome.status == .exited(2) && outcome.error.hasPrefix("holdfast: "), "\(outcome)")
+    }
+}
