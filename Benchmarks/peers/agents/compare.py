@@ -1,16 +1,24 @@
-"""Prints what a step of a durable agent costs here, in LangGraph and in DBOS, one after the other in each round.
+"""Prints what a step of a durable agent costs here, in LangGraph, DBOS and Temporal, one after the other in each round.
 
-Each of them syncs every write to the disk. The model answers at once and the tool does nothing.
+Each of them keeps its state on the disk. The model answers at once and the tool does nothing.
 """
 
 import argparse
 import json
+import re
+import shutil
 import statistics
 import subprocess
 import sys
+from contextlib import ExitStack
+from importlib.metadata import version
 from pathlib import Path
 
-HERE = Path(__file__).parent
+import local_servers
+
+HERE: Path = Path(__file__).parent
+# Its steps take so long that more of them would take minutes.
+TEMPORAL_STEPS: int = 50
 
 
 def run(command: list[str]) -> dict[str, float]:
@@ -21,31 +29,57 @@ def run(command: list[str]) -> dict[str, float]:
     return {name: float(value) for name, value in report.items()}
 
 
+def contestants(holdfast: str, steps: int, stack: ExitStack) -> dict[str, list[str]]:
+    """Start the servers, and return the command of each contestant."""
+
+    def script(name: str, steps: int = steps) -> list[str]:
+        return [sys.executable, str(HERE / f"{name}_steps.py"), "--steps", str(steps)]
+
+    own = [holdfast, "bench", "agents", "--json", "--steps", str(steps)]
+    database = stack.enter_context(local_servers.postgresql())
+    commands = {
+        "Holdfast, agent": own,
+        "Holdfast, graph": [*own, "--graph"],
+        f"LangGraph {version('langgraph')}, SQLite": script("langgraph"),
+        f"DBOS {version('dbos')}, SQLite": script("dbos"),
+        f"DBOS {version('dbos')}, PostgreSQL": [*script("dbos"), "--database", database],
+    }
+    if not shutil.which("temporal"):
+        print("Temporal is left out: install its command line, or micromamba", file=sys.stderr)
+        return commands
+    address = stack.enter_context(local_servers.temporal(on_disk=True))
+    server = re.search(r"Server ([\d.]+)", subprocess.check_output(["temporal", "--version"], text=True))
+    name = f"Temporal {server[1]}" if server else "Temporal"
+    return commands | {f"{name}, development server": [*script("temporal", TEMPORAL_STEPS), "--address", address]}
+
+
 def main() -> None:
     """Run all contestants in turn and print one table."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("holdfast", help="the optimised program")
     parser.add_argument("--steps", type=int, default=500)
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--json", type=Path, help="also write the medians to this file")
     arguments = parser.parse_args()
-    steps = ["--steps", str(arguments.steps)]
-    contestants = {
-        "holdfast": [arguments.holdfast, "bench", "agents", "--json", *steps],
-        "holdfast, a graph": [arguments.holdfast, "bench", "agents", "--graph", "--json", *steps],
-        "LangGraph, SQLite saver": [sys.executable, str(HERE / "langgraph_steps.py"), *steps],
-        "DBOS, SQLite": [sys.executable, str(HERE / "dbos_steps.py"), *steps],
+    with ExitStack() as stack:
+        commands = contestants(arguments.holdfast, arguments.steps, stack)
+        found: dict[str, list[dict[str, float]]] = {name: [] for name in commands}
+        for number in range(arguments.rounds):
+            for name, command in commands.items():
+                print(f"round {number + 1} of {arguments.rounds}: {name}", file=sys.stderr)
+                found[name].append(run(command))
+    medians = {
+        name: {key: statistics.median(one[key] for one in rounds) for key in ("p50_us", "early_us", "late_us")}
+        for name, rounds in found.items()
     }
-    found: dict[str, list[dict[str, float]]] = {name: [] for name in contestants}
-    for number in range(arguments.rounds):
-        print(f"round {number + 1} of {arguments.rounds}", file=sys.stderr)
-        for name, command in contestants.items():
-            found[name].append(run(command))
-    peers = [name for name in contestants if not name.startswith("holdfast")]
-    best = min(statistics.median(one["p50_us"] for one in found[name]) for name in peers)
-    print(f"{'a step of ' + str(arguments.steps):<26}{'p50 us':>9}{'first 24':>10}{'last 24':>10}{'of best peer':>14}")
-    for name, rounds in found.items():
-        p50, early, late = (statistics.median(one[key] for one in rounds) for key in ("p50_us", "early_us", "late_us"))
-        print(f"{name:<26}{p50:>9.0f}{early:>10.0f}{late:>10.0f}{p50 / best:>14.2f}")
+    best = min(figures["p50_us"] for name, figures in medians.items() if not name.startswith("Holdfast"))
+    print(f"{'a step of ' + str(arguments.steps):<40}{'p50 us':>9}{'first 24':>10}{'last 24':>10}{'of best peer':>14}")
+    for name, figures in medians.items():
+        p50, early, late = figures.values()
+        print(f"{name:<40}{p50:>9.0f}{early:>10.0f}{late:>10.0f}{p50 / best:>14.2f}")
+    if arguments.json:
+        rows = [{"name": name, "figures": figures} for name, figures in medians.items()]
+        arguments.json.write_text(json.dumps({"agents": rows}))
 
 
 if __name__ == "__main__":
