@@ -142,11 +142,14 @@ package: setup-tools ## make a .deb, a .tar.gz and a wheel for Python in dist
 bench: setup-program ## run the benchmarks, optimised
 	$(SWIFT) run -c release holdfast-bench
 
-bench-locks: setup-tools ## locks beside a floor in C and other libraries, on the same nodes in one run
+bench-locks: setup-tools ## locks and their fairness beside C, other libraries, etcd, ZooKeeper and PostgreSQL
 	Benchmarks/peers/run.sh setup
+	$(SWIFT) build -c release --product holdfast
 	$(SWIFT) build -c release --product holdfast-bench
 	@"$$($(SWIFT) build -c release --show-bin-path)/holdfast-bench" --peers Benchmarks/peers/run.sh \
 		--seconds $(SECONDS_EACH) --rounds $(ROUNDS) --fsync $(FSYNC) locks
+	@Benchmarks/peers/services.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" \
+		--seconds $(SECONDS_EACH) --rounds $(ROUNDS)
 
 bench-jobs: setup-tools ## jobs beside the limit of the scripts and other job queues, on the same Redis in one run
 	Benchmarks/peers/jobs.sh setup
@@ -154,9 +157,16 @@ bench-jobs: setup-tools ## jobs beside the limit of the scripts and other job qu
 	@"$$($(SWIFT) build -c release --show-bin-path)/holdfast-bench" --job-peers Benchmarks/peers/jobs.sh \
 		--seconds $(SECONDS_EACH) --rounds $(ROUNDS) jobs
 
-bench-agents: setup-tools ## a step of a durable agent and of a graph beside LangGraph and DBOS, which sync as it does
+bench-agents: setup-tools ## a step of a durable agent and of a graph beside LangGraph, DBOS and Temporal
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/peers/agents.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
+
+.PHONY: bench-report
+bench-report: SECONDS_EACH = 1
+bench-report: setup-tools ## measure locks, jobs and agents, and rewrite the charts and tables of docs/benchmarks.md
+	$(SWIFT) build -c release --product holdfast
+	$(SWIFT) build -c release --product holdfast-bench
+	@Benchmarks/report.sh "$$($(SWIFT) build -c release --show-bin-path)" --seconds $(SECONDS_EACH) --rounds $(ROUNDS)
 
 bench-python: setup-tools ## Python's tools, jobs, steps and locks beside RQ, DBOS and aioredlock
 	$(SWIFT) build -c release --product holdfast

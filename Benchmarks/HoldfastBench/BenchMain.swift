@@ -1,4 +1,5 @@
 import ArgumentParser
+import Foundation
 import HoldfastCluster
 import Logging
 
@@ -49,6 +50,12 @@ struct RunCommand: AsyncParsableCommand {
     @Option(help: "When lock nodes sync their files. The disk would hide what the code costs.")
     var fsync = NodeFsync.never
 
+    @Flag(help: "Run only the contestants of locks and jobs that docs/benchmarks.md shows.")
+    var brief: Bool = false
+
+    @Option(help: ArgumentHelp("Also write the tables of locks and jobs to this file.", valueName: "file"))
+    var json: String?
+
     @Argument(help: "Which to run; all if none is named.")
     var benchmarks: [Benchmark] = []
 
@@ -63,14 +70,24 @@ struct RunCommand: AsyncParsableCommand {
         try await withTemporaryCluster(
             nodes: 5, stores: 1, nodeFsync: fsync.policy, storeFsync: .never, nodeSettings: fsync.settings
         ) { cluster in
+            var tables: [String: [MedianRow]] = [:]
             if chosen.contains(.locks) {
                 let peers = peers.map { Peers(script: PeerScript(path: $0)) }
-                try await LockBenchmark(cluster: cluster, span: span, rounds: rounds, peers: peers).run()
+                let table: LockTable = try await LockBenchmark(
+                    cluster: cluster, span: span, rounds: rounds, isBrief: brief, peers: peers
+                ).run()
+                print(table.text)
+                tables["locks"] = table.medians
             }
             if chosen.contains(.jobs) {
                 let peers = jobPeers.map { JobPeers(script: PeerScript(path: $0)) }
-                try await JobBenchmark(cluster: cluster, span: span, rounds: rounds, peers: peers).run()
+                let table: JobTable = try await JobBenchmark(
+                    cluster: cluster, span: span, rounds: rounds, isBrief: brief, peers: peers
+                ).run()
+                print(table.text)
+                tables["jobs"] = table.medians
             }
+            if let json { try JSONEncoder().encode(tables).write(to: URL(filePath: json)) }
             if chosen.isSubset(of: [.locks, .jobs]) { return }
             print(Row.heading)
             if chosen.contains(.redis) { try await RedisBenchmark(cluster: cluster, span: span).run() }

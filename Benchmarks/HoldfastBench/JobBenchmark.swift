@@ -12,9 +12,10 @@ struct JobBenchmark {
     /// How long a contestant is to take about; the number of its jobs follows from its usual speed.
     let span: Duration
     let rounds: Int
+    let isBrief: Bool
     let peers: JobPeers?
 
-    func run() async throws {
+    func run() async throws -> JobTable {
         let server = cluster.stores[0]
         let configuration = try RedisConfiguration(url: server.url)
         let control = RedisClient(configuration)
@@ -24,25 +25,11 @@ struct JobBenchmark {
         for round in 1...rounds {
             if rounds > 1 { print("round \(round) of \(rounds)") }
             let jobs = Int(40_000 * span.seconds)
-            let floor = JobFloor(configuration, jobs: jobs)
-            let load = JobLoad(jobs: jobs)
-            let pickup = PickupFloor(configuration: configuration, port: server.port, load: load)
-            let bulk = BulkFloor(configuration: configuration, port: server.port, load: load)
-            try await empty(control)
-            var bare = try await floor.runBare()
-            bare.note(pickup: try await pickup.bare())
-            try await empty(control)
-            bare.bulk = try bulk.bare()
-            table.add(bare, of: "limit: bare commands", jobs: jobs)
-            try await empty(control)
-            var scripts = try await floor.run()
-            scripts.note(pickup: try await pickup.ours())
-            try await empty(control)
-            scripts.bulk = try await bulk.ours()
-            table.add(scripts, of: "limit: the scripts alone", jobs: jobs)
+            var load: JobLoad = JobLoad(jobs: jobs)
+            if isBrief { load.pickups = 50 } else { try await addLimits(of: load, to: &table, configuration, control) }
             for (workers, concurrency, keepsResults) in [
                 (1, 1, true), (1, 32, true), (4, 32, true), (1, 32, false), (4, 32, false),
-            ] {
+            ] where !isBrief || concurrency > 1 && keepsResults == (workers == 1) {
                 var load = load
                 load.workers = workers
                 load.concurrency = concurrency
@@ -64,7 +51,28 @@ struct JobBenchmark {
             }
         }
         await control.close()
-        print(table.text)
+        return table
+    }
+
+    private func addLimits(
+        of load: JobLoad, to table: inout JobTable, _ configuration: RedisConfiguration, _ control: RedisClient
+    ) async throws {
+        let (server, jobs): (ClusterMember, Int) = (cluster.stores[0], load.jobs)
+        let floor = JobFloor(configuration, jobs: jobs)
+        let pickup = PickupFloor(configuration: configuration, port: server.port, load: load)
+        let bulk = BulkFloor(configuration: configuration, port: server.port, load: load)
+        try await empty(control)
+        var bare = try await floor.runBare()
+        bare.note(pickup: try await pickup.bare())
+        try await empty(control)
+        bare.bulk = try bulk.bare()
+        table.add(bare, of: "limit: bare commands", jobs: jobs)
+        try await empty(control)
+        var scripts = try await floor.run()
+        scripts.note(pickup: try await pickup.ours())
+        try await empty(control)
+        scripts.bulk = try await bulk.ours()
+        table.add(scripts, of: "limit: the scripts alone", jobs: jobs)
     }
 
     /// Every contestant finds a server without data, and with a file that is not being rewritten.

@@ -35,6 +35,17 @@ struct JobTable {
             .joined(separator: "\n")
     }
 
+    var medians: [MedianRow] {
+        lines.map { line in
+            MedianRow(
+                line.name,
+                [
+                    "enqueue_per_s": line.median(\.enqueue), "bulk_enqueue_per_s": line.median(\.bulk),
+                    "drain_per_s": line.median(\.drain), "pickup_p50_us": line.median(\.pickup?.p50),
+                ])
+        }
+    }
+
     private static func row(_ line: Line, _ best: Double) -> String {
         func text(_ digits: Int, _ value: (JobResult) -> Double?) -> String {
             line.median(value).map { String(format: "%.\(digits)f", $0) } ?? "-"

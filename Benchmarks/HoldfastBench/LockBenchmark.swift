@@ -11,15 +11,18 @@ struct LockBenchmark {
     let cluster: LocalCluster
     let span: Duration
     let rounds: Int
+    let isBrief: Bool
     let peers: Peers?
 
     private struct Contestant {
         var name: String
         var clients: Int
+        /// Whether it also runs in a brief benchmark.
+        var isMain: Bool = false
         var run: () async throws -> LockResult
     }
 
-    func run() async throws {
+    func run() async throws -> LockTable {
         let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
         _ = try await LockCluster.initialize(configuration)
         let floor = try await LockFloor.least(cluster, locks: 1)
@@ -33,7 +36,7 @@ struct LockBenchmark {
         if let peers {
             for peer in try await peers.list() {
                 contestants.append(
-                    Contestant(name: peer.name, clients: peer.clients) {
+                    Contestant(name: peer.name, clients: peer.clients, isMain: peer.clients == 1) {
                         try await peers.run(peer, on: cluster.nodes.map(\.port), for: span)
                     })
             }
@@ -42,16 +45,16 @@ struct LockBenchmark {
         for round in 1...rounds {
             let least = try await measured(Contestant(name: "C floor", clients: 1) { try await floor.run(for: span) })
             table.add(least, of: "C floor, one thread", clients: 1, floor: least)
-            for contestant in contestants {
+            for contestant in contestants where contestant.isMain || !isBrief {
                 let progress = "round \(round) of \(rounds): \(contestant.name), \(contestant.clients) clients\n"
                 FileHandle.standardError.write(Data(progress.utf8))
                 table.add(
                     try await measured(contestant), of: contestant.name, clients: contestant.clients, floor: least)
             }
         }
-        print(table.text)
         await locks.close()
         await others.close()
+        return table
     }
 
     /// What no client can do better: with the protocol's scripts, and with many locks at once.
@@ -65,7 +68,10 @@ struct LockBenchmark {
         for clients in [1, 64] {
             let ours = try await LockFloor.ours(cluster, locks: clients, asksMajority: clients > 1)
             contestants.append(
-                Contestant(name: clients == 1 ? "C, our scripts" : "C, our scripts, pipelined", clients: clients) {
+                Contestant(
+                    name: clients == 1 ? "C, our scripts" : "C, our scripts, pipelined", clients: clients,
+                    isMain: clients > 1
+                ) {
                     try await ours.run(for: span)
                 })
         }
@@ -77,7 +83,7 @@ struct LockBenchmark {
         {
             let load = LockLoad(clients: clients, names: names, place: place, for: span)
             let whom = locks.configuration.asks == .all ? ", all asked" : ""
-            return Contestant(name: name + whom, clients: clients) {
+            return Contestant(name: name + whom, clients: clients, isMain: names == .own && place == .pool) {
                 LockResult(try await load.run(on: locks, over: transport))
             }
         }

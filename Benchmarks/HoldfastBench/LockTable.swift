@@ -7,6 +7,11 @@ struct LockTable {
         var clients: Int
         var results: [LockResult]
         var floors: [LockResult]
+
+        func median(_ value: (_ result: LockResult, _ floor: LockResult) -> Double?) -> Double? {
+            let values: [Double] = zip(results, floors).compactMap(value).sorted()
+            return values.isEmpty ? nil : values[values.count / 2]
+        }
     }
 
     static let columns = [
@@ -29,11 +34,20 @@ struct LockTable {
         ([Self.row("acquire and release", Self.columns)] + lines.map(Self.row)).joined(separator: "\n")
     }
 
+    var medians: [MedianRow] {
+        lines.map { line in
+            MedianRow(
+                line.name,
+                [
+                    "clients": Double(line.clients), "cycles_per_s": line.median { one, _ in one.cyclesPerSecond },
+                    "p50_us": line.median { one, _ in one.acquire?.p50 },
+                ])
+        }
+    }
+
     private static func row(_ line: Line) -> String {
         func median(_ digits: Int, _ value: (LockResult, LockResult) -> Double?) -> String {
-            let values = zip(line.results, line.floors).compactMap(value).sorted()
-            if values.isEmpty { return "-" }
-            return String(format: "%.\(digits)f", values[values.count / 2])
+            line.median(value).map { String(format: "%.\(digits)f", $0) } ?? "-"
         }
         return row(
             line.name,

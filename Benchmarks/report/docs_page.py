@@ -1,0 +1,122 @@
+"""Turns the medians of a run into the charts and tables between the markers of docs/benchmarks.md."""
+
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import bar_chart
+
+# A contestant's "name" and its "figures".
+Row = dict[str, Any]
+Format = Callable[[float], str]
+
+
+def count(value: float) -> str:
+    return f"{value:,.0f}"
+
+
+def milliseconds(microseconds: float) -> str:
+    value = microseconds / 1000
+    return f"{value:,.{2 if value < 10 else 1 if value < 100 else 0}f} ms"
+
+
+@dataclass(frozen=True)
+class Chart:
+    title: str
+    note: str
+    bars: dict[str, float]
+    text: Format
+
+
+@dataclass(frozen=True)
+class Section:
+    chart: Chart
+    table: str
+
+
+def table(rows: list[Row], columns: Sequence[tuple[str, str, Format]]) -> str:
+    """Each column has a title, the key of its figure, and a format."""
+    lines = ["| contestant | " + " | ".join(title for title, _, _ in columns) + " |", "|---|" + "--:|" * len(columns)]
+    for row in rows:
+        cells = [text(row["figures"][key]) if key in row["figures"] else "–" for _, key, text in columns]
+        lines.append(f"| {row['name']} | {' | '.join(cells)} |")
+    return "\n".join(lines)
+
+
+def bars(rows: list[Row], key: str) -> dict[str, float]:
+    return {row["name"]: row["figures"][key] for row in rows}
+
+
+def locks(unsynced: list[Row], synced: list[Row]) -> Section:
+    with_sync = {(row["name"], row["figures"]["clients"]): row["figures"] for row in synced}
+    rows: list[Row] = []
+    for row in unsynced:
+        more = with_sync.get((row["name"], row["figures"]["clients"]), {})
+        figures = row["figures"] | {f"synced_{key}": value for key, value in more.items()}
+        rows.append({"name": row["name"].replace("own names, global pool", "Holdfast"), "figures": figures})
+    alone = [row for row in rows if row["figures"]["clients"] == 1 and "all asked" not in row["name"]]
+    columns: list[tuple[str, str, Format]] = [
+        ("clients", "clients", count),
+        ("cycles/s", "cycles_per_s", count),
+        ("acquire", "p50_us", milliseconds),
+        ("cycles/s, synced", "synced_cycles_per_s", count),
+        ("acquire, synced", "synced_p50_us", milliseconds),
+    ]
+    note = "five Redis nodes, not synced; more is better"
+    chart = Chart("Locks taken and released a second by one client", note, bars(alone, "cycles_per_s"), count)
+    return Section(chart, table(rows, columns))
+
+
+def fairness(rows: list[Row]) -> Section:
+    columns: list[tuple[str, str, Format]] = [
+        ("between two holders", "hand_over_us", milliseconds),
+        ("smallest share", "smallest_share", "{:.2f}".format),
+        ("longest wait", "longest_wait_us", milliseconds),
+        ("acquire, alone", "p50_us", milliseconds),
+        ("cycles/s, own locks", "cycles_per_s", count),
+    ]
+    note = "eight processes want one lock; less is better"
+    chart = Chart("Time between two holders", note, bars(rows, "hand_over_us"), milliseconds)
+    return Section(chart, table(rows, columns))
+
+
+def jobs(rows: list[Row]) -> Section:
+    rows = [row | {"name": row["name"].replace("holdfast", "Holdfast")} for row in rows]
+    rows.sort(key=lambda row: -row["figures"]["drain_per_s"])
+    columns: list[tuple[str, str, Format]] = [
+        ("run/s", "drain_per_s", count),
+        ("enqueued/s", "enqueue_per_s", count),
+        ("in bulk", "bulk_enqueue_per_s", count),
+        ("idle pick-up", "pickup_p50_us", milliseconds),
+    ]
+    note = "jobs that do nothing, not synced; more is better"
+    chart = Chart("Jobs run a second by one process", note, bars(rows, "drain_per_s"), count)
+    return Section(chart, table(rows, columns))
+
+
+def agents(rows: list[Row]) -> Section:
+    columns: list[tuple[str, str, Format]] = [
+        ("median step", "p50_us", milliseconds),
+        ("first 24", "early_us", milliseconds),
+        ("last 24", "late_us", milliseconds),
+    ]
+    note = "without the time of model and tool; less is better"
+    return Section(Chart("A step of a durable agent", note, bars(rows, "p50_us"), milliseconds), table(rows, columns))
+
+
+def replace(docs: Path, name: str, text: str) -> None:
+    page = docs / "benchmarks.md"
+    markers = re.compile(rf"(<!-- measured: {name} -->\n).*?(<!-- end -->)", re.DOTALL)
+    new, found = markers.subn(lambda match: f"{match[1]}\n{text}\n\n{match[2]}", page.read_text())
+    if found != 1:
+        raise SystemExit(f"{page} must have the marker <!-- measured: {name} --> once")
+    page.write_text(new)
+
+
+def write(docs: Path, name: str, section: Section, method: str) -> None:
+    """Replace the chart and the table of one subject. `method` is a sentence about the run."""
+    chart, image = section.chart, f"images/bench-{name}.svg"
+    (docs / image).write_text(bar_chart.draw(chart.title, chart.note, chart.bars, chart.text))
+    replace(docs, name, f"![{chart.title}]({image})\n\n{section.table}\n\n{method}")

@@ -1,0 +1,107 @@
+"""Measures each subject beside its peers, and rewrites its chart and table in docs/benchmarks.md.
+
+A subject that fails keeps its old figures, and the others are still measured. The medians stay in .build/bench-report.
+"""
+
+import argparse
+import json
+import os
+import subprocess
+import sys
+import textwrap
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import docs_page
+
+ROOT: Path = Path(__file__).resolve().parents[2]
+PEERS: Path = ROOT / "Benchmarks/peers"
+RESULTS: Path = ROOT / ".build/bench-report"
+
+
+def medians(name: str, table: str, *command: object) -> list[dict[str, Any]]:
+    """Run a comparison, and return the rows of one of its tables."""
+    path = RESULTS / f"{name}.json"
+    subprocess.run([*map(str, command), "--json", str(path)], check=True)
+    rows: list[dict[str, Any]] = json.loads(path.read_text())[table]
+    return rows
+
+
+def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], str]]:
+    """For each subject, what measures it and how long a contestant's turn is."""
+    holdfast, seconds = options.programs / "holdfast", options.seconds
+    length = ["--seconds", seconds, "--rounds", options.rounds]
+    bench = [options.programs / "holdfast-bench", "--brief", *length]
+
+    def locks() -> Any:
+        command = [*bench, "locks", "--peers", PEERS / "run.sh", "--fsync"]
+        return docs_page.locks(*(medians(f"locks-{fsync}", "locks", *command, fsync) for fsync in ("never", "always")))
+
+    def fairness() -> Any:
+        return docs_page.fairness(medians("fairness", "services", PEERS / "services.sh", holdfast, *length))
+
+    def jobs() -> Any:
+        return docs_page.jobs(medians("jobs", "jobs", *bench, "jobs", "--job-peers", PEERS / "jobs.sh"))
+
+    def agents() -> Any:
+        command = [PEERS / "agents.sh", holdfast, "--steps", options.steps, "--rounds", options.rounds]
+        return docs_page.agents(medians("agents", "agents", *command))
+
+    return {
+        "locks": (locks, f"{seconds:g} s"),
+        "fairness": (fairness, f"{3 * seconds:g} s"),
+        "jobs": (jobs, f"about {seconds:g} s"),
+        "agents": (agents, f"{options.steps} steps"),
+    }
+
+
+def machine_sentence(machine: dict[str, Any]) -> str:
+    swift = subprocess.run(["swift", "--version"], capture_output=True, text=True).stdout.split()[2]
+    python = sys.version.split()[0]
+    return textwrap.fill(
+        f"**Machine:** {machine['cores']} cores ({machine.get('processor', 'unknown processor')}) and "
+        f"{machine['memory_gb']:.0f} GB, which clients and servers share. {machine.get('system', 'Linux')}, "
+        f"{machine['server']}, Swift {swift}, Python {python}, Holdfast {machine['holdfast'].split()[0]}.",
+        120,
+    )
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="Benchmarks/report.sh", description=__doc__)
+    parser.add_argument("programs", type=lambda path: Path(path).resolve(), help="folder of the optimised programs")
+    parser.add_argument("--seconds", type=float, default=1, help="of each contestant in each round")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--steps", type=int, default=200, help="of each agent")
+    parser.add_argument("--only", nargs="+", choices=["locks", "fairness", "jobs", "agents"])
+    parser.add_argument("--docs", type=Path, default=ROOT / "docs", help="a copy of docs to rewrite instead")
+    options = parser.parse_args()
+    for program in ("holdfast", "holdfast-bench"):
+        if not os.access(options.programs / program, os.X_OK):
+            parser.error(f"there is no program {program} in {options.programs}")
+    os.environ.update(HOLDFAST_NODES="", HOLDFAST_DIR="")
+    probe = [options.programs / "holdfast", "bench", "locks", "--seconds", "0.1", "--json"]
+    machine = json.loads(subprocess.check_output(probe))["machine"]
+    if not machine["optimised"] and options.docs.resolve() == ROOT / "docs":
+        parser.error("holdfast was built without optimisation; to try it out, give a copy of docs with --docs")
+    RESULTS.mkdir(parents=True, exist_ok=True)
+    docs_page.replace(options.docs, "machine", machine_sentence(machine))
+    failed: list[str] = []
+    for name, (measure, turn) in subjects(options).items():
+        if options.only and name not in options.only:
+            continue
+        began = time.monotonic()
+        try:
+            method = f"Measured on {machine['date']}: medians of {options.rounds} rounds of {turn} each."
+            docs_page.write(options.docs, name, measure(), method)
+        except subprocess.CalledProcessError:
+            failed.append(name)
+        print(f"== {name} took {time.monotonic() - began:.0f} s\n", file=sys.stderr)
+    if failed:
+        print(f"These subjects failed and keep their old figures: --only {' '.join(failed)}", file=sys.stderr)
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
