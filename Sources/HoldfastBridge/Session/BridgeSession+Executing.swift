@@ -76,8 +76,11 @@ extension BridgeSession {
         let execution: RemoteExecution = RemoteExecution(
             for: request.id, skipsSteps: skipsSteps, StepContext(peer: peer, runs: runs, servers: servers, token: token)
         )
-        var program: RunProgram = RunProgram { [executions] driver, wanted in
-            await execution.run(driver, wanted, number: executions.add(execution))
+        var program: RunProgram = RunProgram { [executions, executor] driver, wanted in
+            // A worker calls its handlers on the global pool, from where each message would need another thread.
+            await withTaskExecutorPreference(executor) {
+                await execution.run(driver, wanted, number: executions.add(execution))
+            }
         }
         program.left = { [executions] in executions.remove(execution) }
         return .program(program)

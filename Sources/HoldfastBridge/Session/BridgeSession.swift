@@ -22,8 +22,8 @@ package final class BridgeSession: Sendable {
     let executions: RemoteExecutions = RemoteExecutions()
     /// Stands in the journal for what the client decides.
     let person: String
+    let executor: any TaskExecutor
     private let release: String
-    private let executor: any TaskExecutor
     private let requests: Mutex<[Int64: OpenRequest]> = Mutex([:])
 
     /// - Parameter executor: That of the servers' connections. A request then needs no other thread.
@@ -37,8 +37,7 @@ package final class BridgeSession: Sendable {
     /// Serves until the input or the client ends, and then gives up all locks and runs.
     /// - Throws: ``BridgeError`` for input that is not of the protocol.
     package func run(
-        read: @escaping @Sendable () async throws -> [UInt8]?,
-        write: @escaping @Sendable ([UInt8]) async throws -> Void,
+        read: @escaping @Sendable () async -> [UInt8]?, write: @escaping @Sendable ([UInt8]) -> Void,
         client: @escaping @Sendable () -> ClientState
     ) async throws {
         let failure: (any Error)? = await withTaskGroup(of: (any Error)?.self) { group in
@@ -47,7 +46,7 @@ package final class BridgeSession: Sendable {
                 return nil
             }
             group.addTask(executorPreference: executor) {
-                try? await self.peer.run(write)
+                await self.peer.run(write)
                 return nil
             }
             group.addTask {
@@ -68,9 +67,9 @@ package final class BridgeSession: Sendable {
 
     func request(_ id: Int64) -> OpenRequest? { requests.withLock { $0[id] } }
 
-    private func receive(_ read: () async throws -> [UInt8]?) async throws {
+    private func receive(_ read: () async -> [UInt8]?) async throws {
         var splitter: LineSplitter = LineSplitter(limit: Fields.longestMessage)
-        while let bytes = try await read() {
+        while let bytes = await read() {
             do {
                 for line in try splitter.feed(bytes) { try dispatch(Fields(try JSONValue(bytes: line))) }
             } catch {

@@ -14,11 +14,11 @@ final class Peer: Sendable {
     private let calls: Mutex<Calls> = Mutex(Calls())
 
     /// Writes what is sent, until the task is cancelled.
-    func run(_ write: ([UInt8]) async throws -> Void) async throws {
+    func run(_ write: ([UInt8]) -> Void) async {
         while !Task.isCancelled {
             await hasOutput.wait()
             let bytes: [UInt8] = outbox.withLock { exchange(&$0, with: []) }
-            if !bytes.isEmpty { try await write(bytes) }
+            if !bytes.isEmpty { write(bytes) }
         }
     }
 

@@ -29,21 +29,22 @@ struct BridgeCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        let (input, output): (StandardInput, StandardOutput) = (try StandardInput(), try StandardOutput())
         Interruption.current?.ignore { $0 == .terminate }
         let parent: Int32 = getppid()
         let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
+        let strand: any Strand = NIOTransport(group: loop).makeStrand()
+        let channel: StandardChannel = try await StandardChannel(on: loop)
         let session: BridgeSession = BridgeSession(
-            servers: servers(on: loop), release: Version.release, person: ConnectionOptions.person,
-            executor: NIOTransport(group: loop).makeStrand().executor, runtime: LiveRuntime())
-        try await session.run(read: { try await input.read() }, write: output.write) {
+            servers: servers(on: loop, StrandRuntime(strand)), release: Version.release,
+            person: ConnectionOptions.person, executor: strand.executor, runtime: LiveRuntime())
+        try await session.run(read: channel.read, write: channel.write) {
             // A fork of the parent may keep the input open after the parent's end.
             if getppid() != parent { return .ended }
             return ProcessStat(pid: parent)?.isStopped == true ? .paused : .running
         }
     }
 
-    private func servers(on loop: any EventLoop) -> BridgeServers {
+    private func servers(on loop: any EventLoop, _ runtime: any Runtime) -> BridgeServers {
         BridgeServers { [connection] in
             let nodes: [RedisConfiguration] = try Self.explained { try connection.nodeConfigurations() }
             return try await LockCluster.connect(
@@ -54,7 +55,7 @@ struct BridgeCommand: AsyncParsableCommand {
             let keys: RQKeys = try RQKeys.configured()
             let client: RedisClient = RedisClient(
                 store, scripts: JobScripts.all + AgentRuns.scripts,
-                transport: NIOTransport(tls: try connection.tls.provider(for: [store]), group: loop))
+                transport: NIOTransport(tls: try connection.tls.provider(for: [store]), group: loop), runtime: runtime)
             do { try await keys.checkServer(of: client) } catch {
                 await client.close()
                 throw error
