@@ -7,12 +7,12 @@ import Testing
 
 /// Documents as generators and bundlers write them.
 @Suite(.timeLimit(.minutes(1))) struct OpenAPIDocumentTests {
-    private func tools(_ text: String) throws -> [ToolDescription] {
+    private func tools(_ text: String, only: [String]? = nil) throws -> [ToolDescription] {
         let folder = try TemporaryDirectory()
         defer { folder.remove() }
         let path = folder.path + "/api.yml"
         try "openapi: 3.1.0\n\(text)".write(toFile: path, atomically: false, encoding: .utf8)
-        return try OpenAPIDocument(path: path).operations(server: nil, only: nil).map(\.tool)
+        return try OpenAPIDocument(path: path).operations(server: nil, only: only).map(\.tool)
     }
 
     @Test func serversAndReferences() throws {
@@ -43,6 +43,16 @@ import Testing
 
     @Test(arguments: ["application/json;charset=UTF-8", "*/*"]) func bodiesThatMayBeJSON(_ type: String) throws {
         #expect(try tools(posting(type, ["{properties: {a: {type: string}}}"]))[0].arguments?["a"] != nil)
+    }
+
+    @Test func anUploadIsLeftOutUnlessItIsWanted() throws {
+        let alone = posting("multipart/form-data", ["{properties: {file: {type: string, format: binary}}}"])
+        let text = alone.replacing("paths: {", with: "paths: {/b: {get: {}}, ")
+        #expect(try tools(text).map(\.http) == ["GET https://a.example/b"])
+        for (text, only) in [(text, ["get/b", "post/a"]), (alone, nil)] {
+            let mistake = #expect(throws: OpenAPIDocument.Mistake.self) { try tools(text, only: only) }
+            #expect(mistake?.message.contains("post/a cannot be a tool: its body is not JSON") == true)
+        }
     }
 
     /// Written out, twelve entities that all refer to each other have hundreds of millions of fields.

@@ -4,7 +4,11 @@ import HoldfastYAML
 
 /// The operations of an OpenAPI document (version 3), as tools.
 struct OpenAPIDocument {
-    struct Mistake: Error, Sendable { var message: String }
+    struct Mistake: Error, Sendable {
+        var message: String
+        /// Whether the document is right, and the operation needs a body that no tool can send, such as an upload.
+        var isUnsupportedBody: Bool = false
+    }
 
     /// Some services describe a thousand operations, of which an agent needs a few.
     private static let maximumBytes = 32 << 20
@@ -39,12 +43,13 @@ struct OpenAPIDocument {
 
     /// - Parameters:
     ///   - server: Replaces the document's own server.
-    ///   - only: The ids of the operations to take; nil takes all.
+    ///   - only: The ids of the operations to take; nil takes all whose body a tool can send.
     func operations(server: String?, only: [String]?) throws(Mistake) -> [Operation] {
         guard root["openapi"]?.string?.hasPrefix("3") == true || root["openapi"]?.text.hasPrefix("3") == true else {
             throw Mistake(message: "this is no OpenAPI document of version 3")
         }
         var operations: [Operation] = []
+        var leftOut: Mistake?
         let keyHeader: String? = keyHeader
         for (path, item) in (root["paths"]?.object ?? [:]).sorted(by: { $0.key < $1.key }) {
             // A path that cannot be read matters only if its operations may be wanted.
@@ -73,11 +78,14 @@ struct OpenAPIDocument {
                         ["POST", "PATCH"].contains(method) ? reader.keyProblem(others: keyHeader) : nil
                     operations.append(Operation(id: id, method: method, tool: tool, keyProblem: problem))
                 } catch {
-                    throw Mistake(
+                    let mistake: Mistake = Mistake(
                         message: "the operation \(id) cannot be a tool: \(error.message); 'only' can leave it out")
+                    guard only == nil, error.isUnsupportedBody else { throw mistake }
+                    leftOut = mistake
                 }
             }
         }
+        if let leftOut, operations.isEmpty { throw leftOut }
         if let missing = only?.first(where: { id in !operations.contains { $0.id == id } }) {
             throw Mistake(message: "the document has no operation '\(missing)'")
         }

@@ -115,9 +115,10 @@ struct OpenAPIOperation {
         let fitting: [(type: String, content: JSONValue)] = preferred.flatMap { end in
             forms.filter { $0.type.hasSuffix(end) }
         }
+        if fitting.isEmpty { throw Mistake(message: "its body is not JSON, a form or text", isUnsupportedBody: true) }
         guard let (written, content) = fitting.first(where: { $0.content["schema"] != nil }),
             let schema = content["schema"]
-        else { throw Mistake(message: "its body \(fitting.isEmpty ? "is not JSON, a form or text" : "has no schema")") }
+        else { throw Mistake(message: "its body has no schema") }
         let type: String = written.contains("*") ? "application/json" : written
         let isOpen: Bool = OpenAPISchemas.isOpen(try schemas.resolved(schema))
         guard let fields = try schemas.fields(of: schema), !fields.schemas.isEmpty || !isOpen else {
