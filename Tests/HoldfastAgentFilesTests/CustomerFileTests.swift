@@ -109,6 +109,39 @@ import Testing
         }
     }
 
+    /// Each customer's headers need a session of their own.
+    @Test func sharedSessionsOfCustomersAreClosed() async throws {
+        let (opened, closed) = (Log<String>(), Log<String>())
+        try await LocalHTTPServer.run { request, responder in
+            let customer = request["x-customer"] ?? ""
+            if request.method == "DELETE" { closed.add(customer) }
+            guard let call = try? JSONValue(text: request.text), let id = call["id"] else {
+                return try await responder.answer(202)
+            }
+            var answer: [String: JSONValue] = ["jsonrpc": "2.0", "id": id]
+            switch call["method"]?.string {
+            case "initialize":
+                opened.add(customer)
+                answer["result"] = ["protocolVersion": "2025-06-18", "capabilities": ["tools": [:]]]
+            case "tools/list": answer["result"] = ["tools": [["name": "who", "inputSchema": ["type": "object"]]]]
+            case "tools/call": answer["result"] = ["content": [["type": "text", "text": .string(customer)]]]
+            default: answer["error"] = ["code": -32601, "message": "no such method"]
+            }
+            let headers = [("Content-Type", "application/json"), ("Mcp-Session-Id", customer)]
+            try await responder.answer(200, headers, JSONValue.object(answer).text)
+        } _: { server in
+            let tool = ToolDescription(headers: ["X-Customer": "{context.customer}"], shared: true, mcp: [server.url])
+            let servers = ToolServers(sessions: ToolSessions(limit: 2))
+            for (index, customer) in ["ann", "ann", "bob", "ann", "cid", "dan"].enumerated() {
+                let tools = try await servers.tools(tool, in: "/", Self.context(customer), LiveRuntime()) { _ in nil }
+                let call = ToolContext(runID: "r\(index)", step: 1, index: 0)
+                #expect(try await tools[0].call([:], context: call) == .string(customer))
+            }
+            #expect(opened.all == ["ann", "bob", "cid", "dan"])
+            #expect(closed.all == ["bob", "ann"])
+        }
+    }
+
     @Test func sessionsAreBounded() async throws {
         let sessions = ToolSessions(limit: 1)
         let address = ToolSessions.Address(words: ["true"], variables: [:], headers: [:], directory: "/")

@@ -4,7 +4,7 @@ import HoldfastRuntime
 
 /// The tools of the MCP servers that agents of this process use.
 struct ToolServers: Sendable {
-    let sessions: ToolSessions = ToolSessions()
+    var sessions: ToolSessions = ToolSessions()
 
     /// The tools of the server that a file names, with permission where the file wants it.
     func tools(
@@ -31,16 +31,18 @@ struct ToolServers: Sendable {
                 effects: (tool.effects ?? [:]).mapValues { ToolDescription(effect: $0).toolEffect },
                 trustsAnnotations: tool.trustsAnnotations ?? false, otherwise: tool.toolEffect)
         }
-        let isShared: Bool = tool.shared ?? false
-        let tools = try await sessions.withClient(address, of: isShared ? .everybody : .nobody, runtime, list)
+        let usesContext: Bool = try (tool.headers ?? [:]).values.contains { try !Template($0).contextNames.isEmpty }
+        let sharers: ToolSessions.Owner? = tool.shared == true ? (usesContext ? .equalHeaders : .everybody) : nil
+        let tools = try await sessions.withClient(address, of: sharers ?? .nobody, runtime, list)
         let asked = try Self.find(tool.askedNames, among: tools, field: "approve")
         let only = try tool.only.map { try Self.find($0, among: tools, field: "only") }
         let chosen: [(name: String, tool: AnyTool)] = tools.filter { only?.contains($0.tool.name) ?? true }
         return chosen.map { name, listed in
             let (effect, sessions): (ToolEffect, ToolSessions) = (listed.effect, sessions)
             let owned: AnyTool = listed.with { arguments, call in
+                let owner: ToolSessions.Owner = sharers ?? ToolSessions.Owner(call)
                 do {
-                    return try await sessions.withClient(address, of: ToolSessions.Owner(call), runtime) { client in
+                    return try await sessions.withClient(address, of: owner, runtime) { client in
                         let own: [(name: String, tool: AnyTool)]
                         do { own = try await list(client) } catch { throw ToolError.refused("\(error)") }
                         guard let tool = own.first(where: { $0.name == name })?.tool, tool.effect == effect else {
@@ -53,7 +55,7 @@ struct ToolServers: Sendable {
                         call, after: nil, because: "all MCP sessions of the worker are in use", runtime)
                 }
             }
-            return (isShared ? listed : owned).needingApproval(ifIn: asked)
+            return (sharers == .everybody ? listed : owned).needingApproval(ifIn: asked)
         }
     }
 

@@ -18,7 +18,10 @@ final class ToolSessions: Sendable {
     enum Owner: Sendable, Hashable {
         /// The session has only listed its tools. The next owner without a session takes it.
         case nobody
+        /// The one session of a shared server. It stays open.
         case everybody
+        /// The runs whose context gives the headers of a shared server the same values. It is closed like that of a thread.
+        case equalHeaders
         case thread(String, context: [String: String])
         case run(String)
 
@@ -98,9 +101,8 @@ final class ToolSessions: Sendable {
             closed.append(old.client)
         }
         // A run cannot begin without the list of tools, and all runs share the session that reads it.
-        guard session != nil || state.sessions.count < limit || [.nobody, .everybody].contains(key.owner) else {
-            return (nil, closed)
-        }
+        let readsList: Bool = [.nobody, .everybody, .equalHeaders].contains(key.owner)
+        guard session != nil || state.sessions.count < limit || readsList else { return (nil, closed) }
         let client: MCPClient = session?.client ?? Self.client(key.address, runtime)
         state.sessions[key] = Session(client: client, lastUse: runtime.now)
         state.users[ObjectIdentifier(client), default: 0] += 1
