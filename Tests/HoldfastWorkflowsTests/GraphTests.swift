@@ -128,6 +128,30 @@ import Testing
         }
     }
 
+    @Test func aForkKeepsTheSecretsOfItsOriginal() async throws {
+        try await WorkflowFixture.with { fixture in
+            let log = Log<String>()
+            var graph = Graph<Trip>("trip", start: "a")
+            Self.add("a", to: &graph)
+            graph.question("far?", about: { $0.visited }) { _, answer in [.approved(answer.isApproved)] }
+            graph.node("book", .idempotent) { _, step in
+                log.add(step.values["token"] ?? "no token")
+                return []
+            }
+            graph.choice(after: "a", among: "far?", "book") { [$0.isApproved ? "book" : "far?"] }
+            let workflow = try Workflow(graph)
+            var request = RunRequest(agent: "trip", input: "-")
+            request.context = RunContext([:], secrets: ["token": "sk-live-0123456789"])
+            try await fixture.runs.start(request, id: "r")
+            #expect(try await fixture.runs.resume("r", workflow).status == .waiting)
+
+            let fork = try await fixture.runs.fork("r", graph, at: 1, updating: [.approved(true)])
+            try await fixture.runs.start(fork.request, id: "s")
+            #expect(try await fixture.runs.resume("s", workflow).status == .completed)
+            #expect(log.all == ["sk-live-0123456789"])
+        }
+    }
+
     /// The graph changes while a run waits. Nodes of its past are not needed, and the node that it waits in is.
     @Test func aChangeOfTheGraphIsNoticed() async throws {
         try await WorkflowFixture.with { fixture in
