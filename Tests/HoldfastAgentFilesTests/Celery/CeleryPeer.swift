@@ -14,6 +14,8 @@ struct CeleryPeer: Sendable {
     let results: String
     /// The PEM file with the authority of RabbitMQ's certificate. Celery does not read it from the URL.
     private var authority = ""
+    private var environment = Self.environment
+    private var keyPrefix = ""
     private let folder: String
 
     var variables: [String: String] { ["BROKER": broker, "RESULTS": results] }
@@ -38,6 +40,8 @@ struct CeleryPeer: Sendable {
         app = Celery("tasks", broker=os.environ["BROKER"], backend=os.environ["RESULTS"])
         if os.environ["AUTHORITY"]:
             app.conf.broker_use_ssl = {"ca_certs": os.environ["AUTHORITY"], "cert_reqs": ssl.CERT_REQUIRED}
+        if prefix := os.environ["KEY_PREFIX"]:
+            app.conf.broker_transport_options = app.conf.result_backend_transport_options = {"global_keyprefix": prefix}
 
         @app.task(bind=True, name="billing.send_invoice", ignore_result=True)
         def send_invoice(self, order):
@@ -81,6 +85,22 @@ struct CeleryPeer: Sendable {
         }
     }
 
+    /// The same through Redis, with a `global_keyprefix`.
+    /// - Parameter isOldest: Whether the worker is one of Celery 5.4.
+    static func with(
+        keyPrefix: String, isOldest: Bool, _ body: @escaping @Sendable (CeleryPeer) async throws -> Void
+    ) async throws {
+        try await RedisServer.with { redis in
+            let folder = try TemporaryDirectory()
+            defer { folder.remove() }
+            let url = "redis://127.0.0.1:\(redis.port)/1"
+            var peer = CeleryPeer(broker: url, results: url, folder: folder.path)
+            peer.keyPrefix = keyPrefix
+            if isOldest { peer.environment += "-5.4" }
+            try await peer.work(body)
+        }
+    }
+
     /// The same through TLS, with certificates that the system does not trust.
     static func withTLS(_ route: Route, _ body: @escaping @Sendable (CeleryPeer) async throws -> Void) async throws {
         let folder = try TemporaryDirectory()
@@ -109,11 +129,11 @@ struct CeleryPeer: Sendable {
     private func work(_ body: @Sendable (CeleryPeer) async throws -> Void) async throws {
         try Self.tasks.write(toFile: folder + "/tasks.py", atomically: true, encoding: .utf8)
         var command = Command(
-            Self.environment + "/bin/celery",
+            environment + "/bin/celery",
             ["-A", "tasks", "worker", "-Q", "mail", "-c", "2", "-l", "info"]
                 + ["gossip", "mingle", "heartbeat"].map { "--without-\($0)" })
         command.directory = folder
-        command.environment = .inheritAnd(variables.merging(["AUTHORITY": authority]) { $1 })
+        command.environment = .inheritAnd(variables.merging(["AUTHORITY": authority, "KEY_PREFIX": keyPrefix]) { $1 })
         command.grouping = .ownGroup
         let log = folder + "/log"
         (command.output, command.error) = (.file(log), .file(log))

@@ -94,6 +94,29 @@ enum CeleryChecks {
 
     @Test func tasksTravelThroughTLS() async throws { try await CeleryChecks.tasksTravelThroughTLS(.redis) }
 
+    /// The versions differ in the keys of results, and in whether a task with `ignore_result` can be made to store one.
+    @Test(arguments: [false, true]) func workersWithAKeyPrefixAnswer(isOldest: Bool) async throws {
+        try await CeleryPeer.with(keyPrefix: "shop:", isOldest: isOldest) { peer in
+            try await AgentFileWorld.run(variables: peer.variables) { world in
+                let options = "    global_keyprefix: 'shop:'\n"
+                let tools =
+                    CeleryChecks.tool(
+                        "send_invoice", options + "    link_result: \(isOldest)\n    arguments: {order: string}\n")
+                    + CeleryChecks.tool("refuse", options + "    arguments: {cents: integer}\n")
+                let calls: [JSONValue] = [
+                    ["tool": "send_invoice", "arguments": ["order": "7"]],
+                    ["tool": "refuse", "arguments": ["cents": 5]],
+                ]
+                let (_, events) = try await world.journal(try world.agent(tools, turns: [calls]))
+                var outcomes: [Int: CallOutcome] = [:]
+                for case .ended(let place, let outcome, _) in events { outcomes[place.index] = outcome }
+                #expect(outcomes[0] == .succeeded(["order": "7", "limit": .null]))
+                #expect(outcomes[1] == .failed("billing.refuse: the task refused: too much, 5"))
+                #expect(peer.effects.count == 1)
+            }
+        }
+    }
+
     @Test func whatWorkersTell() async throws {
         try await CeleryPeer.with(.redis) { peer in
             try await AgentFileWorld.run(variables: peer.variables) { world in
