@@ -50,6 +50,30 @@ struct StandInModelTests {
         #expect(try model.reply(to: history(Array(repeating: failure, count: 4) + done), effects: 0).isFinal)
     }
 
+    @Test(arguments: [
+        #""response_format": {"type": "json_schema", "json_schema": {"name": "Route"}}"#,
+        #""text": {"format": {"type": "json_schema", "name": "Route"}}"#,
+        #""output_config": {"format": {"type": "json_schema", "schema": {"title": "Route"}}}"#,
+        #""tools": [{"name": "Route"}]"#,
+    ])
+    func structuredOutputComesFromTheFile(_ form: String) throws {
+        let conversation = try Conversation(try JSONValue(text: #"{"messages": [], \#(form)}"#), api: .messages)
+        var unprepared = model()
+        let refusal = #expect(throws: Conversation.Refusal.self) { try unprepared.reply(to: conversation, effects: 0) }
+        #expect(refusal?.reason.contains("answers: {Route: ") == true)
+
+        let yaml = """
+            start: app
+            model: {script: plan.json, answers: {Route: {next: pay}}}
+            effects: [{variable: BANK_URL, request: POST /transfer}]
+            """
+        let settings = try #require(try CrashFile(yaml: yaml, path: "crash.yml").model)
+        var prepared = StandInModel(script, settings: settings, signs: nil, seed: 1)
+        let reply = try prepared.reply(to: conversation, effects: 0)
+        #expect((reply.calls.first?.arguments ?? reply.text) == #"{"next":"pay"}"#)
+        #expect(!reply.isFinal && prepared.unreachedTurn == 1)
+    }
+
     @Test func wordsOfASuccessAreNoFailure() throws {
         var clean = model(signs: nil)
         let success = try history([(.init("balance"), #"{"error": null}"#)])

@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastAgentFiles
+import HoldfastAgents
 package import HoldfastChaos
 import HoldfastHTTP
 import HoldfastYAML
@@ -69,6 +70,12 @@ extension CrashFile.Model {
         variables += try fields.variable().map { [$0] } ?? []
         lookups = Set(try fields.list("lookups") ?? [])
         vary = Set(try fields.list("vary") ?? [])
+        if let node = fields.node("answers") {
+            guard let given = node.json.object else {
+                throw fields.complaint("answers", "give each answer the name of its schema: {Route: {next: refund}}")
+            }
+            answers = given
+        }
         let path: String? = try fields.text("script")
         try fields.finish()
         guard let path, !path.isEmpty else {

@@ -1,3 +1,5 @@
+import HoldfastAgents
+
 /// What a crash test needs to know about a program: its commands, its model and its effects.
 package struct CrashFile: Sendable {
     struct Model: Sendable {
@@ -9,6 +11,8 @@ package struct CrashFile: Sendable {
         var lookups: Set<String> = []
         /// Arguments of free text, which the model words differently when it is asked again.
         var vary: Set<String> = []
+        /// The answers to requests that are no turns of the script, by the name of their schema, or under `text`.
+        var answers: [String: JSONValue] = [:]
     }
 
     /// The file, as the user named it.

@@ -18,10 +18,17 @@ struct Conversation: Sendable {
 
     private(set) var calls: [Call] = []
     private(set) var tools: [String] = []
+    /// The name of the schema that the answer must fit; nil if any text will do.
+    private(set) var schema: String?
 
     /// - Parameter request: For the Responses API, with all stored items in its `input`.
     init(_ request: JSONValue, api: ModelAPI) throws(Refusal) {
         tools = (request["tools"]?.array ?? []).compactMap { ($0["function"] ?? $0)["name"]?.string }
+        let format: JSONValue? =
+            request["response_format"] ?? (request["text"] ?? request["output_config"])?["format"]
+        if let format, format["type"] == "json_schema" || format["type"] == "json_object" {
+            schema = ((format["json_schema"] ?? format)["name"] ?? format["schema"]?["title"])?.string ?? "json"
+        }
         let field: String = api == .responses ? "input" : "messages"
         guard let items = request[field]?.array else { throw Refusal(reason: "the request has no \(field)") }
         for item in items {

@@ -40,6 +40,8 @@ extension Trial {
                 variables["OPENAI_API_KEY"] = "stand-in"
                 variables["ANTHROPIC_API_KEY"] = "stand-in"
                 variables["OPENAI_AGENTS_DISABLE_TRACING"] = "1"
+                // The first of LangSmith's variables that is set decides.
+                variables["LANGSMITH_TRACING_V2"] = "false"
             }
         }
         let direct: [String] = [Environment.variable("no_proxy") ?? Environment.variable("NO_PROXY"), "127.0.0.1"]
