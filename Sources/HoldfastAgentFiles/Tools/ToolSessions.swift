@@ -20,7 +20,7 @@ final class ToolSessions: Sendable {
         case nobody
         /// The one session of a shared server. It stays open.
         case everybody
-        /// The runs whose context gives the headers of a shared server the same values. It is closed like that of a thread.
+        /// The runs whose context gives equal headers to a shared server. It is closed like that of a thread.
         case equalHeaders
         case thread(String, context: [String: String])
         case run(String)
