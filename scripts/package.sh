@@ -39,7 +39,7 @@ root="$work/deb" documents="$work/deb/usr/share/doc/holdfast"
 mkdir -p "$root/DEBIAN" "$root/etc/holdfast" "$root/usr/share/zsh/vendor-completions"
 mv "$root/usr/share/zsh/site-functions/_holdfast" "$root/usr/share/zsh/vendor-completions/"
 mv "$documents/examples/services.env" "$root/etc/holdfast/"
-rmdir "$root/usr/share/zsh/site-functions" "$documents/examples"
+rmdir "$root/usr/share/zsh/site-functions"
 rm "$documents/LICENSE" # Debian has it in /usr/share/common-licenses
 cp packaging/debian/copyright "$documents/"
 # Whoever makes the package answers for it, as with Debian's own tools; else the author of what it is made from.
