@@ -5,17 +5,22 @@ from __future__ import annotations
 import dataclasses
 import datetime
 import enum
+import functools
+import inspect
 import json
 import math
 import types
 import typing
-from collections.abc import Mapping, Sequence
+import weakref
+from collections.abc import Callable, Mapping, Sequence
 from decimal import Decimal
 from pathlib import PurePath
-from typing import Annotated, Any, Literal, Union
+from typing import Annotated, Any, Literal, TypeVar, Union
 from uuid import UUID
 
 from .errors import NotStorable
+
+T = TypeVar("T")
 
 _DEEPEST = 200
 TIMES = (datetime.datetime, datetime.date, datetime.time)
@@ -128,10 +133,28 @@ def from_text(text: str, hint: Any = Any) -> Any:
     return text if hint is str and not isinstance(value, str) else restored(hint, value)
 
 
-def hints(function: Any) -> dict[str, Any]:
+def _remembered(read: Callable[[Any], T]) -> Callable[[Any], T]:
+    """Read a property of each plain function once. Reading it takes longer than the rest of a step."""
+    known: weakref.WeakKeyDictionary[Any, T] = weakref.WeakKeyDictionary()
+
+    def get(function: Any) -> T:
+        if not isinstance(function, types.FunctionType):
+            return read(function)
+        if function not in known:
+            known[function] = read(function)
+        return known[function]
+
+    return get
+
+
+signature_of: Callable[[Any], inspect.Signature] = _remembered(inspect.signature)
+_hints: Callable[[Any], dict[str, Any]] = _remembered(functools.partial(typing.get_type_hints, include_extras=True))
+
+
+def hints(function: Any) -> Mapping[str, Any]:
     """The type hints of a function; none if they name something that is not defined at run time."""
     try:
-        return typing.get_type_hints(function, include_extras=True)
+        return _hints(function)
     except (NameError, TypeError):
         return {}
 

@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from ._blocking import awaited
-from ._values import hints, restored, to_json
+from ._values import hints, restored, signature_of, to_json
 from .errors import Invalid
 from .tools import Approve, Effect, Tool, check_rules, lock_names
 
@@ -90,7 +90,7 @@ class Step:
 
     def _bound(self, with_defaults: bool = False) -> inspect.BoundArguments | None:
         try:
-            signature = inspect.signature(self._function)
+            signature = signature_of(self._function)
         except ValueError:  # Some functions in C have no signature.
             return None
         try:
