@@ -109,13 +109,21 @@ def steps(cluster: Cluster) -> Contestants:
         report = output(BUILD / "peers-agents/bin/python", HERE.parent / "agents/dbos_steps.py", "--steps", str(STEPS))
         return float(json.loads(report)["p50_us"]) / 2
 
-    def ours(model: hf.Effect, nodes: list[str] | None = None) -> float:
+    def ours(effect: hf.Effect, nodes: list[str] | None = None) -> float:
         times: list[float] = []
 
+        def model(step: int, steps: int) -> str:
+            times.append(time.perf_counter())
+            return "call" if step < steps else "done"
+
+        def tool() -> None:
+            pass
+
         def code(run: hf.SyncRun) -> None:
-            for _ in range(STEPS):
-                run.step(lambda: times.append(time.perf_counter()), name="model", effect=model)
-                run.step(lambda: None, name="tool", effect="idempotent")
+            step = 0
+            while run.step(model, step, STEPS, effect=effect) == "call":
+                run.step(tool, effect="idempotent")
+                step += 1
 
         with hf.Client(store=cluster.store, nodes=nodes) as client:
             hf.run_sync("bench", code, client=client)
