@@ -86,6 +86,49 @@ def test_a_paused_holder_loses_its_lease_and_its_write_is_refused(launch, client
     assert client.read(name) is None
 
 
+def test_a_signal_handler_can_release_what_its_thread_waits_for(client, name):
+    held = hf.lock(name)
+    held.__enter__()
+    before = signal.signal(signal.SIGUSR1, lambda *_: held.__exit__(None, None, None))
+    main = threading.get_ident()
+
+    def interrupt():
+        eventually(lambda: client._child.connection().reader._leaders)
+        signal.pthread_kill(main, signal.SIGUSR1)
+
+    thread = threading.Thread(target=interrupt)
+    thread.start()
+    try:
+        with hf.lock(name, wait=PATIENCE) as lease:
+            assert not lease.lost
+    finally:
+        thread.join()
+        signal.signal(signal.SIGUSR1, before)
+
+
+def test_a_blocked_event_loop_holds_up_no_other_thread(client, name):
+    async def block():
+        async with hf.lock(name) as lease:
+            thread = threading.Thread(target=lease.write, args=[1])
+            thread.start()
+            thread.join(PATIENCE)
+            assert lease.read() == 1
+
+    asyncio.run(block())
+
+
+def test_a_closed_client_leaves_no_descriptor_open(cluster, name):
+    async def use(client):
+        async with hf.lock(name, client=client):
+            pass
+
+    client, before = cluster.client(), len(os.listdir("/proc/self/fd"))
+    for _ in range(3):
+        asyncio.run(use(client))
+        client.close()
+    assert len(os.listdir("/proc/self/fd")) <= before
+
+
 def test_a_call_that_keeps_the_interpreter_lock_keeps_the_lease(client, name):
     with hf.lock(name, ttl=5) as lease:
         ctypes.PyDLL(None).sleep(6)

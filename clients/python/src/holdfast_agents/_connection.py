@@ -16,6 +16,7 @@ from typing import Any
 
 from ._blocking import finish
 from ._program import GREETING
+from ._reader import Loop, Reader
 from .errors import Disconnected, NotStorable, ProgramNotFound, VersionMismatch, from_reply
 
 Message = dict[str, Any]
@@ -53,8 +54,16 @@ class Request:
 
     async def receive(self, blocks: bool) -> Message:
         """Return the next event, or the reply. The reply is returned again and again."""
-        while self._messages.empty() and self._reply is None and not blocks:
-            self._waiter = asyncio.get_running_loop().create_future()
+        reader = self.connection.reader
+        if blocks:
+            reader.lead(self._is_waiting)
+            if self._is_waiting():
+                with reader.following():
+                    return self._messages.get()
+        while self._is_waiting():
+            loop = asyncio.get_running_loop()
+            reader.attend(loop)
+            self._waiter = loop.create_future()
             if self._messages.empty():
                 await self._waiter
         if self._reply is not None and self._messages.empty():
@@ -89,7 +98,8 @@ class Request:
     def cancel(self) -> None:
         self.connection.send({"op": "cancel", "id": self.id})
 
-    def deliver(self, message: Message) -> None:
+    def deliver(self, message: Message, loop: Loop | None) -> None:
+        """`loop` is the one whose callback this is."""
         event = message.get("event")
         if event in ("abort", "lost"):
             self._aborted.add(message.get("call") or message.get("execution") or 0)
@@ -101,9 +111,14 @@ class Request:
             if self.is_aborted(number):
                 callback()
         waiter = self._waiter
-        if waiter is not None and not waiter.done():
+        if waiter is not None and waiter.get_loop() is loop:
+            _wake(waiter)
+        elif waiter is not None and not waiter.done():
             with contextlib.suppress(RuntimeError):  # The loop is closed.
                 waiter.get_loop().call_soon_threadsafe(_wake, waiter)
+
+    def _is_waiting(self) -> bool:
+        return self._reply is None and self._messages.empty()
 
 
 def _wake(waiter: asyncio.Future[None]) -> None:
@@ -112,14 +127,14 @@ def _wake(waiter: asyncio.Future[None]) -> None:
 
 
 class Connection:
-    """One child. Any thread may send; a thread of its own reads."""
+    """One child. Any thread may send."""
 
     def __init__(self, program: str, environment: dict[str, str]) -> None:
         self._ids = itertools.count(1)
         self._requests: dict[int, Request] = {}
         self._writing = threading.RLock()
         self._ending: str | None = None
-        (its_input, self._output), (self._input, its_output) = os.pipe(), os.pipe()
+        (its_input, self._output), (input, its_output) = os.pipe(), os.pipe()
         try:
             # In a session of its own, control-C and control-Z reach only this process.
             self._process = subprocess.Popen(
@@ -127,14 +142,15 @@ class Connection:
             )
         except OSError as error:
             os.close(self._output)
-            os.close(self._input)
+            os.close(input)
             raise ProgramNotFound(f"{program} cannot be started: {error}") from None
         finally:
             os.close(its_input)
             os.close(its_output)
+        self.reader = Reader(input, self._receive, lambda: self._close_output("a message from holdfast was lost"))
         _connections.add(self)
-        self._reader = threading.Thread(target=self._read, name="holdfast", daemon=True)
-        self._reader.start()
+        self._thread = threading.Thread(target=self._read, name="holdfast", daemon=True)
+        self._thread.start()
         self._greet(program)
 
     @property
@@ -192,7 +208,7 @@ class Connection:
     def close(self) -> None:
         """Release the child, and wait for its end."""
         self.release()
-        self._reader.join(30)
+        self._thread.join(30)
 
     def _greet(self, program: str) -> None:
         try:
@@ -210,27 +226,21 @@ class Connection:
             raise
 
     def _read(self) -> None:
-        pieces: list[bytes] = []
         try:
-            while chunk := os.read(self._input, 1 << 16):
-                pieces.append(chunk)
-                if b"\n" in chunk:
-                    *lines, rest = b"".join(pieces).split(b"\n")
-                    pieces = [rest]
-                    for line in lines:
-                        self._deliver(json.loads(line))
+            self.reader.run()
         finally:
             self._close_output("holdfast, the child of this process, has ended")
-            descriptor, self._input = self._input, -1
-            os.close(descriptor)
             self._process.wait()
             self._fail_requests()
 
-    def _deliver(self, message: Message) -> None:
+    def _receive(self, line: bytes, loop: Loop | None) -> None:
+        self._deliver(json.loads(line.decode()), loop)
+
+    def _deliver(self, message: Message, loop: Loop | None = None) -> None:
         id = message["id"]
         request = self._requests.get(id) if "event" in message else self._requests.pop(id, None)
         if request is not None:
-            request.deliver(message)
+            request.deliver(message, loop)
 
     def _close_output(self, reason: str) -> None:
         with self._writing:
@@ -247,9 +257,8 @@ class Connection:
         """Leave the child and its leases to the parent, after a fork."""
         self._writing = threading.RLock()
         self._close_output("the lease belongs to the process that this one was forked from")
-        if self._input >= 0:
-            os.close(self._input)
-        self._input, self._process.returncode = -1, 0
+        self.reader.disown()
+        self._process.returncode = 0
         # The event loops that wait for these are the parent's, and must not be woken from here.
         for request in self._requests.values():
             request._waiter, request._watchers = None, {}
