@@ -12,7 +12,7 @@ cd "$(dirname "$0")"
 jobs="${JOBS:-2}"
 
 # name | short or long | what must come out: "holds", or the property that must be violated | definitions
-# Variants whose names begin with "names", "readers" or "witness" are of that .pml file, the others of holdfast.pml.
+# Variants whose names begin with "line", "names", "readers" or "witness" are of that file, the others of holdfast.pml.
 variants="
 readers-3            | long  | holds      | -DA=3 -DOPERATIONS
 protocol             | short | holds      | -DA=2 -DWRITES -DORDER
@@ -95,6 +95,25 @@ readers-unsure       | short | continuous | -DA=2 -DEXTENDS=1 -DRENEW_UNSURE
 readers-absent       | long  | continuous | -DA=2 -DEXTENDS=1 -DRENEW_ABSENT
 readers-repair-above | long  | continuous | -DA=2 -DEXTENDS=2 -DREPAIR_ABOVE
 readers-repair-floor | long  | continuous | -DA=2 -DEXTENDS=2 -DFORGETS=1 -DREPAIR_FLOOR
+line                 | short | holds      | -DA=2 -DDOWN -DLEAVES -DPAUSES
+line-3               | long  | holds      | -DA=3
+line-5-nodes         | long  | holds      | -DN=5 -DA=2
+line-down            | long  | holds      | -DA=3 -DDOWN
+line-leaves          | long  | holds      | -DA=3 -DLEAVES
+line-pauses          | long  | holds      | -DA=3 -DPAUSES
+line-cut             | long  | holds      | -DA=2 -DDOWN -DCUT
+line-several         | long  | holds      | -DA=3 -DSEVERAL
+line-nested          | long  | holds      | -DA=3 -DNESTED
+line-readers         | long  | holds      | -DA=3 -DREADERS
+line-old             | long  | holds      | -DA=3 -DOLD
+line-by-arrival      | long  | progress   | -DA=3 -DBY_ARRIVAL
+line-draw-one        | long  | fifo       | -DA=2 -DDRAW_ONE
+line-draw-first      | long  | fifo       | -DA=3 -DSEVERAL -DDRAW_FIRST
+line-no-check        | short | fifo       | -DA=2 -DNO_CHECK
+line-drop-at-grant   | long  | fifo       | -DA=3 -DDROP_AT_GRANT
+line-no-end          | long  | progress   | -DA=2 -DLEAVES -DNO_END
+line-stay-cut        | long  | progress   | -DA=2 -DDOWN -DCUT -DSTAY_CUT
+line-no-step-back    | long  | progress   | -DA=3 -DNESTED -DNO_STEP_BACK
 witness              | short | holds      | -DA=2 -DSTORE_FORGETS=1
 witness-twice        | long  | holds      | -DA=2 -DSTORE_FORGETS=2
 witness-3            | long  | holds      | -DA=3 -DCALLS=1 -DSTORE_FORGETS=1
@@ -130,6 +149,7 @@ trim() { sed -E 's/^ +//; s/ +$//' <<<"$1"; }
 
 model() { # name of a variant
     case "$1" in
+    line*) echo line.pml ;;
     names*) echo names.pml ;;
     readers*) echo readers.pml ;;
     witness*) echo witness.pml ;;
