@@ -4,7 +4,8 @@ import HoldfastRuntime
 public enum LockError: Error, Sendable, Hashable {
     /// A name, a time or a configuration cannot be used. The sentence says what to change.
     case invalid(String)
-    /// Another client holds the lock. `retryAfter` is the time until its lease ends, if a node reported it.
+    /// Another client holds the lock, or has waited for it longer. `retryAfter` is the time until its lease or its
+    /// ticket ends, if a node reported it.
     case held(name: String, retryAfter: Duration?, nodes: [NodeOutcome])
     /// No majority of nodes can vote now. Nodes are unreachable, not admitted or failing.
     case unavailable(name: String, nodes: [NodeOutcome])
@@ -19,6 +20,8 @@ extension LockError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .invalid(let sentence): sentence
+        case .held(let name, _, let nodes) where nodes.areKeptForWaiter:
+            "\(name) goes first to another client, which has waited longer"
         case .held(let name, let retryAfter, _):
             "\(name) is held by another"
                 + (retryAfter.map { ", whose lease ends in \($0.milliseconds) ms unless it is renewed" } ?? "")

@@ -1,8 +1,8 @@
 import HoldfastRuntime
 
-/// How long to try to acquire a lock that is held or unavailable.
+/// How long to wait for a lock that is held or unavailable. Clients that wait are served in the order of their arrival.
 public enum LockWait: Sendable, Hashable {
-    /// Make one attempt.
+    /// Make one attempt, which does not overtake clients that wait.
     case none
     case upTo(Duration)
     case forever

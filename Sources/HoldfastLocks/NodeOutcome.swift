@@ -7,10 +7,10 @@ public enum NodeOutcome: Sendable, Hashable {
     case confirmed(FencingToken)
     /// Another client holds the lock; with the time until it expires at the node, if it does.
     case held(remaining: Duration?)
-    /// Readers hold the lock; with the time until the last of them, or a waiting writer's mark, expires at the node.
+    /// Readers hold the lock; with the time until the last of them expires at the node.
     case heldByReaders(remaining: Duration?)
-    /// A writer waits for the lock, so no new readers are let in; with the time until the writer's mark expires at the
-    /// node.
+    /// A client that came earlier waits for the lock: a writer, or a reader if a writer asks. With the time until its
+    /// ticket expires at the node.
     case writerWaits(remaining: Duration?)
     /// The node may not vote, because it may have forgotten locks and tokens.
     case notAdmitted
@@ -20,7 +20,7 @@ public enum NodeOutcome: Sendable, Hashable {
     case noAnswer
     /// The attempt ended before the node answered. It may have granted the lock.
     case pending
-    /// The node was not asked, because the nodes that are asked first had refused.
+    /// The node was not asked for a grant, because other nodes had refused.
     case notAsked
     case unreachable(RedisError)
     /// The node answered with an error.
@@ -37,7 +37,7 @@ extension NodeOutcome: CustomStringConvertible {
         case .heldByReaders(let remaining):
             "held by readers" + (remaining.map { " for \($0.milliseconds) ms more" } ?? "")
         case .writerWaits(let remaining):
-            "a writer waits" + (remaining.map { ", for \($0.milliseconds) ms more" } ?? "")
+            "another client waits" + (remaining.map { ", for \($0.milliseconds) ms more" } ?? "")
         case .notAdmitted: "not admitted to vote"
         case .lostHold: "no longer holds the lock for this client"
         case .noAnswer: "no answer in time"
@@ -46,5 +46,13 @@ extension NodeOutcome: CustomStringConvertible {
         case .unreachable(let error): "unreachable (\(error.message))"
         case .failed(let error): "failed (\(error.message))"
         }
+    }
+}
+
+extension [NodeOutcome] {
+    /// Whether nodes refused, and all of them only because another client waits.
+    var areKeptForWaiter: Bool {
+        let refusals = filter(\.isByOthers)
+        return !refusals.isEmpty && refusals.allSatisfy { if case .writerWaits = $0 { true } else { false } }
     }
 }

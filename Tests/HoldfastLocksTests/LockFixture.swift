@@ -36,6 +36,12 @@ extension LockCluster {
         for node in nodes { replies.append(try await node.client.send(command)) }
         return replies
     }
+
+    /// Waits until every node has this many tickets in the line of a lock, or of a semaphore.
+    func expectLine(_ count: Int64, for name: LockName, slots: Bool = false) async throws {
+        let line = RedisArgument((slots ? keys.slots(of: name) : keys.owner(name)).bytes + LockKeys.lineSuffix.utf8)
+        try await eventually { try await onEachNode(RedisCommand("ZCARD", line)).allSatisfy { $0.integer == count } }
+    }
 }
 
 /// Records that a test met another error than the one that it is about.

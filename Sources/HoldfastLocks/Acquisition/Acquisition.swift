@@ -7,9 +7,9 @@ import HoldfastRedis
 /// If a majority granted exactly that number, it is issued at once, after one round trip. Otherwise the nodes with a
 /// smaller number are asked to confirm the token, and it is issued when a majority stores it.
 ///
-/// If several clients ask all nodes at the same time, each gets a part of the nodes, and all fail. So a contended
-/// attempt asks one node first, the name's *home*. If the home refuses, the client waits; if it grants, the client asks
-/// the other nodes. A home that cannot vote is skipped.
+/// If several clients ask all nodes at the same time, each gets a part of the nodes, and all fail. So an attempt that
+/// expects this asks one node first, the name's *home*. If the home refuses, the attempt fails; if it grants, the
+/// client asks the other nodes. A home that cannot vote is skipped.
 ///
 /// Nodes can be kept in *reserve*. Then only a majority is asked ("thrifty": Moraru et al., There Is More Consensus in
 /// Egalitarian Parliaments, 2013), and the reserve when the majority does not suffice. An answer counts the same in
@@ -273,8 +273,8 @@ struct Acquisition: Sendable {
 }
 
 extension NodeOutcome {
-    /// The node works, and holds the lock for another client.
-    fileprivate var isByOthers: Bool {
+    /// The node works, and holds or keeps the lock for another client.
+    var isByOthers: Bool {
         switch self {
         case .held, .heldByReaders, .writerWaits: true
         case .granted, .confirmed, .lostHold, .notAdmitted, .noAnswer, .pending, .notAsked, .unreachable, .failed: false

@@ -5,18 +5,19 @@ extension LockCluster {
     /// Makes one attempt to acquire a lock.
     /// - Parameters:
     ///   - home: The node to ask first when clients compete; nil for none.
-    ///   - willWait: Whether the caller tries again after a refusal.
-    func attempt(_ request: LockRequest, home: Int? = nil, willWait: Bool) async -> Result<Lease, LockError> {
-        do throws(LockError) { return .success(try await tryOnce(request, home, willWait)) } catch {
+    ///   - ticket: The caller's, if it stands in line.
+    func attempt(_ request: LockRequest, home: Int? = nil, ticket: LockTicket? = nil) async -> Result<Lease, LockError>
+    {
+        do throws(LockError) { return .success(try await tryOnce(request, home, ticket)) } catch {
             return .failure(Task.isCancelled ? .cancelled(name: request.text) : error)
         }
     }
 
-    private func tryOnce(_ request: LockRequest, _ home: Int?, _ willWait: Bool) async throws(LockError) -> Lease {
+    private func tryOnce(_ request: LockRequest, _ home: Int?, _ ticket: LockTicket?) async throws(LockError) -> Lease {
         let start = runtime.now
         let owner = runtime.randomHex(bytes: 16) + (request.label.map { " " + $0 } ?? ownerSuffix)
         let requests = OwnerRequests(request, owner: owner, keys: keys)
-        let grant = requests.grant(willWait: willWait)
+        let grant = requests.grant(ticket: ticket)
         let reserve = reserve(for: request, home: home, at: start)
         let acquisition = Acquisition(quorum, home: home, reserve: reserve)
         let machine = AcquisitionMachine(acquisition, requests, grant: grant)

@@ -4,9 +4,8 @@
 final class LockRequest: Sendable {
     /// Sorted, without duplicates.
     let names: [LockName]
-    /// The channels on which releases of each name are announced. The slots of a semaphore share the semaphore's
-    /// channel.
-    let channels: [LockName]
+    /// The semaphore, if the request is for one of its slots, or for any of them.
+    let semaphore: LockName?
     let mode: LockMode
     let ttl: Duration
     /// The names as they appear in errors.
@@ -16,33 +15,41 @@ final class LockRequest: Sendable {
     /// Whether the tasks of this process may pass the lock on to each other; see ``LocalLockQueue``. Only the cluster
     /// itself may then renew and release the lease.
     let mayBePassed: Bool
+    /// The name of a caller that may give up and ask again, also in another process. The nodes keep its rank for a
+    /// while, so it then comes before all that began to wait after it.
+    let waiter: String?
+
+    /// The channels on which releases are announced. The slots of a semaphore share the semaphore's channel.
+    var channels: [LockName] { semaphore.map { [$0] } ?? names }
 
     init(
-        _ name: LockName, channel: LockName? = nil, mode: LockMode = .exclusive, ttl: Duration, label: String? = nil,
+        _ name: LockName, semaphore: LockName? = nil, mode: LockMode = .exclusive, ttl: Duration, label: String? = nil,
         mayBePassed: Bool = false
     ) {
         names = [name]
-        channels = [channel ?? name]
+        self.semaphore = semaphore
         self.mode = mode
         self.ttl = ttl
         text = name.text
         self.label = label
         self.mayBePassed = mayBePassed
+        waiter = nil
     }
 
     /// - Throws: ``LockError/invalid(_:)`` for no names, or for more than ``maximumNames``.
-    init(all names: [LockName], ttl: Duration) throws(LockError) {
+    init(all names: [LockName], ttl: Duration, waiter: String? = nil) throws(LockError) {
         let sorted = Set(names).sorted()
         guard (1...Self.maximumNames).contains(sorted.count) else {
             throw .invalid("1 to \(Self.maximumNames) names are locked at once, not \(sorted.count)")
         }
         self.names = sorted
-        channels = sorted
+        semaphore = nil
         mode = .exclusive
         self.ttl = ttl
         text = sorted.map(\.text).joined(separator: ", ")
         label = nil
         mayBePassed = false
+        self.waiter = waiter
     }
 
     /// With more names a script call would block a node for too long.

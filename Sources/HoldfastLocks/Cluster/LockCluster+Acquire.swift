@@ -2,13 +2,16 @@ import HoldfastRedis
 import HoldfastRuntime
 
 extension LockCluster {
+    /// Makes one attempt, with the node to ask first and the caller's ticket, if there are any.
+    typealias Attempt = @Sendable (_ home: Int?, _ ticket: LockTicket?) async -> Result<Lease, LockError>
+
     /// Acquires a lock. The caller renews and releases the lease; ``withLock(_:ttl:wait:holdAtMost:reentrant:_:)`` does
     /// both by itself.
     ///
     /// Cancellation ends the attempt at once. What nodes granted meanwhile is released.
     /// - Parameters:
     ///   - ttl: At least 10 ms, at most the cluster's maximum TTL.
-    ///   - wait: How long to try again while others hold the lock or nodes are missing.
+    ///   - wait: How long to wait in line while others hold the lock or nodes are missing.
     public func acquire(
         _ name: LockName, ttl: Duration = .seconds(10), wait: LockWait = .none
     ) async throws(LockError) -> Lease {
@@ -25,8 +28,8 @@ extension LockCluster {
         try await take(LockRequest(all: names, ttl: ttl), wait: wait)
     }
 
-    /// Acquires a lock together with other readers, while no writer holds it or waits for it. A writer is a caller of
-    /// ``acquire(_:ttl:wait:)``. The caller renews and releases the lease;
+    /// Acquires a lock together with other readers, while no writer holds it or has waited longer. A writer is a
+    /// caller of ``acquire(_:ttl:wait:)``. The caller renews and releases the lease;
     /// ``withSharedLock(_:ttl:wait:holdAtMost:reentrant:_:)`` does both by itself.
     public func acquireShared(
         _ name: LockName, ttl: Duration = .seconds(10), wait: LockWait = .none
@@ -56,29 +59,22 @@ extension LockCluster {
     public func release(_ lease: SharedLease) async { await release(lease.lease) }
 
     func take(_ request: LockRequest, wait: LockWait) async throws(LockError) -> Lease {
-        let home = NodePreference.home(of: request.names[0], nodes: nodes.count)
-        return try await compete(request, wait: wait, home: home) { home in
-            await self.attempt(request, home: home, willWait: wait != .none)
-        }
+        try await compete(request, wait: wait) { await self.attempt(request, home: $0, ticket: $1) }
     }
 
-    /// Attempts once, and again while `wait` lasts.
-    /// - Parameter attempt: Makes one attempt. Its argument is the node to ask first; nil for none.
-    func compete(
-        _ request: LockRequest, wait: LockWait, home: Int,
-        _ attempt: @escaping @Sendable (_ home: Int?) async -> Result<Lease, LockError>
-    ) async throws(LockError) -> Lease {
+    /// Attempts once, and then waits in line while `wait` lasts.
+    func compete(_ request: LockRequest, wait: LockWait, _ attempt: @escaping Attempt) async throws(LockError) -> Lease
+    {
         try check(request.ttl)
         let began = runtime.now
         let outcome = await spans.acquire(request) {
-            if wait == .none { return await firstAttempt(home: home, attempt) }
+            if wait == .none { return await onlyAttempt(request, attempt) }
+            // It may have an older rank than the other tasks of this process, so it does not queue behind them.
+            if request.waiter != nil { return await attemptAndWait(request, wait, began, attempt) }
             let left = wait.remaining(since: began, now: runtime.now)
             switch await localQueue.turn(for: request, since: began, atMost: left, strand) {
             case .first:
-                var outcome = await firstAttempt(home: home, attempt)
-                if case .failure(let refusal) = outcome {
-                    outcome = await LockWaiter(self, request, wait, began, home: home, attempt).run(after: refusal)
-                }
+                let outcome = await attemptAndWait(request, wait, began, attempt)
                 localQueue.competed(for: request, lease: try? outcome.get(), strand)
                 return outcome
             case .passed(let lease):
@@ -104,24 +100,46 @@ extension LockCluster {
         return try outcome.get()
     }
 
-    private func firstAttempt(
-        home: Int, _ attempt: (_ home: Int?) async -> Result<Lease, LockError>
+    private func attemptAndWait(
+        _ request: LockRequest, _ wait: LockWait, _ began: Instant, _ attempt: @escaping Attempt
     ) async -> Result<Lease, LockError> {
-        if configuration.expectsContention {
-            let outcome = await attempt(home)
-            // If readers have refused, the other nodes were asked too, and a waiting writer has left its mark there.
+        let outcome = await attempt(home(of: request), nil)
+        guard case .failure(let refusal) = outcome else { return outcome }
+        return await LockWaiter(self, request, wait, began, attempt).run(after: refusal)
+    }
+
+    private func onlyAttempt(_ request: LockRequest, _ attempt: Attempt) async -> Result<Lease, LockError> {
+        if let home = home(of: request) {
+            let outcome = await attempt(home, nil)
+            // If readers have refused, the other nodes were asked too.
             guard case .failure(let error) = outcome, !error.isByReaders, !Task.isCancelled else { return outcome }
             // The home may be silent or keep a grant that nobody uses, so the other nodes have the last word. The
             // client that won at the home gets the time to reach them first.
             try? await runtime.sleep(for: .milliseconds(50))
         }
-        return await attempt(nil)
+        return await attempt(nil, nil)
+    }
+
+    /// The node that a first attempt asks before the others; nil for none.
+    private func home(of request: LockRequest) -> Int? {
+        configuration.expectsContention ? NodePreference.home(of: request.names[0], nodes: nodes.count) : nil
     }
 
     private func check(_ ttl: Duration) throws(LockError) {
         guard ttl >= .milliseconds(10), ttl <= descriptor?.maximumTTL ?? ttl else {
             let maximum = descriptor.map { " \($0.maximumTTL)" } ?? ""
             throw .invalid("a TTL of \(ttl) is not between 10 ms and the cluster's maximum\(maximum)")
+        }
+    }
+}
+
+extension LockError {
+    /// Whether readers kept a writer out.
+    fileprivate var isByReaders: Bool {
+        switch self {
+        case .held(_, _, let nodes), .unavailable(_, let nodes):
+            nodes.contains { if case .heldByReaders = $0 { true } else { false } }
+        case .invalid, .lost, .cancelled: false
         }
     }
 }

@@ -31,6 +31,15 @@ extension LockCluster {
         try await hold(LockRequest(all: names, ttl: ttl), wait, holdAtMost, reentrant, body)
     }
 
+    /// Like ``withLocks(_:ttl:wait:holdAtMost:reentrant:_:)``, for a caller that asks again after its `wait` is over.
+    /// - Parameter waiter: Its name, by which it gets its place in the line back.
+    package func withLocks<Result: Sendable>(
+        _ names: [LockName], as waiter: String, ttl: Duration = .seconds(10), wait: LockWait,
+        _ body: @escaping @Sendable (Lease) async throws -> Result
+    ) async throws -> Result {
+        try await hold(LockRequest(all: names, ttl: ttl, waiter: waiter), wait, nil, false, body)
+    }
+
     /// Like ``withLock(_:ttl:wait:holdAtMost:reentrant:_:)``, together with other readers; see
     /// ``acquireShared(_:ttl:wait:)``. A reader cannot become a writer while it reads.
     public func withSharedLock<Result: Sendable>(

@@ -20,6 +20,7 @@ public final class LockCluster: Sendable {
     /// timer serves many leases.
     let firstRenewals: RoundDeadlines
     let releases: ReleaseChannels
+    let turns: TurnChannel
     let localQueue = LocalLockQueue()
     let meters: LockMeters
     let spans: LockSpans
@@ -27,6 +28,7 @@ public final class LockCluster: Sendable {
     let ownerSuffix: String
     private let admitter: NodeAdmitter
     private let admission: OwnedTask
+    private let turnListener: OwnedTask
     private let nodeChanges: AsyncStream<Void>.Continuation
     private let observe: @Sendable (LockEvent) -> Void
 
@@ -104,9 +106,13 @@ public final class LockCluster: Sendable {
             nodes, record: keys.node, shortestHedgeDelay: configuration.shortestHedgeDelay, strand: strand,
             runtime: runtime, meters: meters)
         firstRenewals = RoundDeadlines(strand: strand, runtime: runtime)
-        releases = ReleaseChannels {
+        let releases = ReleaseChannels {
             configuration.nodes.map { RedisSubscriber($0, transport: transport, runtime: runtime) }
         }
+        self.releases = releases
+        let turns = TurnChannel(name: keys.turns(of: runtime.randomHex(bytes: 12)))
+        self.turns = turns
+        turnListener = runtime.own { await turns.run(releases) }
         let admitter = NodeAdmitter(nodes, keys: keys, runtime: runtime, logger: logger)
         self.admitter = admitter
         admission = runtime.own {
@@ -145,6 +151,7 @@ public final class LockCluster: Sendable {
     public func close() async {
         nodeChanges.finish()
         await admission.end()
+        await turnListener.end()
         await releases.close()
         await rounds.dispatcher.finish()
         for node in nodes { await node.client.close(grace: .milliseconds(100)) }

@@ -13,11 +13,15 @@ public struct LockClusterConfiguration: Sendable, Hashable {
     /// If a new lease is valid for less than this, and for less than a quarter of its TTL, it is released at once, and
     /// the attempt fails.
     public var minimumValidity: Duration = .milliseconds(20)
-    /// After a failed attempt a waiting client pauses for a random time. The longest pause begins with this value, and
-    /// doubles with each attempt up to ``maximumRetry``.
+    /// A waiting client pauses if it reaches no majority, or if its attempt fails although no holder is known. The
+    /// longest pause begins with this value, and doubles with each failure up to ``maximumRetry``.
     public var firstRetry: Duration = .milliseconds(10)
     /// The longest pause after a failed attempt; see ``firstRetry``.
     public var maximumRetry: Duration = .milliseconds(250)
+
+    /// How long the nodes keep a ticket that is not renewed. A waiter that dies or stands still delays the others by
+    /// this time at most. It must be the same for all clients.
+    var ticketLifetime: Duration = .seconds(2)
 
     /// Which nodes an attempt asks first. Best the same for all clients of a cluster.
     public var asks = Asking.majority

@@ -48,7 +48,8 @@ extension LockScripts {
         local locks, counters, odd = 0, 0, {}
         for _, key in ipairs(step[2]) do
             local isLock = string.sub(key, 1, #ARGV[4]) == ARGV[4]
-            if isLock or string.sub(key, 1, #ARGV[5]) == ARGV[5] then
+            local isLine = isLock and string.find(key, '\\t', 1, true)
+            if isLock and not isLine or string.sub(key, 1, #ARGV[5]) == ARGV[5] then
                 local kind, fault = redis.call('TYPE', key).ok, nil
                 if isLock then locks = locks + 1 else counters = counters + 1 end
                 -- Readers of a shared lock are a sorted set.

@@ -90,7 +90,7 @@ public struct Election: Sendable {
 
     /// Nil during an election, or if no majority answers.
     private func look() async -> Sighting? {
-        let holders = await locks.holders(of: name)
+        let holders = await locks.holders(of: name, withWaiters: false)
         guard holders.sawMajority else { return nil }
         guard let held = holders.locks.first(where: \.isHeld) else {
             return holders.locks.isEmpty ? Sighting() : nil

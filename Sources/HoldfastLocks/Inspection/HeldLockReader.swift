@@ -26,7 +26,8 @@ struct HeldLockReader: Sendable {
 
     /// The second pass, for these names. The nodes are asked for some of them at a time, so that no more than that is
     /// kept twice.
-    func look(at names: [LockName]) async -> HeldLocks {
+    func look(at names: [LockName], withWaiters: Bool = true) async -> HeldLocks {
+        var waiters: [WaitingClient] = []
         var locks: [HeldLock] = []
         var failures = [RedisError?](repeating: nil, count: clients.all.count)
         for start in stride(from: 0, to: names.count, by: Self.step) {
@@ -38,9 +39,13 @@ struct HeldLockReader: Sendable {
             }
             for (node, look) in looks.enumerated() { failures[node] = failures[node] ?? Self.failure(look) }
             locks += merge(page, looks.map { (try? $0.get()) ?? [] })
+            guard withWaiters else { continue }
+            waiters += await LineReader(clients: clients, keys: keys).waiters(
+                for: page, skipping: NodeSet(failures.indices.filter { failures[$0] != nil }))
         }
         return HeldLocks(
-            locks: locks, nodes: zip(clients.all, failures).map { .init(server: $0.server, failure: $1) },
+            locks: locks, waiters: waiters,
+            nodes: zip(clients.all, failures).map { .init(server: $0.server, failure: $1) },
             isComplete: true)
     }
 
@@ -77,7 +82,7 @@ struct HeldLockReader: Sendable {
                 let next = reply[0].text, let keys = reply[1].array
             else { throw RedisError(.unexpectedReply, .answered, "not SCAN's reply", server: client.server) }
             for key in keys {
-                if let name = LockKeys.name(in: key, after: prefix) { names.insert(name) }
+                if let name = LockKeys.name(in: key, after: prefix, orLine: true) { names.insert(name) }
             }
             cursor = next
         } while cursor != "0" && names.count <= limit

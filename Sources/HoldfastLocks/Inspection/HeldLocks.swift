@@ -12,6 +12,8 @@ public struct HeldLocks: Sendable {
 
     /// Sorted by name. A name appears several times if nodes hold it for several owners.
     public var locks: [HeldLock]
+    /// Sorted by name, then in the order in which they will be served; at most 1000 for each name.
+    public var waiters: [WaitingClient] = []
     /// In the order of the configuration.
     public var nodes: [Node]
     /// False if there are more names than the limit allowed.

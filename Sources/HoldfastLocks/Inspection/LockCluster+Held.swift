@@ -2,7 +2,7 @@ public import HoldfastRedis
 public import HoldfastRuntime
 
 extension LockCluster {
-    /// Lists the locks that the nodes hold now, of all clients. Changes nothing, and needs no majority: nodes that do
+    /// Lists the locks that the nodes hold now, and who waits. Changes nothing, and needs no majority: nodes that do
     /// not answer are reported. It reads the nodes' keys in small steps, so it takes long if there are millions.
     ///
     /// - Parameter limit: The largest number of names to list, at least 1. If there are more, the first names in order
@@ -22,10 +22,13 @@ extension LockCluster {
         return held
     }
 
-    /// Lists who holds one lock now. Changes nothing. Waits for every node that is connected, at most for its command
-    /// timeout.
-    public func holders(of name: LockName) async -> HeldLocks {
-        await HeldLockReader(clients: NodeClients(all: nodes.map(\.client)), keys: keys).look(at: [name])
+    /// Lists who holds one lock now, and who waits for it. Changes nothing. Waits for every node that is connected, at
+    /// most for its command timeout.
+    public func holders(of name: LockName) async -> HeldLocks { await holders(of: name, withWaiters: true) }
+
+    package func holders(of name: LockName, withWaiters: Bool) async -> HeldLocks {
+        let reader = HeldLockReader(clients: NodeClients(all: nodes.map(\.client)), keys: keys)
+        return await reader.look(at: [name], withWaiters: withWaiters)
     }
 
     /// The label of a client that holds one of these locks now; see ``HeldLock/label``. Asks one node after the other

@@ -29,4 +29,26 @@ extension LockScripts {
         end
         return found
         """)
+
+    /// Reads lines without changing them.
+    ///
+    /// KEYS: L of each line.
+    /// ARGV: the largest number of tickets to read of each.
+    /// Returns: for each ticket that has not ended {place in KEYS, ticket, rank, ms since the rank was drawn}.
+    /// Atomic: nothing depends on it.
+    static let inspectLines = RedisScript(
+        name: "inspect.lines",
+        """
+        local found = {}
+        \(now)
+        for place, lock in ipairs(KEYS) do
+            local line = redis.call('ZRANGE', lock .. \(lineSuffix), 0, ARGV[1] - 1, 'WITHSCORES')
+            for at = 1, #line, 2 do
+                if (redis.call('ZSCORE', lock .. \(endsSuffix), line[at]) or 0) - now > 0 then
+                    found[#found + 1] = {place, line[at], line[at + 1] + 0, now - line[at + 1] / 1000}
+                end
+            end
+        end
+        return found
+        """)
 }

@@ -30,6 +30,20 @@ package final class LockKeys: Sendable {
     /// Appends ``owner(_:)`` to `keys`.
     func appendOwner(of name: LockName, to keys: inout RedisArguments) { keys.append(ownerHead, name.text) }
 
+    /// What follows a lock's key in the two keys of its line. Scripts derive these keys, so that requests without
+    /// competition need not carry them. No name contains a tab.
+    static let lineSuffix: String = "\tline"
+    static let endsSuffix: String = "\tends"
+
+    /// What stands for a semaphore where a line needs a lock's key. There is no such key.
+    func slots(of semaphore: LockName) -> RedisArgument { RedisArgument(ownerPrefix + semaphore.text + "\tslots") }
+
+    /// The key under which the rank of a waiter is kept; see ``LockRequest/waiter``.
+    func rank(of waiter: String) -> String { "\(prefix)rank:\(waiter)" }
+
+    /// The channel on which one client hears that its turn has come.
+    func turns(of client: String) -> String { "\(prefix)turn:\(client)" }
+
     /// The key of a lock's fencing counter. It has no TTL.
     package func counter(_ name: LockName) -> RedisArgument { RedisArgument(counterHead + name.text.utf8) }
 
@@ -38,11 +52,11 @@ package final class LockKeys: Sendable {
 
     /// The lock's name in a key that begins with `prefix`; nil if it is no valid name, so that no lock has written the
     /// key.
-    static func name(in key: RedisReply, after prefix: String) -> LockName? {
-        guard let bytes = key.bytes, bytes.count > prefix.utf8.count,
-            let text = String(validating: bytes.dropFirst(prefix.utf8.count), as: UTF8.self)
-        else { return nil }
-        return try? LockName(text)
+    /// - Parameter orLine: Whether the keys of the lock's line count too.
+    static func name(in key: RedisReply, after prefix: String, orLine: Bool = false) -> LockName? {
+        guard let bytes = key.bytes?.dropFirst(prefix.utf8.count) else { return nil }
+        let name = orLine ? bytes.prefix { $0 != UInt8(ascii: "\t") } : bytes
+        return String(validating: name, as: UTF8.self).flatMap { try? LockName($0) }
     }
 
     /// The pattern with which SCAN finds all keys with this prefix.

@@ -3,19 +3,18 @@ import HoldfastRedis
 /// Readers share a lock. L is then a sorted set of owner values, each with the time in ms, on the node's clock, at
 /// which its hold ends. The key expires with the last reader. Until then a writer finds the key, and is refused.
 ///
-/// A waiting writer leaves a mark in the set, the member `writer`, which has an end of its own. New readers are kept
-/// out until then. So a stream of readers cannot keep a writer waiting for ever, and a writer that died delays readers
-/// only until its mark ends.
+/// A waiting writer keeps later readers out with its ticket. Clients of versions without lines leave a mark in the set
+/// instead, the member `writer`, which has an end of its own. New readers are kept out until then.
 ///
 /// The first reader after a writer raises the counter to the next odd number, and the readers that follow share it. The
 /// next writer's number is larger.
 extension LockScripts {
-    static let shared = [grantShared, confirmShared, extendShared, releaseShared, withdraw]
+    static let shared = [grantShared, confirmShared, extendShared, releaseShared]
 
-    /// Lets a reader in if no writer holds the lock or waits for it.
+    /// Lets a reader in if no writer holds the lock or waits before it.
     ///
     /// KEYS: L, C, node.
-    /// ARGV: owner value, TTL in ms, run id.
+    /// ARGV: owner value, TTL in ms, ticket if the reader has one, run id.
     /// Returns: the node's counter, now odd and at its floor at least; {0, ms left or -1} a writer holds it;
     /// {-4, ms left} a writer waits; {-1, 0} this incarnation may not vote; {-2, maximum} the TTL exceeds the
     /// cluster's maximum.
@@ -25,7 +24,8 @@ extension LockScripts {
         """
         \(checkVote)
         \(checkTTL("ARGV[2]"))
-        local place = 1
+        local place, lock = 1, KEYS[1]
+        \(checkTurn(of: "ARGV[3]", isReader: true))
         local kind = redis.call('TYPE', KEYS[place]).ok
         if kind ~= 'none' and kind ~= 'zset' then return {0, redis.call('PTTL', KEYS[place])} end
         \(now)
@@ -100,7 +100,7 @@ extension LockScripts {
         return {2, 0}
         """)
 
-    /// Ends a reader's hold. If it was the last one, this is announced to waiting writers.
+    /// Ends a reader's hold. If it was the last one, this is announced, and the first in line is woken.
     ///
     /// KEYS: L.
     /// ARGV: owner value, channel.
@@ -114,25 +114,12 @@ extension LockScripts {
         \(now)
         \(dropReaders)
         local mark = redis.call('ZSCORE', KEYS[place], 'writer')
-        if redis.call('ZCARD', KEYS[place]) == (mark and 1 or 0) then redis.pcall('PUBLISH', ARGV[2], '') end
+        if redis.call('ZCARD', KEYS[place]) == (mark and 1 or 0) then
+            local lock = KEYS[place]
+            \(announce(on: "ARGV[2]"))
+        end
         \(expireWithTheLast)
         return 1
-        """)
-
-    /// Removes the mark of waiting writers, because one of them has given up. Others set it again with their next
-    /// attempt.
-    ///
-    /// KEYS: L of each name.
-    /// ARGV: channel of each name.
-    /// Returns: 0.
-    /// Atomic: only a mark is removed, never a reader.
-    static let withdraw = RedisScript(
-        name: "withdraw",
-        """
-        for place, key in ipairs(KEYS) do
-            if redis.pcall('ZREM', key, 'writer') == 1 then redis.pcall('PUBLISH', ARGV[place], '') end
-        end
-        return 0
         """)
 
     /// Lua: `now`, the node's time in ms.

@@ -23,6 +23,7 @@ extension LockScripts {
         local grants, last, names = ARGV[1] + 0, #KEYS, 1
         local floor, high, maximum
         local vote = grants > 0 and redis.pcall('HGET', KEYS[last], 'vote')
+        local mayHaveLine, semaphore = redis.pcall('EXISTS', \(anyLineKey)) == 1, nil
         local function read()
             \(readVote)
         end
@@ -57,7 +58,10 @@ extension LockScripts {
         local gone = #freed > 0 and redis.pcall('DEL', unpack(freed))
         for place = 1, gone and releases or 0 do
             if owners[place] == ARGV[argument + 2 * place - 1] then
-                if type(gone) ~= 'table' then redis.pcall('PUBLISH', ARGV[argument + 2 * place], '') end
+                if type(gone) ~= 'table' then
+                    local lock = KEYS[2 * grants + place]
+                    \(announce(on: "ARGV[argument + 2 * place]", mayHaveLine: "mayHaveLine"))
+                end
                 answers[grants + place] = type(gone) == 'table' and gone or 1
             end
         end

@@ -17,16 +17,17 @@ package import HoldfastRedis
 /// The usual answer is a single integer, which stands for {1, integer}. Creating an array costs the node as much as a
 /// small command.
 package enum LockScripts {
-    static let all = exclusive + shared + [vacant] + admission
+    static let all = exclusive + shared + line + [vacant] + admission
     static let exclusive = [grant, confirm, extend, release, together]
 
     /// Grants free locks to one owner, and raises their counters above the node's floor.
     ///
     /// KEYS: L of each name, C of each name, node.
-    /// ARGV: owner value, TTL in ms, for how many ms no new readers are let in if readers hold a lock (0: not at all),
-    /// run id of the incarnation that the client is connected to.
+    /// ARGV: owner value, TTL in ms, ticket (0 for none), for a slot the L of its semaphore's line, run id of the
+    /// incarnation that the client is connected to.
     /// Returns: the token; {0, ms left or -1} one is held by another; {-3, ms left} one is held by readers;
-    /// {-1, 0} this incarnation may not vote; {-2, maximum} the TTL exceeds the cluster's maximum.
+    /// {-4, ms left} an earlier ticket is in the way; {-1, 0} this incarnation may not vote; {-2, maximum} the TTL
+    /// exceeds the cluster's maximum.
     /// Atomic: no client sees a lock that is taken but has the old counter, or only some of the locks taken. The
     /// high-water mark is never below a grant.
     package static let grant = RedisScript(
@@ -34,12 +35,18 @@ package enum LockScripts {
         """
         \(checkVote)
         local key, argument, names = 0, 0, (#KEYS - 1) / 2
+        local mayHaveLine, semaphore = true, ARGV[5] and ARGV[4]
         \(grantStep)
         """)
 
     /// Lua: a grant of `names` locks. Their keys follow KEYS[key], and the arguments follow ARGV[argument].
+    /// `mayHaveLine` is false if nobody waits, and `semaphore` is set for a slot.
     static let grantStep = """
         \(checkTTL("ARGV[argument + 2]"))
+        for place = key + 1, mayHaveLine and key + names or 0 do
+            local lock = semaphore or KEYS[place]
+            \(checkTurn(of: "ARGV[argument + 3]", isReader: false))
+        end
         for place = key + 1, key + names do
             if not redis.call('SET', KEYS[place], ARGV[argument + 1], 'NX', 'PX', ARGV[argument + 2]) then
                 local left = redis.call('PTTL', KEYS[place])
@@ -52,9 +59,6 @@ package enum LockScripts {
                     if redis.call('ZCARD', KEYS[place]) == (mark and 1 or 0) then
                         redis.call('SET', KEYS[place], ARGV[argument + 1], 'PX', ARGV[argument + 2])
                         code = 1
-                    elseif ARGV[argument + 3] ~= '0' then
-                        redis.call('ZADD', KEYS[place], now + tonumber(ARGV[argument + 3]), 'writer')
-                        \(expireWithTheLast)
                     end
                 end
                 if code ~= 1 then
@@ -159,10 +163,10 @@ package enum LockScripts {
         return 0
         """)
 
-    /// Deletes the locks that this owner still has, and announces it to waiting clients.
+    /// Deletes the locks that this owner still has, announces it, and wakes the first in line.
     ///
     /// KEYS: L of each name.
-    /// ARGV: owner value, channel of each name.
+    /// ARGV: owner value, channel of each name, for a slot the L of its semaphore's line.
     /// Returns: how many were freed.
     /// Atomic: a key cannot get another owner between the check and the deletion.
     package static let release = RedisScript(
@@ -172,7 +176,8 @@ package enum LockScripts {
         for place, key in ipairs(KEYS) do
             if redis.pcall('GET', key) == ARGV[1] then
                 redis.call('DEL', key)
-                redis.pcall('PUBLISH', ARGV[1 + place], '')
+                local lock = ARGV[#KEYS + 2] or key
+                \(announce(on: "ARGV[1 + place]"))
                 freed = freed + 1
             end
         end

@@ -5,9 +5,6 @@ import HoldfastRuntime
 ///
 /// It is an object, because the attempt, its round and its lease share it.
 final class OwnerRequests: Sendable {
-    /// How long a waiting writer keeps new readers out. A writer that is alive asks again sooner.
-    static let writersMark = LockWaiter.longestPause * 3
-
     let request: LockRequest
     private let owner: String
     private let lock: Int
@@ -29,12 +26,12 @@ final class OwnerRequests: Sendable {
 
     private var isShared: Bool { request.mode == .shared }
 
-    /// - Parameter willWait: Whether the caller tries again after a refusal. New readers are then kept out for a while.
-    func grant(willWait: Bool) -> RoundRequest {
+    /// - Parameter ticket: Without one, the owner comes after all that wait.
+    func grant(ticket: LockTicket? = nil) -> RoundRequest {
         var arguments = ownerAndTTL
-        if isShared { return call(LockScripts.grantShared, allKeys, arguments, needsVote: true) }
-        arguments.append(willWait ? Self.writersMark.milliseconds : 0)
-        return call(LockScripts.grant, allKeys, arguments, needsVote: true)
+        if let ticket { arguments.append(ticket.text) } else if !isShared { arguments.append("0") }
+        appendSemaphore(to: &arguments)
+        return call(isShared ? LockScripts.grantShared : LockScripts.grant, allKeys, arguments, needsVote: true)
     }
 
     func confirm(_ token: FencingToken) -> RoundRequest {
@@ -62,16 +59,10 @@ final class OwnerRequests: Sendable {
     var release: RoundRequest {
         var arguments = RedisArguments()
         arguments.append(owner)
-        appendChannels(to: &arguments)
+        for channel in request.channels { keys.appendAnnouncement(of: channel, to: &arguments) }
+        appendSemaphore(to: &arguments)
         return call(
             isShared ? LockScripts.releaseShared : LockScripts.release, ownerKeys, arguments, needsVote: false)
-    }
-
-    /// Lets new readers in again, when a writer no longer waits.
-    var withdraw: RoundRequest {
-        var channels = RedisArguments()
-        appendChannels(to: &channels)
-        return call(LockScripts.withdraw, ownerKeys, channels, needsVote: false)
     }
 
     private func renewal(of token: FencingToken) -> RedisArguments {
@@ -89,8 +80,8 @@ final class OwnerRequests: Sendable {
         return arguments
     }
 
-    private func appendChannels(to arguments: inout RedisArguments) {
-        for channel in request.channels { keys.appendAnnouncement(of: channel, to: &arguments) }
+    private func appendSemaphore(to arguments: inout RedisArguments) {
+        if let semaphore = request.semaphore { arguments.append(keys.slots(of: semaphore).bytes) }
     }
 
     private func call(

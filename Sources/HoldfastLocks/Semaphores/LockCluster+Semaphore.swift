@@ -29,13 +29,12 @@ extension LockCluster {
         }
         var requests: [LockRequest] = []
         for slot in 0..<slots {
-            requests.append(LockRequest(try Self.slot(slot, of: semaphore), channel: semaphore, ttl: ttl))
+            requests.append(LockRequest(try Self.slot(slot, of: semaphore), semaphore: semaphore, ttl: ttl))
         }
         let pick = SlotPick(self, requests)
-        // The queue, the channel and the errors are those of the whole semaphore.
-        let whole = LockRequest(semaphore, ttl: ttl)
-        let home = NodePreference.home(of: semaphore, nodes: nodes.count)
-        return try await compete(whole, wait: wait, home: home) { home in await pick.attempt(home: home) }
+        // The line, the channel and the errors are those of the whole semaphore.
+        let whole = LockRequest(semaphore, semaphore: semaphore, ttl: ttl)
+        return try await compete(whole, wait: wait) { await pick.attempt(home: $0, ticket: $1) }
     }
 
     /// Runs `body` while holding a slot of a semaphore. Otherwise like
@@ -64,12 +63,14 @@ private struct SlotPick: Sendable {
 
     /// The first attempt tries a slot without looking. Later attempts look for free slots before. The slot is chosen at
     /// random, so that competitors rarely meet.
-    /// - Parameter home: The semaphore's; nil for the first attempt.
-    func attempt(home: Int?) async -> Result<Lease, LockError> {
+    /// - Parameter home: The semaphore's, if competitors are expected; else nil.
+    func attempt(home: Int?, ticket: LockTicket?) async -> Result<Lease, LockError> {
         var failure: LockError?
-        if home == nil {
-            switch await cluster.attempt(slots[random(slots.count)], willWait: false) {
+        if home == nil, ticket == nil {
+            switch await cluster.attempt(slots[random(slots.count)]) {
             case .success(let lease): return .success(lease)
+            case .failure(.held(_, let left, let nodes)) where nodes.areKeptForWaiter:
+                return .failure(full(left, nodes))
             case .failure(.held(_, _, let nodes)): failure = full(nil, nodes)
             case .failure(let error): return .failure(error)
             }
@@ -82,8 +83,10 @@ private struct SlotPick: Sendable {
             let slot = slots[place]
             let first =
                 home == nil || asksAll ? nil : NodePreference.home(of: slot.names[0], nodes: cluster.nodes.count)
-            switch await cluster.attempt(slot, home: first, willWait: false) {
+            switch await cluster.attempt(slot, home: first, ticket: ticket) {
             case .success(let lease): return .success(lease)
+            case .failure(.held(_, let left, let nodes)) where nodes.areKeptForWaiter:
+                return .failure(full(left, nodes))
             case .failure(.held(_, _, let nodes)):
                 // A slot was free a moment ago, so trying again soon is right.
                 soonest = nil

@@ -22,6 +22,9 @@ final class LocalLockQueue: Sendable {
     /// How many names have a first task.
     var names: Int { lines.withLock { $0.count } }
 
+    /// How many tasks wait behind the first task of a name.
+    func followers(of name: String) -> Int { lines.withLock { $0[name]?.count ?? 0 } }
+
     /// Waits for the caller's turn.
     /// - Parameter since: When the caller asked for the lock.
     /// - Returns: nil when `limit` ended before, or the caller was cancelled in the queue.
@@ -54,6 +57,16 @@ final class LocalLockQueue: Sendable {
 
     func reserved(_ reservation: TokenReservation, by lease: Lease) {
         update(lease.request) { $0.reserved(reservation, by: lease) }
+    }
+
+    /// The first task got the lock after it had waited at the nodes with this rank.
+    func served(_ request: LockRequest, rank: Int64, at now: Instant) {
+        if request.mode == .shared { update(request) { $0.readerServed(rank: rank, at: now) } }
+    }
+
+    /// See ``LockLine/readersRank(since:)``. Nil for a writer.
+    func readersRank(for request: LockRequest, since: Instant) -> Int64? {
+        request.mode == .shared ? update(request) { $0.readersRank(since: since) } ?? nil : nil
     }
 
     /// The lease was freed at the nodes, or is about to be. Tasks that wait for its end compete now.

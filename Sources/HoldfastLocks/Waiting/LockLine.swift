@@ -38,6 +38,10 @@ struct LockLine {
     private var holder: Lease?
     private var passesUntil = Instant(nanoseconds: 0)
     private var reservation: TokenReservation?
+    /// The rank with which a reader of this process got the lock at the nodes, and when.
+    private var readersTurn: (rank: Int64, at: Instant)?
+
+    var count: Int { tickets.count }
 
     mutating func join(_ ticket: Ticket) { tickets.append(ticket) }
 
@@ -90,6 +94,14 @@ struct LockLine {
     mutating func reserved(_ reservation: TokenReservation, by lease: Lease) {
         if holder === lease { self.reservation = reservation }
     }
+
+    mutating func readerServed(rank: Int64, at now: Instant) {
+        if readersTurn?.rank != rank { readersTurn = (rank, now) }
+    }
+
+    /// The readers that waited here when one of them was served share its rank. Otherwise each would need a turn of its
+    /// own, with a writer in between.
+    func readersRank(since: Instant) -> Int64? { readersTurn.flatMap { since <= $0.at ? $0.rank : nil } }
 
     private func accepts(_ ticket: Ticket) -> Bool {
         ticket.request.mayBePassed && ticket.request.ttl == holder?.ttl

@@ -55,11 +55,7 @@ import Testing
             for name in names {
                 let one = try await locks.acquire(name, ttl: .seconds(50))
                 async let all = locks.acquire(all: names, ttl: .seconds(50), wait: .forever)
-                try await eventually {
-                    let channel = RedisArgument(locks.keys.channel(name))
-                    return try await locks.onEachNode(RedisCommand("PUBSUB", "NUMSUB", channel))
-                        .allSatisfy { $0.array?.last?.integer == 1 }
-                }
+                try await locks.expectLine(1, for: name)
                 await locks.release(one)
                 await locks.release(try await all)
             }

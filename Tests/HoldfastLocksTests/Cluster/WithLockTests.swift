@@ -136,11 +136,7 @@ import Testing
         try await withLockCluster { _, locks in
             let lease = try await locks.acquire(name, ttl: .seconds(50))
             let waiter = Task { try await locks.acquire(name, ttl: .seconds(50), wait: .forever) }
-            try await eventually {
-                let channel = RedisArgument(locks.keys.channel(name))
-                return try await locks.onEachNode(RedisCommand("PUBSUB", "NUMSUB", channel))
-                    .allSatisfy { $0.array?.last?.integer == 1 }
-            }
+            try await locks.expectLine(1, for: name)
             await locks.close()
             await #expect(throws: LockError.self) { try await waiter.value }
             #expect(lease.isValid, "what is held stays so until it expires")

@@ -103,14 +103,13 @@ import Testing
         }
     }
 
-    /// A waiter asks its name's home first. While that is silent and nobody has noticed, it costs the node timeout.
     @Test(.timeLimit(.minutes(1))) func aSilentHomeDoesNotHangItsWaiters() async throws {
         try await withFailureStage { stage in
             try await stage.withAnother({ $0.nodeTimeout = .milliseconds(100) }) { hasty in
                 let held = try await stage.locks.acquire(stage.name, ttl: .seconds(50))
                 try await stage.settle()
                 let waiter = Task { try await hasty.acquire(stage.name, ttl: .seconds(50), wait: .forever) }
-                try await eventually { try await stage.witness.listeners(stage.name) == [1, 1, 1, 1, 1] }
+                try await eventually { try await stage.witness.waiters(stage.name) == [1, 1, 1, 1, 1] }
                 let home = NodePreference.home(of: stage.name, nodes: 5)
                 #expect(await stage.cluster.nodes[home].pause())
                 await stage.locks.release(held)

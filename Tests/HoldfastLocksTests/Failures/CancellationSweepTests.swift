@@ -146,8 +146,8 @@ import Testing
             meanwhile: { lease in
                 // Freed when the other waits for it, or has gone.
                 try await eventually {
-                    let heard = try await stage.witness.listeners(name)
-                    return heard.allSatisfy { $0 == 1 } || locks.localQueue.names == 0
+                    let tickets = try await stage.witness.waiters(name)
+                    return tickets.allSatisfy { $0 == 1 } || locks.localQueue.names == 0
                 }
                 await release(lease)
                 try await stage.settle(another)
@@ -182,7 +182,7 @@ import Testing
         }
     }
 
-    /// Its mark keeps new readers out, so that it must go with it.
+    /// Its ticket keeps new readers out, so that it must go with it.
     @Test(.timeLimit(.minutes(2)), arguments: Asking.allCases)
     func aWriterThatWaitsForReaders(_ asks: Asking) async throws {
         try await withStage(asks) { stage in

@@ -178,7 +178,7 @@ import Testing
                 let home = NodePreference.home(of: stage.name, nodes: 5)
                 #expect(await stage.cluster.nodes[home].pause())
                 let request = LockRequest(stage.name, ttl: .seconds(50))
-                let attempt = Task { await locks.attempt(request, home: home, willWait: true) }
+                let attempt = Task { await locks.attempt(request, home: home) }
                 try await eventually {
                     try locks.nodes[home].client.link.current().pipeline.outstanding > 0
                 }
@@ -202,7 +202,7 @@ import Testing
             stage.link(home).hold(replies: true)
             stage.link(silent).hold(replies: true)
             let request = LockRequest(stage.name, ttl: .seconds(50))
-            let attempt = Task { await stage.locks.attempt(request, home: home, willWait: true) }
+            let attempt = Task { await stage.locks.attempt(request, home: home) }
             try await eventually { try await stage.witness.owner(stage.name, at: home) != nil }
             // Timers of one strand fire in order: behind this one the attempt's hedge delay is over.
             let delay = stage.locks.rounds.hedgeDelay.current(within: .seconds(50))
@@ -230,7 +230,7 @@ import Testing
                 let (gate, open) = AsyncStream.makeStream(of: Void.self)
                 let attempt = Task {
                     for await _ in gate {}
-                    return await stage.locks.attempt(request, home: home, willWait: true)
+                    return await stage.locks.attempt(request, home: home)
                 }
                 stage.runtime.at(LockPoint.asking) {
                     attempt.cancel()
@@ -302,14 +302,14 @@ import Testing
                     let held = try await another.acquire(stage.name, ttl: .seconds(50))
                     #expect(held.token > latest)
                     let waiter = Task { try await stage.locks.acquire(stage.name, ttl: .seconds(50), wait: .forever) }
-                    try await eventually { try await stage.witness.listeners(stage.name) == [1, 1, 1, 1, 1] }
+                    try await eventually { try await stage.witness.waiters(stage.name) == [1, 1, 1, 1, 1] }
                     await another.release(held)
                     let lease = try await waiter.value
                     #expect(lease.token > held.token)
                     latest = lease.token
                     await stage.locks.release(lease)
                     try await stage.settle()
-                    try await eventually { try await stage.witness.listeners(stage.name) == [0, 0, 0, 0, 0] }
+                    try await eventually { try await stage.witness.waiters(stage.name) == [0, 0, 0, 0, 0] }
                 }
             }
         }

@@ -45,7 +45,7 @@ struct Witness {
         for node in clients.indices {
             if try await send(node, RedisCommand("EXISTS", keys.owner(name))).integer != 0 { return false }
         }
-        return true
+        return try await waiters(name).allSatisfy { $0 == 0 }
     }
 
     func counter(_ name: LockName, at node: Int) async throws -> Int64 {
@@ -64,6 +64,14 @@ struct Witness {
     /// As if its time had come.
     func expire(_ name: LockName, at nodes: [Int]? = nil) async throws {
         for node in nodes ?? Array(clients.indices) { try await send(node, RedisCommand("DEL", keys.owner(name))) }
+    }
+
+    /// How many tickets each node has.
+    func waiters(_ name: LockName) async throws -> [Int64] {
+        let line = RedisArgument(keys.owner(name).bytes + LockKeys.lineSuffix.utf8)
+        var counts: [Int64] = []
+        for node in clients.indices { counts.append(try await send(node, RedisCommand("ZCARD", line)).integer ?? 0) }
+        return counts
     }
 
     /// How many connections listen for a release.

@@ -12,17 +12,6 @@ import Testing
 
     init() throws { name = try LockName("read and written") }
 
-    private func isMarked(_ locks: LockCluster) async throws -> Bool {
-        let command = RedisCommand("ZSCORE", locks.keys.owner(name), "writer")
-        for node in locks.nodes {
-            // Where no reader is in, a writer that is about to be refused may have the key for a moment.
-            do { if try await node.client.send(command).text != nil { return true } } catch {
-                guard error.serverPrefix == "WRONGTYPE" else { throw error }
-            }
-        }
-        return false
-    }
-
     @Test(.timeLimit(.minutes(1))) func readersShareAndAWriterExcludes() async throws {
         try await withLockCluster { _, locks in
             let writer = try await locks.acquire(name)
@@ -39,7 +28,7 @@ import Testing
             }
             #expect(left > .zero)
             #expect(nodes.contains { if case .heldByReaders = $0 { true } else { false } })
-            #expect(try await !isMarked(locks), "who does not wait leaves no mark")
+            #expect(await locks.holders(of: name).waiters.isEmpty, "an attempt that does not wait leaves no ticket")
 
             await locks.release(first)
             await #expect(throws: LockError.self) { try await locks.acquire(name) }
@@ -74,7 +63,7 @@ import Testing
         try await withLockCluster { _, locks in
             let reader = try await locks.acquireShared(name, ttl: .seconds(50))
             async let writer = locks.acquire(name, ttl: .seconds(50), wait: .forever)
-            try await eventually { try await isMarked(locks) }
+            try await locks.expectLine(1, for: name)
             let refused = await #expect(throws: LockError.self) { try await locks.acquireShared(name) }
             guard case .held(_, _, let nodes) = refused else { return unexpected(refused) }
             #expect(nodes.contains { if case .writerWaits = $0 { true } else { false } })
@@ -93,25 +82,23 @@ import Testing
         try await withLockCluster { _, locks in
             let reader = try await locks.acquireShared(name, ttl: .seconds(50))
             let writer = Task { try await locks.acquire(name, ttl: .seconds(50), wait: .forever) }
-            try await eventually { try await isMarked(locks) }
+            try await locks.expectLine(1, for: name)
             writer.cancel()
             await #expect(throws: LockError.self) { try await writer.value }
-            #expect(try await !isMarked(locks))
             await locks.release(try await locks.acquireShared(name))
             await locks.release(reader)
         }
     }
 
+    /// Waiting writers of versions without lines leave such a mark.
     @Test(.timeLimit(.minutes(1))) func aDeadWritersMarkLapses() async throws {
         try await withLockCluster { _, locks in
             let reader = try await locks.acquireShared(name, ttl: .seconds(50))
             for place in NodePreference.preferred(3, of: NodeSet(first: 5), for: name) {
-                let node = locks.nodes[place]
-                let runID = try node.client.serverInfo().runID
-                let keys = [locks.keys.owner(name), locks.keys.counter(name), locks.keys.node]
-                let reply = try await node.client.run(
-                    LockScripts.grant, keys: keys, arguments: ["dead", 10_000, 300, RedisArgument(runID)])
-                #expect(reply.array?.first?.integer == -3)
+                let node = locks.nodes[place].client
+                let seconds = try #require(try await node.send(RedisCommand("TIME")).array?.first?.integer)
+                let end = RedisArgument(seconds * 1000 + 1100)
+                try await node.send(RedisCommand("ZADD", locks.keys.owner(name), end, "writer"))
             }
             await locks.release(reader)
             let next = try await locks.acquireShared(name, wait: .forever)

@@ -150,7 +150,7 @@ import Testing
         try await withLockCluster(nodes: 3) { _, locks in
             let name = try LockName("r")
             let calls = OwnerRequests(LockRequest(name, ttl: .seconds(10)), owner: "owner", keys: locks.keys)
-            let request = calls.grant(willWait: false)
+            let request = calls.grant()
             for node in locks.nodes { try await node.client.send(RedisCommand("SCRIPT", "FLUSH")) }
             let machine = AcquisitionMachine(Acquisition(locks.quorum), calls, grant: request)
             let round = Round(machine, locks.rounds)

@@ -124,7 +124,9 @@ import Testing
     @Test func aReaderThatIgnoresTheMarkOvertakesTheWriter() async throws {
         try await withStage(nodes: 1) { _, stage in
             #expect(try await stage.run(LockScripts.grantShared, on: 0, ["first", 5000])[0] == 1)
-            #expect(try await stage.run(LockScripts.grant, on: 0, ["writer", 5000, 5000])[0] == -3)
+            // As a waiting writer of a version without lines leaves it.
+            try await stage.clients[0].send(
+                RedisCommand("ZADD", stage.keys.owner(stage.name), "9000000000000", "writer"))
             #expect(try await stage.run(LockScripts.grantShared, on: 0, ["second", 5000])[0] == -4)
             let mutant = try mutate(
                 LockScripts.grantShared, "if mark then return {-4, tonumber(mark) - now} end", "")

@@ -17,10 +17,10 @@ import Testing
         let arguments: [RedisArgument]
         let needsVote: Bool
 
-        static func grant(_ name: LockName, _ owner: String, _ ttl: Int, mark: Int, _ keys: LockKeys) -> Step {
+        static func grant(_ name: LockName, _ owner: String, _ ttl: Int, _ keys: LockKeys) -> Step {
             Step(
                 script: LockScripts.grant, keys: [keys.owner(name), keys.counter(name)],
-                arguments: [RedisArgument(owner), RedisArgument(ttl), RedisArgument(mark)], needsVote: true)
+                arguments: [RedisArgument(owner), RedisArgument(ttl), 0], needsVote: true)
         }
 
         static func release(_ name: LockName, _ owner: String, _ keys: LockKeys) -> Step {
@@ -94,14 +94,19 @@ import Testing
             var random = SeededGenerator(seed: seed)
             let names = try (0..<LockScripts.mostTogether).map { try LockName("n\($0)") }
             let (first, second) = (locks.nodes[0].client, locks.nodes[1].client)
-            for _ in 0..<25 {
+            for turn in 0..<25 {
+                // From now on a client waits for one of the names.
+                for client in [first, second] where turn == 10 {
+                    try await client.run(
+                        LockScripts.queue, keys: [locks.keys.owner(names[0]), locks.keys.node],
+                        arguments: ["wchannel", 1, 600_000, "", 0, RedisArgument(try client.serverInfo().runID)])
+                }
                 let count = Int.random(in: 1...LockScripts.mostTogether, using: &random)
                 let steps = names.shuffled(using: &random).prefix(count).map { name in
                     let owner = "owner\(Int.random(in: 0..<3, using: &random))"
                     guard Bool.random(using: &random) else { return Step.release(name, owner, locks.keys) }
                     let ttl = [300_000, 600_000, 600_001][Int.random(in: 0..<3, using: &random)]
-                    return Step.grant(
-                        name, owner, ttl, mark: Bool.random(using: &random) ? 0 : 600_000, locks.keys)
+                    return Step.grant(name, owner, ttl, locks.keys)
                 }
                 var expected: [String] = []
                 for step in steps { expected.append(try await alone(step, first, locks.keys)) }
@@ -129,7 +134,7 @@ import Testing
     @Test func releasesNeedNoChannel() async throws {
         try await withLockCluster(nodes: 1, maximumTTL: .seconds(600)) { _, locks in
             let (client, names) = (locks.nodes[0].client, [try LockName("a"), try LockName("b")])
-            _ = try await together(names.map { .grant($0, "me", 300_000, mark: 0, locks.keys) }, client, locks.keys)
+            _ = try await together(names.map { .grant($0, "me", 300_000, locks.keys) }, client, locks.keys)
             try await client.send(RedisCommand("ACL", "SETUSER", "default", "resetchannels"))
             let answers = try await together(names.map { .release($0, "me", locks.keys) }, client, locks.keys)
             #expect(answers.map(\.integer) == [1, 1])
@@ -186,7 +191,7 @@ import Testing
             #expect(Set(leases.keys) == Set(names).subtracting([names[2]]))
             for lease in leases.values { await locks.release(lease) }
 
-            let steps = names.map { Step.grant($0, "owner", 10_000, mark: 0, locks.keys) }
+            let steps = names.map { Step.grant($0, "owner", 10_000, locks.keys) }
             let guarded = "isDone, answer = pcall(grant, 2 * place - 2, argument)"
             try #require(LockScripts.together.source.contains(guarded), "the script has changed: mend the mutation")
             let mutant = RedisScript(
@@ -207,7 +212,7 @@ import Testing
             _ = try await client.send(RedisCommand("DEL", locks.keys.node))
             _ = try await client.send(RedisCommand("SET", locks.keys.node, "not a record"))
             let answers = try await together(
-                [.grant(names[1], "owner", 1000, mark: 0, locks.keys), .release(names[0], "owner", locks.keys)],
+                [.grant(names[1], "owner", 1000, locks.keys), .release(names[0], "owner", locks.keys)],
                 client, locks.keys)
             #expect(answers.map(comparable) == ["WRONGTYPE", "\(RedisReply.integer(1))"])
         }
@@ -260,7 +265,7 @@ import Testing
             let (freed, wanted) = (try LockName("freed"), try LockName("wanted"))
             let client = locks.nodes[0].client
             let release = Step.release(freed, "owner", locks.keys)
-            let grant = Step.grant(wanted, "owner", 1000, mark: 0, locks.keys)
+            let grant = Step.grant(wanted, "owner", 1000, locks.keys)
             let wrongOrder = RedisScript(
                 name: "wrongOrder", "redis.call('DEL', KEYS[1]) return redis.call('SET', KEYS[2], 'owner', 'PX', 1000)")
             try await client.send(RedisCommand("SET", locks.keys.owner(freed), "owner"))
@@ -287,7 +292,7 @@ import Testing
                     let answers = try await together(
                         [
                             .release(names[0], "owner", locks.keys),
-                            .grant(try LockName("new"), "owner", 1000, mark: 0, locks.keys),
+                            .grant(try LockName("new"), "owner", 1000, locks.keys),
                             .release(names[1], "nobody", locks.keys),
                         ], client, locks.keys, runID: runID
                     )
@@ -305,7 +310,7 @@ import Testing
             let names = try (0..<3).map { try LockName("r\($0)") }
             try await client.send(RedisCommand("SET", locks.keys.counter(names[0]), "5000"))
             try await client.send(RedisCommand("SET", locks.keys.counter(names[1]), "5100"))
-            let steps = names.map { Step.grant($0, "owner", 10_000, mark: 0, locks.keys) }
+            let steps = names.map { Step.grant($0, "owner", 10_000, locks.keys) }
             try await client.send(RedisCommand("ACL", "SETUSER", "default", "-hset"))
             let answers = try await together(steps, client, locks.keys)
             try await client.send(RedisCommand("ACL", "SETUSER", "default", "+hset"))
@@ -343,7 +348,7 @@ import Testing
                 let owner = "\(number)"
                 let isGrant = Bool.random(using: &random)
                 let step =
-                    isGrant ? Step.grant(name, owner, 1000, mark: 0, locks.keys) : .release(name, owner, locks.keys)
+                    isGrant ? Step.grant(name, owner, 1000, locks.keys) : .release(name, owner, locks.keys)
                 return RequestBatch.Step(Asker(), step.request, to: [0])
             }
             let batches = RequestDispatcher.batches(of: steps)
@@ -392,7 +397,7 @@ import Testing
             let name = try LockName("r")
             let askers = [Asker(), Asker()]
             let steps = askers.map {
-                RequestBatch.Step($0, Step.grant(name, "owner", 1000, mark: 0, locks.keys).request, to: [0])
+                RequestBatch.Step($0, Step.grant(name, "owner", 1000, locks.keys).request, to: [0])
             }
             let batch = RequestBatch(steps, locks.rounds.dispatcher)
             var decoder = ReplyDecoder(maximumReplyBytes: 1000)

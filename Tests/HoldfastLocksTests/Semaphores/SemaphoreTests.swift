@@ -60,13 +60,10 @@ import Testing
             ]
             for lease in leases {
                 async let next = locks.acquireSlot(of: name, slots: 2, ttl: .seconds(50), wait: .forever)
-                try await eventually {
-                    let channel = RedisArgument(locks.keys.channel(name))
-                    return try await locks.onEachNode(RedisCommand("PUBSUB", "NUMSUB", channel))
-                        .allSatisfy { $0.array?.last?.integer == 1 }
-                }
+                try await locks.expectLine(1, for: name, slots: true)
                 await locks.release(lease)
                 #expect(try await next.name == lease.name)
+                try await locks.expectLine(0, for: name, slots: true)
             }
         }
     }

@@ -8,26 +8,16 @@ import Testing
 
 /// Waiting on real nodes.
 @Suite(.serialized) struct LockWaiterTests {
-    private func listeners(_ locks: LockCluster, _ name: LockName) async throws -> [Int64] {
-        var counts: [Int64] = []
-        for node in locks.nodes {
-            let channel = RedisArgument(locks.keys.channel(name))
-            let reply = try await node.client.send(RedisCommand("PUBSUB", "NUMSUB", channel))
-            counts.append(reply.array?.last?.integer ?? 0)
-        }
-        return counts
-    }
-
-    @Test(.timeLimit(.minutes(1))) func aWaiterListensAtEveryNodeAndGoesWhenItHasTheLock() async throws {
+    @Test(.timeLimit(.minutes(1))) func aWaiterStandsInLineAtEveryNodeAndGoesWhenItHasTheLock() async throws {
         try await withLockCluster { _, locks in
             let name = try LockName("queue")
             let holder = try await locks.acquire(name, ttl: .seconds(50))
             async let next = locks.acquire(name, ttl: .seconds(50), wait: .forever)
-            try await eventually { try await listeners(locks, name) == [1, 1, 1, 1, 1] }
+            try await locks.expectLine(1, for: name)
             await locks.release(holder)
             let lease = try await next
             #expect(lease.token > holder.token)
-            try await eventually { try await listeners(locks, name) == [0, 0, 0, 0, 0] }
+            try await locks.expectLine(0, for: name)
             await locks.release(lease)
         }
     }
@@ -37,7 +27,7 @@ import Testing
             let name = try LockName("silent")
             let holder = try await locks.acquire(name, ttl: .seconds(50))
             async let next = locks.acquire(name, ttl: .seconds(50), wait: .forever)
-            try await eventually { try await listeners(locks, name) == [1, 1, 1, 1, 1] }
+            try await locks.expectLine(1, for: name)
             // Freed without a word, as by expiry.
             for node in locks.nodes { try await node.client.send(RedisCommand("DEL", locks.keys.owner(name))) }
             let lease = try await next
@@ -79,7 +69,7 @@ import Testing
                 return
             }
             let waiter = Task { try await locks.acquire(name, ttl: .seconds(5), wait: .forever) }
-            try await eventually { try await listeners(locks, name).reduce(0, +) == 5 }
+            try await locks.expectLine(1, for: name)
             waiter.cancel()
             await #expect(throws: LockError.cancelled(name: "taken")) { try await waiter.value }
             await locks.release(holder)

@@ -1,0 +1,183 @@
+import HoldfastRedis
+
+/// Clients that wait for a lock stand in a line at every node; see ``LockTicket``. A line is two sorted sets of tickets
+/// whose keys begin with L: one by rank, the other by the time in ms, on the node's clock, at which each ticket ends.
+///
+/// A line is advice: it only makes a node refuse a grant, which a node may do at any time. So its changes are left out
+/// of the append-only file, and cost no sync. Scripts that change locks only read lines.
+extension LockScripts {
+    static let line = [draw, queue, leave]
+
+    /// Proposes a rank for a new ticket: the node's time in µs, and above every ticket in these lines.
+    ///
+    /// KEYS: L of each line, node.
+    /// ARGV: the key under which the waiter's rank is kept or '', run id.
+    /// Returns: the rank; {2, rank} the waiter has a rank from an earlier wait; {-1, 0} this incarnation may not vote.
+    /// Atomic: it changes nothing.
+    static let draw = RedisScript(
+        name: "draw",
+        """
+        \(checkVote)
+        local kept = ARGV[1] ~= '' and redis.call('GET', ARGV[1])
+        if kept then return {2, tonumber(kept)} end
+        local time = redis.call('TIME')
+        local rank = time[1] * 1000000 + time[2]
+        for place = 1, #KEYS - 1 do
+            local last = redis.call('ZRANGE', KEYS[place] .. \(lineSuffix), -1, -1, 'WITHSCORES')
+            if last[2] then rank = math.max(rank, last[2] + 1) end
+        end
+        return rank
+        """)
+
+    /// Stores or renews a ticket, drops tickets that have ended, and tells whether the node would grant the locks.
+    ///
+    /// KEYS: L of each line, node.
+    /// ARGV: ticket, rank, the ticket's lifetime in ms, the key under which to keep the rank or '', for how many ms,
+    /// run id.
+    /// Returns: 0 it would; {0, ms left or -1} a writer holds a lock; {-3, ms left} readers do; {-4, ms left} an
+    /// earlier ticket is in the way; {-5, ms left or -1} one of these, and the ticket keeps others from another of its
+    /// names that is free; {-1, 0} this incarnation may not vote.
+    /// Atomic: a release after the answer finds the ticket, and wakes its client.
+    static let queue = RedisScript(
+        name: "queue",
+        """
+        \(checkVote)
+        \(now)
+        local own, isReader = ARGV[1], \(isReader("ARGV[1]"))
+        redis.set_repl(redis.REPL_NONE)
+        redis.call('SET', \(anyLineKey), '', 'PX', ARGV[3])
+        if ARGV[4] ~= '' then redis.call('SET', ARGV[4], ARGV[2], 'PX', ARGV[5]) end
+        for place = 1, #KEYS - 1 do
+            local line, ends = KEYS[place] .. \(lineSuffix), KEYS[place] .. \(endsSuffix)
+            for _, ticket in ipairs(redis.call('ZRANGEBYSCORE', ends, '-inf', now)) do
+                redis.call('ZREM', line, ticket)
+                redis.call('ZREM', ends, ticket)
+            end
+            redis.call('ZADD', line, ARGV[2], own)
+            redis.call('ZADD', ends, now + ARGV[3], own)
+            redis.call('PEXPIRE', line, ARGV[3])
+            redis.call('PEXPIRE', ends, ARGV[3])
+        end
+        redis.set_repl(redis.REPL_ALL)
+        local refusal, isInTheWay
+        for place = 1, #KEYS - 1 do
+            local lock = KEYS[place]
+            \(findEarlier)
+            local kind, obstacle = redis.call('TYPE', lock).ok, earlier and {-4, earlier}
+            if kind == 'zset' then
+                local mark = (redis.call('ZSCORE', lock, 'writer') or 0) - now
+                local holds = redis.call('ZRANGEBYSCORE', lock, now + 1, '+inf', 'LIMIT', 0, 2)
+                if isReader and mark > 0 then obstacle = {-4, mark} end
+                if not isReader and #holds > (mark > 0 and 1 or 0) then obstacle = {-3, redis.call('PTTL', lock)} end
+            elseif kind ~= 'none' then
+                obstacle = {0, redis.call('PTTL', lock)}
+            end
+            refusal = refusal or obstacle
+            isInTheWay = isInTheWay or not obstacle and redis.call('ZCARD', lock .. \(lineSuffix)) > 1
+        end
+        if refusal and isInTheWay then return {-5, refusal[2]} end
+        return refusal or 0
+        """)
+
+    /// Takes a ticket out of its lines.
+    ///
+    /// KEYS: L of each line.
+    /// ARGV: ticket, 1 to wake the clients whose turn comes by this, else 0.
+    /// Returns: 0.
+    /// Atomic: the clients that are woken no longer find the ticket.
+    static let leave = RedisScript(
+        name: "leave",
+        """
+        redis.set_repl(redis.REPL_NONE)
+        local wasFirst = {}
+        for place, lock in ipairs(KEYS) do
+            local own, isReader = ARGV[1], true
+            \(now)
+            \(findEarlier)
+            wasFirst[place] = redis.call('ZREM', lock .. \(lineSuffix), own) == 1 and not earlier
+            redis.call('ZREM', lock .. \(endsSuffix), own)
+        end
+        redis.set_repl(redis.REPL_ALL)
+        for place, lock in ipairs(KEYS) do
+            if ARGV[2] == '1' and wasFirst[place] and redis.call('TYPE', lock).ok ~= 'string' then
+                \(wakeFirst)
+            end
+        end
+        return 0
+        """)
+
+    /// Lua: what follows L in the keys of its line.
+    static let lineSuffix: String = literal(LockKeys.lineSuffix)
+    static let endsSuffix: String = literal(LockKeys.endsSuffix)
+
+    /// Lua: the key that exists while the node has any line. With it a call for many locks need not look for each line.
+    static let anyLineKey: String = "KEYS[#KEYS] .. ':lines'"
+
+    private static func literal(_ text: String) -> String {
+        "'" + text.map { $0 == "\t" ? "\\t" : String($0) }.joined() + "'"
+    }
+
+    private static func isReader(_ ticket: String) -> String { "string.sub(\(ticket), 1, 1) == 'r'" }
+
+    /// Lua: `earlier`, the ms left of the first ticket in the line of `lock` that must be served before the ticket
+    /// `own`; nil if there is none. A ticket that is not in the line comes last. Needs `now` and `isReader`.
+    private static let findEarlier: String = """
+        local earlier
+        for at = 0, math.huge do
+            local ticket = redis.call('ZRANGE', lock .. \(lineSuffix), at, at)[1]
+            if not ticket or ticket == own then break end
+            local left = (redis.call('ZSCORE', lock .. \(endsSuffix), ticket) or 0) - now
+            if left > 0 and not (isReader and \(isReader("ticket"))) then
+                earlier = left
+                break
+            end
+        end
+        """
+
+    /// Lua: refuses a grant of KEYS[place] unless it is the turn of the ticket, an expression, in the line of `lock`.
+    static func checkTurn(of ticket: String, isReader: Bool) -> String {
+        """
+        if redis.call('EXISTS', lock .. \(lineSuffix)) == 1 then
+            local own, isReader = \(ticket), \(isReader)
+            \(now)
+            \(findEarlier)
+            if earlier then
+                local kind = redis.call('TYPE', KEYS[place]).ok
+                if kind == 'none' or kind == 'zset' and isReader then return {-4, earlier} end
+                return {kind == 'zset' and -3 or 0, redis.call('PTTL', KEYS[place])}
+            end
+        end
+        """
+    }
+
+    /// Lua: wakes the first client in the line of `lock`, or all readers before the first writer.
+    private static let wakeFirst: String = """
+        \(now)
+        local hasWoken = false
+        for at = 0, math.huge do
+            local ticket = redis.call('ZRANGE', lock .. \(lineSuffix), at, at)[1]
+            if not ticket then break end
+            if (redis.call('ZSCORE', lock .. \(endsSuffix), ticket) or 0) - now > 0 then
+                local isReader = \(isReader("ticket"))
+                if isReader or not hasWoken then redis.pcall('PUBLISH', string.match(ticket, '^.([^\\t]*)'), ticket) end
+                if not isReader then break end
+                hasWoken = true
+            end
+        end
+        """
+
+    /// Lua: announces the release of `lock` on a channel, an expression, and wakes the first in its line. The message
+    /// is empty if there is no line. A fault of the line does not fail the release.
+    /// - Parameter mayHaveLine: An expression that is false if there is certainly no line.
+    static func announce(on channel: String, mayHaveLine: String = "true") -> String {
+        """
+        local message = ''
+        if \(mayHaveLine) and redis.pcall('EXISTS', lock .. \(lineSuffix)) == 1 then
+            message = pcall(function()
+                \(wakeFirst)
+            end) and 'line' or ''
+        end
+        redis.pcall('PUBLISH', \(channel), message)
+        """
+    }
+}

@@ -1,0 +1,41 @@
+import HoldfastRedis
+import HoldfastRuntime
+
+/// Builds the requests that one waiter sends about its ticket.
+struct LineRequests: Sendable {
+    private let ticket: LockTicket
+    private let lock: Int
+    private let lines: RedisArguments
+    /// Empty if the rank is not kept.
+    private let rankKey: String
+
+    init(_ request: LockRequest, _ ticket: LockTicket, keys: LockKeys) {
+        self.ticket = ticket
+        lock = request.names[0].hashValue
+        lines = RedisArguments(request.semaphore.map { [keys.slots(of: $0)] } ?? request.names.map(keys.owner))
+        rankKey = request.waiter.map(keys.rank) ?? ""
+    }
+
+    /// - Parameter recalls: Whether a rank that the nodes have kept counts.
+    func draw(recalls: Bool) -> RoundRequest {
+        call(LockScripts.draw, [RedisArgument(recalls ? rankKey : "")], needsVote: true)
+    }
+
+    func queue(rank: Int64, lifetime: Duration) -> RoundRequest {
+        let arguments: [RedisArgument] = [
+            RedisArgument(ticket.text), RedisArgument(rank), RedisArgument(lifetime.milliseconds),
+            RedisArgument(rankKey), RedisArgument(LockTicket.rankLifetime.milliseconds),
+        ]
+        return call(LockScripts.queue, arguments, needsVote: true)
+    }
+
+    func leave(wakesNext: Bool) -> RoundRequest {
+        call(LockScripts.leave, [RedisArgument(ticket.text), wakesNext ? "1" : "0"], needsVote: false)
+    }
+
+    private func call(_ script: RedisScript, _ arguments: [RedisArgument], needsVote: Bool) -> RoundRequest {
+        RoundRequest(
+            phase: 0, lock: lock, script: script, keys: lines, arguments: RedisArguments(arguments),
+            needsVote: needsVote)
+    }
+}

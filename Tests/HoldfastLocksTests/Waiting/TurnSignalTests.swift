@@ -1,0 +1,31 @@
+import HoldfastRedis
+import Testing
+
+@testable import HoldfastLocks
+
+@Suite(.timeLimit(.minutes(1))) struct TurnSignalTests {
+    private let strand = NIOTransport().makeStrand()
+    private let signal = TurnSignal(Quorum(nodes: 5))
+    private let long = Duration.seconds(3600)
+
+    @Test func everyReportWakesAndOnlyAMajorityCalls() async {
+        for node in [0, 0, 1] { signal.report(from: node) }
+        #expect(await !signal.wait(atMost: long, strand))
+        signal.report(from: 4)
+        #expect(await signal.wait(atMost: long, strand))
+    }
+
+    @Test func reportsBeforeAResetDoNotCount() async {
+        for node in 0..<3 { signal.report(from: node) }
+        signal.reset()
+        #expect(await !signal.wait(atMost: .milliseconds(1), strand))
+        signal.interrupt()
+        #expect(await !signal.wait(atMost: long, strand))
+    }
+
+    @Test func aCancelledWaiterLeaves() async {
+        let waiter = Task { await signal.wait(atMost: long, strand) }
+        waiter.cancel()
+        #expect(await !waiter.value)
+    }
+}
