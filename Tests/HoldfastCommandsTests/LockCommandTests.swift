@@ -211,6 +211,32 @@ struct LockCommandTests {
         }
     }
 
+    @Test func clientsThatWaitAreListedInTheirOrder() async throws {
+        try await withLockNodes { _, nodes in
+            var holder = try await Running(["lock", "page"] + nodes + ["--", "sh", "-c", "echo in; read line"])
+            defer { holder.child.signal(.kill) }
+            #expect(try await holder.line() == "in")
+            var waiters: [Running] = []
+            defer { for waiter in waiters { waiter.child.signal(.kill) } }
+            for (row, more) in [
+                ("1  first   exclusive", ["--label", "first"]),
+                ("2  second  shared", ["--label", "second", "--shared"]),
+            ] {
+                waiters.append(
+                    try await Running(["lock", "page", "--wait", "forever"] + more + nodes + ["--", "true"]))
+                try await eventually { try await holdfast(["locks"] + nodes).output.contains(row) }
+            }
+            try await eventually {
+                let json = try await holdfast(["locks", "--json"] + nodes).output
+                let report = try JSONSerialization.jsonObject(with: Data(json.utf8)) as? [String: Any]
+                return (report?["waiters"] as? [[String: Any]])?.map { $0["label"] as? String } == ["first", "second"]
+            }
+            holder.input.close()
+            _ = try await holder.end()
+            for place in waiters.indices { #expect(try await waiters[place].end().status == .exited(0)) }
+        }
+    }
+
     /// A command in a background group would be stopped when it reads the terminal, and wait for ever.
     @Test func aCommandMayReadTheTerminal() async throws {
         try await withLockNodes { _, nodes in

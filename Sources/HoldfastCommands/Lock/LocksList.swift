@@ -5,10 +5,11 @@ import HoldfastRuntime
 
 struct LocksList: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List the locks that any client holds.",
+        commandName: "list", abstract: "List the locks that any client holds, and who waits for them.",
         discussion: """
             Asks every lock node and changes nothing. A lock is held if a majority of the nodes has it. If fewer nodes \
-            have it, a client is acquiring it or has left it behind, or other nodes that have it do not answer.
+            have it, a client is acquiring it or has left it behind, or other nodes that have it do not answer. \
+            Clients that wait are listed in the order in which they will be served.
 
             Exit status: 69 if fewer than a majority of the nodes answered; held locks may then be missing from the \
             list.
@@ -39,6 +40,14 @@ struct LocksList: AsyncParsableCommand {
             var remainingSeconds: Double?
             var held: Bool
             var nodes: [Holding]
+        }
+        struct Waiter: Encodable {
+            var name: String
+            var wantsSlot: Bool
+            var position: Int
+            var label: String?
+            var mode: LockMode
+            var waitedSeconds: Double
         }
         struct Node: Encodable {
             var server: String
@@ -73,8 +82,13 @@ struct LocksList: AsyncParsableCommand {
 
     private static func report(_ held: HeldLocks) throws {
         let nodes = held.nodes.map { Report.Node(server: $0.server, failure: $0.failure?.message) }
+        let waiters = held.waiters.map {
+            Report.Waiter(
+                name: $0.name.text, wantsSlot: $0.wantsSlot, position: $0.position, label: $0.label, mode: $0.mode,
+                waitedSeconds: $0.waited.seconds)
+        }
         try Output.standard.json(
-            "locks", held.locks, before: ["complete": held.isComplete], after: ["nodes": nodes]
+            "locks", held.locks, before: ["complete": held.isComplete], after: ["nodes": nodes, "waiters": waiters]
         ) { lock in
             Report.Lock(
                 name: lock.name.text, owner: lock.owner, label: lock.label, mode: lock.mode, token: lock.token,
@@ -88,6 +102,21 @@ struct LocksList: AsyncParsableCommand {
     }
 
     private static func lines(_ held: HeldLocks, _ palette: Palette) -> [String] {
+        holders(held, palette) + (held.waiters.isEmpty ? [] : [""] + waiters(held.waiters, palette))
+    }
+
+    private static func waiters(_ waiters: [WaitingClient], _ palette: Palette) -> [String] {
+        var table = Table(["WAITS FOR", "PLACE", "CLIENT", "MODE", "WAITED"], right: [1, 4])
+        for waiter in waiters {
+            table.add([
+                "\(waiter.name)", "\(waiter.position)", "\(waiter.label ?? "-")",
+                "\(waiter.wantsSlot ? "slot" : waiter.mode.rawValue)", "\(waiter.waited.milliseconds) ms",
+            ])
+        }
+        return table.lines(palette)
+    }
+
+    private static func holders(_ held: HeldLocks, _ palette: Palette) -> [String] {
         if held.locks.isEmpty { return held.sawMajority ? ["No lock is held."] : [] }
         var table = Table(["NAME", "OWNER", "MODE", "TOKEN", "LEFT", "NODES", "HELD"], right: [3, 4, 5])
         for lock in held.locks {

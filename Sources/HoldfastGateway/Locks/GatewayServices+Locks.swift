@@ -10,7 +10,7 @@ extension GatewayServices {
         [
             Endpoint(
                 .post, "/v1/locks/{name}", .run, group: "locks", name: "acquire_lock",
-                "Acquires a lock. With `waitSeconds` it waits for a lock that another client holds.",
+                "Acquires a lock. With `waitSeconds` it waits in line for a lock that another client holds.",
                 body: .json(
                     BodySchema(properties: [
                         Self.ttl,
@@ -33,7 +33,7 @@ extension GatewayServices {
                         "The holders: none, one, or several readers.")
                 ]
             ) { call in
-                let held = try await lockCluster.cluster.holders(of: LockName(call["name"]))
+                let held = try await lockCluster.cluster.holders(of: LockName(call["name"]), withWaiters: false)
                 return Response(json: ["holders": .array(held.locks.filter(\.isHeld).map(Self.json))])
             },
         ]

@@ -3,6 +3,7 @@ import HoldfastGateway
 import HoldfastHTTP
 import HoldfastJobs
 import HoldfastLocks
+import TestWorld
 import Testing
 
 /// Text that would be markup, script or another address, at every place where people, models and jobs can write.
@@ -55,6 +56,8 @@ import Testing
                 agents: [OfferedAgent(name: text, summary: text, obstacle: text)], problem: text)
             let runs = AgentRuns(fixture.store)
             let lease = try await fixture.locks.acquire(try LockName(text), ttl: .seconds(50))
+            let waiter = Task { try await Election(text, on: fixture.locks).lead(as: "waits " + text) { _ in } }
+            try await eventually { await !fixture.locks.holders(of: lease.name).waiters.isEmpty }
             try await fixture.working(try Self.agent()) {
                 try await fixture.serving(agents: { offer }) { (client) async throws in
                     // So long that a link leads to the whole of it.
@@ -82,6 +85,7 @@ import Testing
                     for path in ["/", "/runs", run, "\(run)/entries/1", "/jobs", "/jobs/failed", queue, "/locks"] {
                         #expect(pages[path]?.contains("evil()") == true, "\(path)")
                     }
+                    #expect(pages["/locks"]?.contains("waits ../a?b") == true)
 
                     // Pages that say why something is not done, and the one that asks for a token.
                     let browser = client.with("Accept", "text/html")
@@ -98,6 +102,7 @@ import Testing
                 }
             }
             await fixture.locks.release(lease)
+            try await waiter.value
         }
     }
 }

@@ -3,7 +3,7 @@ import HoldfastRuntime
 
 /// Are the locks healthy?
 extension Dashboard {
-    var lockEndpoints: [Endpoint] { [page("/locks", "The lock nodes and the held locks.", locks)] }
+    var lockEndpoints: [Endpoint] { [page("/locks", "The lock nodes, the held locks and who waits.", locks)] }
 
     @Sendable private func locks(_ call: Call) async throws -> Page {
         guard let report = try await health.read() else {
@@ -23,6 +23,7 @@ extension Dashboard {
             \(.when(!findings.isEmpty, "<h2>Findings</h2>\(Markup(findings) { Self.finding($0, diagnosis) })"))
             <h2>Held locks</h2>
             \(Self.table(report.held))
+            \(.when(!report.held.waiters.isEmpty, "<h2>Waiting</h2>\(Self.table(report.held.waiters))"))
             <h2>Checks</h2>
             <details><summary>\(passed.count.of("check")) passed</summary>
             <ul>\(Markup(passed) { "<li>\(Self.place($0, diagnosis)): \(NodeName.told($0.what))</li>" })</ul></details>
@@ -64,6 +65,23 @@ extension Dashboard {
         <p>\(NodeName.told(finding.remedy).sentence)</p>
         \(finding.command.map { "<pre tabindex=\"0\">\(NodeName.told($0))</pre>" as Markup } ?? "")</section>
         """
+    }
+
+    private static func table(_ waiters: [WaitingClient]) -> Markup {
+        let rows = Markup(waiters.prefix(LockHealth.mostLocks)) { waiter in
+            """
+            <tr><th scope="row">\(waiter.name)</th>
+            <td class="number" data-name="Place">\(waiter.position)</td>
+            \(.cell("Client", "\(waiter.label ?? "")"))
+            \(.cell("Mode", "\(waiter.wantsSlot ? "slot" : waiter.mode.rawValue)"))
+            <td class="number" data-name="Waited">\(waiter.waited.short)</td></tr>
+            """
+        }
+        let isCut = waiters.count > LockHealth.mostLocks
+        return """
+            \(.table([.text("Name"), .number("Place"), .text("Client"), .text("Mode"), .number("Waited")], rows))
+            \(.when(isCut, "<p class=\"quiet\">These are the first. List all with: holdfast locks</p>"))
+            """
     }
 
     private static func table(_ held: HeldLocks) -> Markup {

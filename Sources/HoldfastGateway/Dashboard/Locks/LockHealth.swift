@@ -12,7 +12,7 @@ final class LockHealth: Sendable {
         var at: Instant
     }
 
-    /// The most names of locks on the page.
+    /// The most names of locks, and the most waiters, on the page.
     static let mostLocks = 200
     private static let freshness = Duration.seconds(3)
 
