@@ -16,6 +16,9 @@ import Testing
         for mutation in ScriptMutation.countedOut {
             #expect(LockScripts.extendShared.source.contains(mutation.line), "\(mutation.line)")
         }
+        for mutation in ScriptMutation.lineOff {
+            #expect(LockScripts.grant.source.contains(mutation.line), "\(mutation.line)")
+        }
         for mutation in ScriptMutation.staleCompletion {
             #expect(JobScripts.complete.source.contains(mutation.line), "\(mutation.line)")
         }

@@ -158,6 +158,11 @@ extension Guarantee {
         case .jobs: JobCheck.judge(history, isDrained: isDrained)
         case .runs: RunCheck.judge(history, isDrained: isDrained)
         case .effects: EffectCheck.judge(history)
+        case .order:
+            // Processes take turns. A task may be the last of its process, and a turn may serve all tasks of another.
+            OvertakingCheck.judge(
+                history, mostTurns: 2 * scenario.workload.concurrency * scenario.workload.concurrency,
+                margin: .milliseconds(500), aftermath: .seconds(3))
         case .liveness: LivenessCheck.judge(history, within: scenario.budget.recovery)
         }
     }

@@ -48,6 +48,7 @@ extension Workload.Kind {
         switch mutant {
         case .fenceOff, .releaseWithoutCompare, .naiveToken, .rejoinAtOnce: self != .jobs
         case .countedOut: self == .readers
+        case .lineOff: guarantees.contains(.order)
         case .keyOff, .staleCompletion: self == .jobs || self == .agents
         case .twoStepClaim: self == .jobs
         case .ownerOff, .answerOff, .witnessOff: self == .agents

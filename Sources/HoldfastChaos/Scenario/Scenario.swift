@@ -65,7 +65,8 @@ public struct Workload: Sendable, Hashable {
         public var guarantees: [Guarantee] {
             switch self {
             case .agents: [.ledger, .runs, .effects, .jobs, .acceptance, .tokens, .tenures, .leases, .liveness]
-            case .counter, .election, .readers: [.tokens, .tenures, .leases, .updates, .linearizability, .liveness]
+            case .counter, .election, .readers:
+                [.tokens, .tenures, .leases, .updates, .linearizability, .liveness, .order]
             case .jobs: [.jobs]
             }
         }
@@ -92,7 +93,7 @@ public struct Workload: Sendable, Hashable {
 
 /// The guarantees that a scenario can check.
 public enum Guarantee: String, Sendable, Hashable, Codable, CaseIterable {
-    case tokens, tenures, leases, acceptance, updates, ledger, linearizability, jobs, runs, effects, liveness
+    case tokens, tenures, leases, acceptance, updates, ledger, linearizability, jobs, runs, effects, liveness, order
 }
 
 /// A protection that is switched off, to test whether the checkers detect its absence.
@@ -107,6 +108,8 @@ public enum Mutant: String, Sendable, Hashable, Codable, CaseIterable {
     case naiveToken = "naive-token"
     /// A node drops a reader when its counter has passed the reader's token.
     case countedOut = "counted-out"
+    /// A node grants a free lock to any client, whoever waits for it.
+    case lineOff = "line-off"
     /// A lock node that has lost all data votes again immediately.
     case rejoinAtOnce = "rejoin-at-once"
     /// A worker takes a job from its queue, and registers only later that it has it.

@@ -115,7 +115,11 @@ public struct ChaosWorker: Sendable {
         return try await LockCluster.connect(
             configuration, patience: patience,
             transport: transport(
-                settings, [.naiveToken: ScriptMutation.naiveToken, .countedOut: ScriptMutation.countedOut]),
+                settings,
+                [
+                    .naiveToken: ScriptMutation.naiveToken, .countedOut: ScriptMutation.countedOut,
+                    .lineOff: ScriptMutation.lineOff,
+                ]),
             runtime: runtime, logger: log,
             observe: { event in
                 recorder.record(event)

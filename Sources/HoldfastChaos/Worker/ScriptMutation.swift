@@ -27,6 +27,9 @@ struct ScriptMutation: Sendable, Hashable {
             line: "local isSure = isKept and (ARGV[4] == ''", replacement: "local isSure = false and (ARGV[4] == ''")
     ]
 
+    /// `line-off`: no ticket is in the way of a later one, or of an attempt without a ticket.
+    static let lineOff: [ScriptMutation] = [ScriptMutation(line: "earlier = left", replacement: "")]
+
     /// `stale-completion`: an outcome is recorded whether or not its execution is still the job's.
     static let staleCompletion = [
         ScriptMutation(line: "local mine = scores[index]", replacement: "local mine = true")
