@@ -131,7 +131,10 @@ public struct Soak: Sendable {
     private func listenedChannels(_ nodes: [RedisClient]) async -> Int {
         var count = 0
         for node in nodes {
-            count += (try? await node.send(RedisCommand("PUBSUB", "CHANNELS")))?.array?.count ?? 1
+            let channels = (try? await node.send(RedisCommand("PUBSUB", "CHANNELS")))?.array
+            // A client keeps the one channel on which its waiters are woken.
+            let own = channels?.contains { $0.text?.hasPrefix("holdfast:turn:") == true } == true ? 1 : 0
+            count += (channels?.count ?? 1) - own
         }
         return count
     }
