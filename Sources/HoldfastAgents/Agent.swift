@@ -24,6 +24,8 @@ public struct Agent: Sendable {
     public var concurrency: RunConcurrency = RunConcurrency()
     /// How often the durable runs of all workers together may ask the model.
     public var modelRate: ModelRate?
+    /// How long ended durable runs of this agent are kept, and how many.
+    public var retention: RunRetention = RunRetention()
     /// Frees what the tools hold for a durable run that has ended.
     package var release: (@Sendable (_ run: String) async -> Void)?
     let runtime: any Runtime

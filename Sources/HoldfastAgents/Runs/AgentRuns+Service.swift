@@ -42,7 +42,7 @@ extension AgentRuns.Service {
                 let exit: RunExit = try await AgentSpans.system.invoke(
                     run, agent: request.agent, thread: request.thread, by: performer
                 ) { [request] in
-                    try await drive(performer, mistake, request.context, record, entries, context)
+                    try await drive(performer, mistake, request, record, entries, context)
                 }
                 if exit == .interrupted { throw HandBack() }
                 if exit != .waiting { journals.remove(run) }
@@ -92,20 +92,24 @@ extension AgentRuns.Service {
 
     /// Executes a run until it is over, waits, or must be handed on.
     private func drive(
-        _ performer: RunPerformer, _ mistake: String?, _ values: RunContext, _ record: RunRecord, _ entries: [RunEntry],
+        _ performer: RunPerformer, _ mistake: String?, _ request: RunRequest, _ record: RunRecord,
+        _ entries: [RunEntry],
         _ context: JobContext
     ) async throws(RunError) -> RunExit {
         let run: String = record.run
         let activation = RunJournal.Activation(
             queue: context.queue.text, job: context.jobID.text, execution: context.executionID,
             leaseEnd: { context.leaseDeadline })
-        let journal = RunJournal(
+        var journal = RunJournal(
             run: run, store: runs.store, activation: activation, most: runs.mostKept ?? -1, record: record,
             seen: entries.last?.number ?? 0)
+        journal.retention = request.retention
+        if case .agent(let agent) = performer { journal.retention = journal.retention.completed(by: agent.retention) }
+        journal.retention = journal.retention.completed(by: runs.workerRetention)
         func host(_ runtime: any Runtime) -> RunHost {
             RunHost(
                 name: context.workerName, runtime: runtime, observe: { observe(run, $0) },
-                isStopping: { context.isWorkerStopping }, marks: marks(of: run, context), context: values)
+                isStopping: { context.isWorkerStopping }, marks: marks(of: run, context), context: request.context)
         }
         switch performer {
         case .agent(let agent):

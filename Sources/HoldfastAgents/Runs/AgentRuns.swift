@@ -27,6 +27,8 @@ public struct AgentRuns: Sendable {
     /// The most ended runs of each status that are kept. The oldest are deleted first. Nil sets no limit beside
     /// ``retention``.
     public var mostKept: Int?
+    /// The limits that workers apply to the runs of each agent or workflow that sets none of its own.
+    package var workerRetention: RunRetention = RunRetention()
     /// Guards against effects that the store has forgotten, where workers have lock nodes. Nil switches it off.
     public var witness: EffectWitness? = EffectWitness()
     let store: RunStore

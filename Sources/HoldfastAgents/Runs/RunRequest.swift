@@ -17,6 +17,8 @@ public struct RunRequest: Sendable, Hashable {
     public var context: RunContext = RunContext()
     /// Pictures and PDFs that belong to the input. In the journal, the input ends with their markers.
     public var attachments: [ModelAttachment] = []
+    /// Limits for this run that come before those of its agent.
+    package var retention: RunRetention = RunRetention()
     /// The messages before the input. Nil for those that the thread remembers.
     var opening: [Message]?
     /// The first steps of a workflow that begins as a copy of another run.

@@ -29,6 +29,8 @@ public struct ToolContext: Sendable, Hashable {
     public var values: RunContext = RunContext()
     /// The conversation that the run belongs to.
     public var thread: String?
+    /// The conversation of the run at the top, if another run has started this one.
+    var inheritedThread: String?
     /// How often the call was repeated on purpose. An attempt that was only interrupted is followed by one of the same
     /// generation, which must find the job or run of the first and not start another.
     package var generation: Int = 0

@@ -200,6 +200,7 @@ extension CallExecutor {
         var context: ToolContext = ToolContext(
             runID: run, step: state.calls.steps.count, index: index, attempt: call.attempt + 1)
         (context.values, context.thread) = (host.context, state.request?.thread)
+        context.inheritedThread = state.request?.inherited?.thread
         context.generation = call.generation
         context.mayHaveActed = state.calls.mayHaveActed(index, order.tool)
         if order.tool.isDelegating { context.parent = state.request.map { RunParent($0, state.summary) } }

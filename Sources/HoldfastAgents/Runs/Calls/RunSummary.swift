@@ -72,6 +72,8 @@ struct RunInheritance: Sendable, Hashable {
     /// The price of tokens, for an agent without one.
     var price: ModelPrice?
     var timeLimit: Duration?
+    /// The conversation of the run at the top. The run does not continue it, but is erased with it.
+    var thread: String?
 }
 
 /// A run, as a tool needs it to start another one.
@@ -84,7 +86,7 @@ struct RunParent: Sendable, Hashable {
         (labels, startedBy) = (request.labels, request.startedBy)
         bequest = RunInheritance(
             depth: min(summary.depth, request.inherited?.depth ?? .max) - 1,
-            price: summary.price ?? request.inherited?.price)
+            price: summary.price ?? request.inherited?.price, thread: request.thread ?? request.inherited?.thread)
     }
 }
 

@@ -101,10 +101,14 @@ extension AgentRuns {
     }
 }
 
-/// The folders in which workers keep facts. An erasure must reach them all.
+/// The folders in which workers have a file with facts. An erasure must reach them all.
 extension AgentRuns {
     package func record(library directory: String) async throws(RunError) {
         _ = try await store.send(RedisCommand("SADD", librariesKey, RedisArgument(directory)))
+    }
+
+    package func unrecord(library directory: String) async throws(RunError) {
+        _ = try await store.send(RedisCommand("SREM", librariesKey, RedisArgument(directory)))
     }
 
     package func recordedLibraries() async throws(RunError) -> [String] {

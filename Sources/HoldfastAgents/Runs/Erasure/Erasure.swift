@@ -6,7 +6,8 @@ public enum RunOwner: Sendable, Hashable {
 
     /// The owners of a call's run.
     package static func all(of call: ToolContext) -> [RunOwner] {
-        (call.thread.map { [.thread($0)] } ?? []) + call.values.values.map { .context(name: $0.key, value: $0.value) }
+        [call.thread, call.inheritedThread].compactMap { $0.map(RunOwner.thread) }
+            + call.values.values.map { .context(name: $0.key, value: $0.value) }
     }
 
     /// A digest, under which other stores record what belongs to the owner.
@@ -43,7 +44,7 @@ public struct Erasure: Sendable, Hashable, Encodable {
     public var facts: Int = 0
     /// The runs that were cancelled and have not ended in time. Erase again when they have.
     public var active: [String] = []
-    /// The libraries in which workers keep facts, and which are not on this machine.
+    /// The libraries in which workers have facts of an earlier release, and which are not on this machine.
     public var missingLibraries: [String] = []
 
     public init() {}

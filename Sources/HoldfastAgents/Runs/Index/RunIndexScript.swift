@@ -29,12 +29,15 @@ enum RunIndexScript {
     /// Atomic: the tokens of a run are counted once, however many readers update the index.
     static let update: RedisScript = RedisScript(
         name: "agent.index",
-        Lua.prelude + entries + """
+        Lua.prelude + entries + RunRetention.listLua + """
             if #ARGV > 1 then
               for at = 2, #ARGV do sync(ARGV[at]) end
               return 0
             end
-            local more = 0
+            local more = unlistExpired(100) and 1 or 0
+            local gone = call('SPOP', index .. ':gone', 100)
+            for _, id in ipairs(gone) do sync(id) end
+            if #gone == 100 then more = 1 end
             for _, status in ipairs({ \(RunStatus.allCases.map { "'\($0.rawValue)'" }.joined(separator: ", ")) }) do
               local source, all = P .. ':hf:runs:' .. status, index .. ':' .. status .. ':all'
               local mark = call('HGET', index .. ':marks', status) or '-inf'

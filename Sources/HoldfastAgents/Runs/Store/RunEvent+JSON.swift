@@ -162,7 +162,7 @@ extension RunRequest {
     var identity: JSONValue {
         var request = self
         (request.tokens, request.inherited, request.labels, request.startedBy) = (nil, nil, [:], nil)
-        request.settings = .null
+        (request.settings, request.retention) = (.null, RunRetention())
         // The digest of a request must be the same in every release.
         request.isOfEarlierRelease = true
         return request.json
@@ -181,6 +181,8 @@ extension RunRequest {
         if !labels.isEmpty { members["labels"] = JSONValue(texts: labels) }
         if !context.values.isEmpty { members["context"] = JSONValue(texts: context.values) }
         members["startedBy"] = startedBy.map { .string($0) }
+        members["keptMilliseconds"] = retention.age.map { .integer($0.milliseconds) }
+        members["keptRuns"] = retention.runs.map { .integer(Int64($0)) }
         return .object(members)
     }
 
@@ -199,6 +201,8 @@ extension RunRequest {
         labels = reader.json["labels"]?.texts ?? [:]
         context.values = reader.json["context"]?.texts ?? [:]
         startedBy = reader.json["startedBy"]?.string
+        retention.age = reader.json["keptMilliseconds"]?.integer.map { .milliseconds($0) }
+        retention.runs = reader.json["keptRuns"]?.integer.map { Int($0) }
     }
 }
 
@@ -213,6 +217,7 @@ extension RunInheritance {
             return .object(amounts.compactMapValues { $0.map(JSONValue.number) })
         }
         members["milliseconds"] = timeLimit.map { .integer($0.milliseconds) }
+        members["thread"] = thread.map { .string($0) }
         return .object(members)
     }
 
@@ -224,6 +229,7 @@ extension RunInheritance {
                 cacheWrite: $0["cacheWrite"]?.double)
         }
         timeLimit = json["milliseconds"]?.integer.map { .milliseconds($0) }
+        thread = json["thread"]?.string
     }
 }
 

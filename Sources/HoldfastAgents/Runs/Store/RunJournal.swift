@@ -35,6 +35,8 @@ struct RunJournal: Sendable {
     let activation: Activation
     /// The most ended runs of each status that are kept, or -1.
     let most: Int
+    /// The limits that the end of the run applies.
+    var retention: RunRetention = RunRetention()
     private var position: Int
     /// The number of the last entry that this worker has read or written.
     private(set) var seen: Int
@@ -140,7 +142,7 @@ struct RunJournal: Sendable {
             RedisArgument(activation.job), RedisArgument(activation.execution), RedisArgument(position),
             change.mostWakes.map { RedisArgument($0) } ?? "", RedisArgument(change.status?.rawValue ?? ""),
             change.due.map { RedisArgument($0.seconds) } ?? "", RedisArgument(summary.json.text),
-            RedisArgument(change.memory ?? ""), RedisArgument(most),
+            RedisArgument(change.memory ?? ""), RedisArgument("\(most) \(retention.rule)"),
         ]
         for (event, mark) in events {
             arguments += [RedisArgument(event.kind), RedisArgument(event.json.text), RedisArgument(mark)]

@@ -17,7 +17,8 @@ enum RunLua {
     /// - `report(id, number, kind, data, place)`: creates the webhook about an entry of a run: its end, or a question
     ///   about the call at this place.
     /// - `grant(gate, limit, except)`, `vacate(id)`: see ``RunConcurrency/lua``.
-    /// - `finish(id, status, memory, most)`: ends a run, and wakes the runs that wait for it.
+    /// - `finish(id, status, memory, most, rule)`: ends a run, and wakes the runs that wait for it. See also
+    ///   ``RunRetention/lua``.
     static let prelude =
         Lua.prelude + Lua.spawn + Lua.notify + """
             local MS = SEC * 1000 + math.floor(USEC / 1000)
@@ -126,9 +127,10 @@ enum RunLua {
               call('DEL', run(id), journal(id), files(id))
             end
             \(RunConcurrency.lua)
-            local function finish(id, status, memory, most)
+            \(RunRetention.lua)
+            local function finish(id, status, memory, most, rule)
               local known = call('HMGET', run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
-                'secrets', 'files')
+                'secrets', 'files', 'retains')
               move(id, status)
               if known[6] or known[7] then vacate(id) end
               -- Other runs may be resumed, and then need their secrets.
@@ -147,6 +149,14 @@ enum RunLua {
               local surplus = most >= 0 and math.min(call('ZCARD', index) - most, 10) or 0
               if surplus > 0 then
                 for _, one in ipairs(call('ZRANGE', index, 0, surplus - 1)) do forget(one, status) end
+              end
+              if known[10] and status == 'completed' then retainChildren(id) end
+              local above = rule and known[2] ~= '' and field(run(known[2]), 'status') or ''
+              if above ~= '' and above ~= 'completed' then
+                call('HSET', run(known[2]), 'retains', '1', 'retain:' .. id, rule)
+              elseif rule then
+                local age = retain(id, status, rule)
+                if age >= 0 then keep = age end
               end
               local name = known[1]
               if name ~= '' then

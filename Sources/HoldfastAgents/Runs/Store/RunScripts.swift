@@ -117,8 +117,9 @@ enum RunScripts {
     /// - ARGV: prefix; id; queue, job and execution of the activation; how many entries the run's workers wrote before
     ///   these; the number of wakes that the worker knows, or '' to write in any case; the new status or ''; when to
     ///   wake the run (Unix seconds) or ''; a summary for lists, in JSON; the new memory of the thread, in JSON, or '';
-    ///   the most ended runs of a status to keep, or -1; then three arguments for each new entry: kind, data, and a
-    ///   mark. The mark of `asked` is the place of its call. That of `deferred` is `job:ID` for a job that is cancelled
+    ///   the most ended runs of a status to keep, or -1, with a space and a ``RunRetention/rule``; then three
+    ///   arguments for each new entry: kind, data, and a mark.
+    ///   The mark of `asked` is the place of its call. That of `deferred` is `job:ID` for a job that is cancelled
     ///   with the run, `run:ID` for a run whose end wakes it, or ''. The mark of other kinds lists the places whose
     ///   questions are closed, separated by spaces.
     /// - Returns: `{'ok', entries, wakes, below, left}`, also if these entries were written before. `below` is what the
@@ -198,7 +199,8 @@ enum RunScripts {
             elseif status ~= '' then
               -- The end is the last entry.
               report(id, entries, status, ARGV[#ARGV - 1])
-              finish(id, status, ARGV[11], tonumber(ARGV[12]))
+              local most, rule = string.match(ARGV[12], '^(%S+) ?(.*)$')
+              finish(id, status, ARGV[11], tonumber(most), rule ~= '' and rule or nil)
             end
             tell(id)
             return reply('ok', used)
@@ -384,8 +386,8 @@ enum RunScripts {
     /// Deletes an ended run.
     ///
     /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id.
-    /// - Returns: `ok`; `none`; or the status of a run that has not ended.
+    /// - ARGV: prefix; id; optionally the time of its last change (ms), as the caller knows it.
+    /// - Returns: `ok`; `none`; or the status of a run that has not ended, or has changed since.
     /// Atomic: a run that is reopened at the same time is not deleted.
     static let remove = RedisScript(
         name: "agent.remove",
@@ -393,7 +395,7 @@ enum RunScripts {
             local id = ARGV[2]
             local status = field(run(id), 'status')
             if status == '' then return 'none' end
-            if not over[status] then return status end
+            if not over[status] or ARGV[3] and field(run(id), 'updated') ~= ARGV[3] then return status end
             forget(id, status)
             return 'ok'
             """)

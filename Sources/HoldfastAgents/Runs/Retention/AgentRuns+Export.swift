@@ -1,0 +1,41 @@
+import HoldfastRedis
+import HoldfastRuntime
+
+/// All that the store has of a run, apart from its secrets.
+package struct ExportedRun: Sendable {
+    package let run: ListedRun
+    package let entries: [RunEntry]
+    /// The bytes of its attachments, by the ids that the journal names.
+    package let attachments: [String: [UInt8]]
+}
+
+extension AgentRuns {
+    /// - Returns: nil if the run is gone, or has changed since it was listed.
+    package func export(_ listed: ListedRun) async throws(RunError) -> ExportedRun? {
+        let id: String = listed.info.id
+        let entries: [RunEntry] = try await store.entries(of: id)
+        let files: [RedisReply] =
+            try await store.send(RedisCommand("HGETALL", RedisArgument(store.key("files", id)))).array ?? []
+        guard let record = try await store.record(of: id), record.updated == listed.info.updated,
+            record.entries == entries.last?.number
+        else { return nil }
+        var attachments: [String: [UInt8]] = [:]
+        for index in stride(from: 0, to: files.count - 1, by: 2) {
+            attachments[files[index].text ?? ""] = files[index + 1].bytes
+        }
+        return ExportedRun(run: listed, entries: entries, attachments: attachments)
+    }
+
+    /// Deletes an ended run like ``delete(_:)``, unless it has changed since it was listed.
+    /// - Returns: whether this call or another one has deleted it.
+    package func delete(unchanged listed: ListedRun) async throws(RunError) -> Bool {
+        let info: RunInfo = listed.info
+        guard let record = try await store.record(of: info.id) else { return true }
+        guard record.status.isOver, record.updated == info.updated else { return false }
+        if let thread = record.thread { try await store.forget(info.id, in: thread) }
+        let reply: RedisReply = try await store.call(
+            RunScripts.remove, [RedisArgument(info.id), RedisArgument(info.updated.microseconds / 1000)])
+        _ = try? await self.listed([info.id])
+        return reply.text == "ok" || reply.text == "none"
+    }
+}
