@@ -5,14 +5,18 @@ import HoldfastRuntime
 
 struct InfoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "info", abstract: "Show the queues and workers of a store, including Python's workers.",
+        commandName: "info",
+        abstract: "Show the queues and workers of a store, including Python's, and what uses its memory.",
         discussion: """
             The command changes nothing, unlike 'rq info', which also cleans up. OLDEST is how long the next job of a \
             queue has been waiting.
 
+            The memory is estimated from \(StoreMemory.sample) keys if there are more. --watch leaves it out.
+
             Examples:
               holdfast info
               holdfast info --watch
+              holdfast info --all-keys
               holdfast info --store redis://127.0.0.1:6379 --json
             """)
 
@@ -21,6 +25,9 @@ struct InfoCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("The refresh interval of --watch.", valueName: "time"))
     var interval = SpanArgument(.seconds(1))
+
+    @Flag(help: "Measure the memory of all keys. That takes some seconds for each million.")
+    var allKeys: Bool = false
 
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
@@ -46,9 +53,11 @@ struct InfoCommand: AsyncParsableCommand {
         var suspended: Bool
         var queues: [Queue]
         var workers: [Worker]
+        var memory: StoreMemory?
     }
 
     func validate() throws {
+        if watch, allKeys { throw ValidationError("Give --watch or --all-keys, not both.") }
         guard interval.duration >= .milliseconds(100) else {
             throw ValidationError("--interval must be at least 100ms.")
         }
@@ -56,7 +65,7 @@ struct InfoCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await connection.withJobsClient { client in
-            guard watch else { return try show(try await JobsOverview.read(client, keys: .configured())) }
+            guard watch else { return try await show(client) }
             let view = LiveView(.endless)
             while true {
                 do {
@@ -76,10 +85,22 @@ struct InfoCommand: AsyncParsableCommand {
         }
     }
 
-    private func show(_ overview: JobsOverview) throws {
-        if output.json { return try Output.standard.json(Self.report(overview)) }
+    private func show(_ client: RedisClient) async throws {
+        let keys: RQKeys = try .configured()
+        let overview: JobsOverview = try await JobsOverview.read(client, keys: keys)
         if output.quiet { return }
-        for line in Self.text(overview, Palette(for: .standard)) { try Output.standard.line(line) }
+        var report: Report = Self.report(overview)
+        do { report.memory = try await StoreMemory(client, keys: keys, isExact: allKeys) } catch {
+            // A user who may only read the queues still gets them.
+            guard error.code == .server else { throw error }
+            try Output.error.line("holdfast: the store does not show its memory: \(error)".visible)
+        }
+        if output.json { return try Output.standard.json(report) }
+        let palette: Palette = Palette(for: .standard)
+        let memory: [String] = report.memory?.lines(palette) ?? []
+        for line in Self.text(overview, palette) + (memory.isEmpty ? [] : [""] + memory) {
+            try Output.standard.line(line)
+        }
     }
 
     private static func text(_ overview: JobsOverview, _ palette: Palette) -> [String] {
