@@ -165,28 +165,3 @@ struct AgentFork: AsyncParsableCommand {
         if let outcome { try outcome.check() }
     }
 }
-
-/// `holdfast agent delete`
-struct AgentDelete: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "delete", abstract: "Delete the records of runs that have ended.",
-        discussion: """
-            Records are deleted automatically 30 days after the end of a run. Do not give a new run the id of a \
-            deleted one: its calls would have the same keys, and could get the old results. The run's thread \
-            forgets it. 'holdfast agent erase' deletes all data of a thread or a customer.
-
-            Examples:
-              holdfast agent delete pay-7 pay-8
-            """)
-
-    @Argument(help: "The runs' ids.")
-    var ids: [String]
-
-    @OptionGroup var connection: ConnectionOptions
-    @OptionGroup var output: OutputOptions
-
-    func run() async throws {
-        try await connection.withAgentRuns { runs in for id in ids { try await runs.delete(id) } }
-        try output.done("deleted: \(ids.joined(separator: ", "))", ["deleted": ids])
-    }
-}

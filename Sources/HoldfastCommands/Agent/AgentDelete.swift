@@ -1,0 +1,125 @@
+import ArgumentParser
+import Foundation
+import HoldfastAgents
+import HoldfastRedis
+import HoldfastRuntime
+
+/// `holdfast agent delete`
+struct AgentDelete: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "delete", abstract: "Delete the records of runs that have ended: by their ids, or by their age.",
+        discussion: """
+            Records are deleted automatically 30 days after the end of a run, unless its agent file or --keep-for says \
+            otherwise. Do not give a new run the id of a deleted one: its calls would have the same keys, and could \
+            get the old results. The run's thread forgets it. 'holdfast agent erase' deletes all data of a thread or a \
+            customer.
+
+            --older-than leaves a run whose parent is there and has not completed, because the parent may still need \
+            its result. With --export, a run is deleted only after its line is on the disk. If the command is \
+            interrupted, repeat it; the file may then have some runs twice.
+
+            Examples:
+              holdfast agent delete pay-7 pay-8
+              holdfast agent delete --older-than 7d --dry-run
+              holdfast agent delete --older-than 7d --agent clerk --export runs.jsonl
+            """)
+
+    @Argument(help: "The runs' ids.")
+    var ids: [String] = []
+
+    @Option(help: ArgumentHelp("Delete all runs that ended longer ago than this.", valueName: "time"))
+    var olderThan: SpanArgument?
+
+    @Option(help: ArgumentHelp("With --older-than: only runs of this agent. Repeatable.", valueName: "name"))
+    var agent: [String] = []
+
+    @Option(
+        help: ArgumentHelp("With --older-than: only runs in this state. Repeatable.", valueName: "state"),
+        completion: .list(RunStatusArgument.allValueStrings))
+    var state: [RunStatusArgument] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "With --older-than: first append the runs to this file, as 'holdfast agent export' prints them.",
+            valueName: "file"), completion: .file())
+    var export: String?
+
+    @Flag(help: "With --older-than: only count the runs.")
+    var dryRun: Bool = false
+
+    @OptionGroup var connection: ConnectionOptions
+    @OptionGroup var output: OutputOptions
+
+    private struct Report: Encodable {
+        /// With --dry-run, the runs that would be deleted.
+        var runs: Int = 0
+        /// The runs that stay because their parents may need them, or because they were resumed meanwhile.
+        var left: Int = 0
+        var dryRun: Bool
+    }
+
+    func validate() throws {
+        guard ids.isEmpty != (olderThan == nil) else { throw ValidationError("Give either ids or --older-than.") }
+        if olderThan == nil, !agent.isEmpty || !state.isEmpty || export != nil || dryRun {
+            throw ValidationError("--agent, --state, --export and --dry-run need --older-than.")
+        }
+        if let live = state.first(where: { !$0.status.isOver }) {
+            throw ValidationError("A run that is \(live.status.rawValue) has not ended: cancel it first.")
+        }
+    }
+
+    func run() async throws {
+        guard let age = olderThan?.duration else {
+            try await connection.withAgentRuns { runs in for id in ids { try await runs.delete(id) } }
+            return try output.done("deleted: \(ids.joined(separator: ", "))", ["deleted": ids])
+        }
+        let archive: RunArchive? = dryRun ? nil : try export.map(RunArchive.init)
+        let report: Report = try await connection.withAgentRuns { try await delete(olderThan: age, of: $0, archive) }
+        let done: String = dryRun ? "would delete" : archive == nil ? "deleted" : "exported and deleted"
+        let left: String = report.left == 0 ? "" : "; left \(report.left) that may still be needed"
+        try output.done("\(done) \(report.runs.counted("run"))\(left)", report)
+    }
+
+    private func delete(olderThan age: Duration, of runs: AgentRuns, _ archive: RunArchive?) async throws -> Report {
+        var filter: RunFilter = RunFilter()
+        filter.statuses = state.isEmpty ? RunBatch.Action.delete.statuses : Set(state.map(\.status))
+        filter.agents = agent
+        filter.until = WallTime(microseconds: runs.client.runtime.wallTime.microseconds - age.nanoseconds / 1000)
+        var report: Report = Report(dryRun: dryRun)
+        try await runs.eachPage(of: filter) { [filter] page in
+            var chosen: [ListedRun] = []
+            for listed in page where try await !Self.isNeeded(listed.info, beside: filter, runs) {
+                if let archive {
+                    guard let run = try await runs.export(listed) else { continue }
+                    try archive.append(try run.line())
+                }
+                chosen.append(listed)
+            }
+            try archive?.sync()
+            var deleted: Int = dryRun ? chosen.count : 0
+            for listed in chosen where !dryRun { if try await runs.delete(unchanged: listed) { deleted += 1 } }
+            if (report.runs + deleted) / 10_000 > report.runs / 10_000 {
+                try output.remark("\(report.runs + deleted) runs so far")
+            }
+            report.runs += deleted
+            report.left += page.count - deleted
+        }
+        return report
+    }
+
+    /// Whether a run above this one stays, and can still go on. It would start a missing child again.
+    private static func isNeeded(_ run: RunInfo, beside filter: RunFilter, _ runs: AgentRuns) async throws -> Bool {
+        var (above, seen): (String?, Set<String>) = (run.parent, [])
+        while let id = above, seen.insert(id).inserted, let parent = try await runs.info(id),
+            parent.status != .completed
+        {
+            let goesToo: Bool =
+                filter.statuses.contains(parent.status)
+                && (filter.agents.isEmpty || filter.agents.contains(parent.agent))
+                && parent.updated.microseconds < filter.until?.microseconds ?? 0
+            if !goesToo { return true }
+            above = parent.parent
+        }
+        return false
+    }
+}
