@@ -14,7 +14,7 @@ public struct DocumentError: Error, Sendable, Hashable, CustomStringConvertible 
         case superseded
         /// A fact has changed since it was read.
         case changed
-        /// The index or another file on this machine failed.
+        /// The index failed: a file on this machine, the server of a shared library, or the store.
         case storage
         /// The server of the embedding model or of the vectors failed.
         case service
@@ -35,6 +35,17 @@ public struct DocumentError: Error, Sendable, Hashable, CustomStringConvertible 
 
     /// Whether the same call would fail again, whenever it is made.
     public var isFinal: Bool { [.invalid, .notFound, .unreadable, .superseded, .changed].contains(code) }
+
+    static func otherLength(_ length: Int, stored: Int) -> DocumentError {
+        DocumentError(
+            .invalid,
+            "the embedding model gives \(length) numbers, but gave \(stored) for the index: use that model again, or "
+                + "give this one another name and add the documents again")
+    }
+
+    static func superseded(_ upload: Int64) -> DocumentError {
+        DocumentError(.superseded, "another process indexes upload \(upload), or a newer one has replaced it")
+    }
 
     static let protected = DocumentError(
         .unreadable, "a password protects it: save it without one, and add that file")

@@ -53,7 +53,7 @@ extension DocumentLibrary {
         } catch {
             guard error.code == .notFound else { throw error }
             throw RetryLater(
-                after: .seconds(30), "\(error.message): start a worker where the document was uploaded")
+                after: .seconds(30), "\(error.message): start a worker with the library of the upload")
         }
         do throws(DocumentError) {
             let info = try await collection.index(work.upload)

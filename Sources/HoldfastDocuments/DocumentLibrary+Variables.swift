@@ -2,7 +2,7 @@ import HoldfastHTTP
 public import HoldfastRuntime
 
 extension DocumentLibrary {
-    /// The variable that names the library's directory where nothing else does.
+    /// The variable that names the library's directory or URL where nothing else does.
     public static let variable = "HOLDFAST_LIBRARY"
     public static let defaultDirectory = ".holdfast-library"
 
@@ -12,6 +12,9 @@ extension DocumentLibrary {
     public static func directory(_ given: String?, variable: (String) -> String?) -> String {
         [given, variable(Self.variable)].compactMap { $0 }.first { !$0.isEmpty } ?? defaultDirectory
     }
+
+    /// The directory for facts that are not in the store. A shared library has none, so the default serves.
+    package var factDirectory: String { (isShared ? DocumentLibrary(Self.defaultDirectory) : self).directory }
 
     /// A library whose embedding models are behind an API like OpenAI's. Their keys come from variables.
     public init(

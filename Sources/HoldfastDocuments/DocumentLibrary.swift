@@ -2,15 +2,18 @@ import Foundation
 import HoldfastProcess
 public import HoldfastRuntime
 
-/// A directory with collections of documents.
+/// Collections of documents: in a directory of this machine, or in a PostgreSQL database that machines share.
 public struct DocumentLibrary: Sendable {
-    /// An absolute path.
+    /// An absolute path, or the URL of a shared library without its password and its parameters.
     public let directory: String
+    /// Nil for a directory.
+    private let shared: SharedLibrary?
     private let runtime: any Runtime
     private let models: @Sendable (EmbeddingSettings) throws(DocumentError) -> any EmbeddingModel
 
     /// - Parameters:
-    ///   - directory: On a disk of this machine. It is made when the first document is added.
+    ///   - directory: On a disk of this machine. It is made when the first document is added. A URL that begins with
+    ///     `postgresql://` or `postgres://` names a shared library instead.
     ///   - models: Makes the embedding model that a collection was made with. Only needed for collections that have
     ///     one.
     public init(
@@ -21,13 +24,25 @@ public struct DocumentLibrary: Sendable {
                 .invalid, "the collection needs the embedding model \(settings.name), and none was given")
         }
     ) {
-        self.directory = URL(filePath: directory).standardizedFileURL.path
+        shared = PostgresURL(directory).map { SharedLibrary(pool: .shared(for: $0), runtime: runtime) }
+        self.directory = shared?.pool.url.description ?? URL(filePath: directory).standardizedFileURL.path
         self.runtime = runtime
         self.models = models
     }
 
+    /// Whether the library is in PostgreSQL.
+    public var isShared: Bool { shared != nil }
+
     /// The names of the collections, sorted.
+    /// - Throws: ``DocumentError`` with `storage` if the server of a shared library does not answer.
+    public func collectionNames() async throws(DocumentError) -> [String] {
+        guard let shared else { return collections }
+        return try await shared.pool.use(SharedLibrary.names)
+    }
+
+    /// Like ``collectionNames()``, but it blocks while a server is asked, and is empty after a failure.
     public var collections: [String] {
+        if let shared { return (try? shared.pool.useBlocking(SharedLibrary.names)) ?? [] }
         let files = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
         return files.filter { $0.hasSuffix(Self.suffix) }.map { String($0.dropLast(Self.suffix.count)) }.sorted()
     }
@@ -43,41 +58,47 @@ public struct DocumentLibrary: Sendable {
     /// - Parameters:
     ///   - name: 1 to 100 letters, digits, `-`, `_` and `.`, not beginning with a dot.
     ///   - embeddings: Makes this the collection's embedding model from now on. Nil leaves it as it is.
+    ///   - vectors: Only for a directory. A shared library has its own index of vectors.
     public func collection(
         _ name: String, mustExist: Bool = false, embeddings: EmbeddingSettings? = nil,
         vectors: (any VectorIndex)? = nil
     ) async throws(DocumentError) -> DocumentCollection {
         try Self.check(name)
-        let path = "\(directory)/\(name)\(Self.suffix)"
-        if mustExist, !FileManager.default.fileExists(atPath: path) {
-            let known = collections
+        if shared != nil, vectors != nil {
+            throw DocumentError(.invalid, "a shared library has its own index of vectors: give it none")
+        }
+        let wanted: String? = try embeddings?.json()
+        let found: (storage: any CollectionStorage, settings: String?)? =
+            if let shared { try await shared.open(name, mustExist: mustExist, settings: wanted) } else {
+                try await openFile(name, mustExist: mustExist, settings: wanted, vectors: vectors)
+            }
+        guard let (storage, settings) = found else {
+            let known = try await collectionNames()
             throw DocumentError(
                 .notFound,
                 "there is no collection \(name) in \(directory); "
                     + (known.isEmpty ? "it has none" : "it has: \(known.prefix(20).joined(separator: ", "))"))
         }
-        let uploads = "\(directory)/\(name).uploads"
-        do {
-            try FileManager.default.createDirectory(
-                atPath: uploads, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-        } catch {
-            throw DocumentError(.storage, "cannot make the directory \(uploads): \(error.systemReason)")
-        }
-        let kind = IndexFile.Kind(
-            applicationID: CollectionSchema.applicationID, version: CollectionSchema.version,
-            tables: CollectionSchema.tables, additions: CollectionSchema.indexes, addWords: DocumentCollection.addWords)
-        let file = try await IndexFile(path, kind, runtime: runtime)
-        if let embeddings { try await embeddings.save(in: file) }
-        let settings = try await EmbeddingSettings(in: file)
-        return DocumentCollection(
-            name, file: file, uploads: uploads, embeddings: try settings.map(models), vectors: vectors, runtime: runtime
-        )
+        let model: (any EmbeddingModel)? = try settings.map(EmbeddingSettings.init(json:)).map(models)
+        return DocumentCollection(name, storage: storage, embeddings: model, runtime: runtime)
     }
 
-    /// Removes a collection with all its documents.
+    private func openFile(
+        _ name: String, mustExist: Bool, settings: String?, vectors: (any VectorIndex)?
+    ) async throws(DocumentError) -> (storage: any CollectionStorage, settings: String?)? {
+        let path = "\(directory)/\(name)\(Self.suffix)"
+        if mustExist, !FileManager.default.fileExists(atPath: path) { return nil }
+        let file: CollectionFile = try await CollectionFile(
+            path, uploads: "\(directory)/\(name).uploads", vectors: vectors, runtime: runtime)
+        if let settings { try await file.set("embeddings", to: settings) }
+        return (file, try await file.setting("embeddings"))
+    }
+
+    /// Removes a collection with all its documents. It blocks until that is done.
     /// - Returns: Whether it was there.
     public func remove(_ name: String) throws(DocumentError) -> Bool {
         try Self.check(name)
+        if let shared { return try shared.remove(name) }
         let path = "\(directory)/\(name)\(Self.suffix)"
         let isThere = FileManager.default.fileExists(atPath: path)
         do {

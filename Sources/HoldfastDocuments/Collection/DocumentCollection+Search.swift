@@ -1,6 +1,3 @@
-import Foundation
-import GRDB
-
 extension DocumentCollection {
     public static let mostPassages = 100
 
@@ -19,89 +16,12 @@ extension DocumentCollection {
             throw DocumentError(.invalid, "a search gives 1 to \(Self.mostPassages) passages, not \(limit)")
         }
         let depth = max(50, limit)
-        var rankings: [[Int64]] = []
-        if let query = SearchText.query(question) {
-            rankings.append(try await byWords(query, depth, document))
-        }
+        var rankings: [[Int64]] = [try await storage.parts(matching: question, count: depth, in: document)]
         if !wordsOnly, let embeddings, let vector = try await embeddings.vectors(for: [question]).first {
-            rankings.append(try await byMeaning(Vector.normalized(vector), embeddings.name, depth, document))
+            rankings.append(
+                try await storage.parts(
+                    near: Vector.normalized(vector), of: embeddings.name, count: depth, in: document))
         }
-        return try await passages(Ranking.merged(rankings, limit: limit))
-    }
-
-    private func byWords(_ query: String, _ count: Int, _ document: String?) async throws(DocumentError) -> [Int64] {
-        try await visible(count, document) { db, depth in
-            try Int64.fetchAll(
-                db, sql: "SELECT rowid FROM word WHERE word MATCH ? ORDER BY rank LIMIT ?", arguments: [query, depth])
-        }
-    }
-
-    private func byMeaning(
-        _ vector: [Float], _ model: String, _ count: Int, _ document: String?
-    ) async throws(DocumentError) -> [Int64] {
-        if let vectors {
-            var depth = count * 2
-            while true {
-                let found = try await vectors.nearest(to: vector, count: depth)
-                let visible = try await file.read { db in try Self.visible(found, document, db) }
-                if visible.count >= count || found.count < depth { return Array(visible.prefix(count)) }
-                depth *= 4
-            }
-        }
-        return try await file.read { db in
-            let rows = try Row.fetchCursor(
-                db,
-                sql: """
-                    SELECT vector.part, vector.value FROM document
-                    JOIN edition ON edition.id = document.edition AND edition.model = ?1
-                    JOIN part ON part.edition = edition.id JOIN vector ON vector.part = part.id
-                    WHERE ?2 IS NULL OR document.name = ?2
-                    """, arguments: [model, document])
-            return try Ranking.nearest(to: vector, among: rows, count: count)
-        }
-    }
-
-    /// Looks deeper until there are enough parts that readers may see: others are being written or removed.
-    private func visible(
-        _ count: Int, _ document: String?, _ find: @escaping @Sendable (Database, Int) throws -> [Int64]
-    ) async throws(DocumentError) -> [Int64] {
-        try await file.read { db in
-            var depth = document == nil ? count * 2 : count * 16
-            while true {
-                let found = try find(db, depth)
-                let visible = try Self.visible(found, document, db)
-                if visible.count >= count || found.count < depth { return Array(visible.prefix(count)) }
-                depth *= 4
-            }
-        }
-    }
-
-    private static func visible(_ parts: [Int64], _ document: String?, _ db: Database) throws -> [Int64] {
-        let statement = try db.cachedStatement(
-            sql: """
-                SELECT document.name FROM part JOIN document ON document.edition = part.edition WHERE part.id = ?
-                """)
-        return try parts.filter { part in
-            let name = try String.fetchOne(statement, arguments: [part])
-            return name != nil && (document == nil || name == document)
-        }
-    }
-
-    private func passages(_ parts: [(id: Int64, score: Double)]) async throws(DocumentError) -> [Passage] {
-        try await file.read { db in
-            try parts.compactMap { part in
-                let row = try Row.fetchOne(
-                    db,
-                    sql: """
-                        SELECT document.name, document.title, part.* FROM part
-                        JOIN document ON document.edition = part.edition WHERE part.id = ?
-                        """, arguments: [part.id])
-                return row.map { row in
-                    Passage(
-                        document: row["name"], title: row["title"], heading: row["heading"], page: row["page"],
-                        line: row["line"], text: row["text"], score: part.score)
-                }
-            }
-        }
+        return try await storage.passages(Ranking.merged(rankings, limit: limit))
     }
 }

@@ -17,6 +17,11 @@ enum SearchText {
         return indexed
     }
 
+    /// The text in which a search finds the headings of a part. The name of the file counts as one.
+    static func heading(_ heading: String, in document: String) -> String {
+        (document.split(separator: "/").last.map(String.init) ?? "") + " " + heading
+    }
+
     /// The words that a hyphen at the end of a line has divided.
     private static func dividedWords(in text: String) -> [String] {
         guard ["-\n", "\u{AD}\n", "\u{2010}\n"].contains(where: { text.contains($0) }) else { return [] }
@@ -44,9 +49,15 @@ enum SearchText {
 
     /// The query for FTS5. Nil if the text has no word.
     ///
-    /// It finds texts with any of the words; the more and the rarer, the better. Words in double quotes belong
-    /// together. Each word is quoted, so that no character has a meaning for FTS5.
+    /// It finds texts with any of the words; the more and the rarer, the better. Each word is quoted, so that no
+    /// character has a meaning for FTS5.
     static func query(_ text: String) -> String? {
+        let asked: [String] = phrases(text)
+        return asked.isEmpty ? nil : asked.map { "\"\($0)\"" }.joined(separator: " OR ")
+    }
+
+    /// The words of a question. Words in double quotes stay together, with spaces between them.
+    static func phrases(_ text: String) -> [String] {
         var terms: [String] = []
         let pieces = plain(text).split(omittingEmptySubsequences: false) { "\"“”„‟«»".contains($0) }
         for (index, piece) in pieces.enumerated() {
@@ -61,8 +72,7 @@ enum SearchText {
         let unique = terms.filter { seen.insert($0).inserted }
         // The words that nearly each text has tell nothing, and cost the most.
         let telling = unique.filter { !common.contains($0) }
-        let asked = (telling.isEmpty ? unique : telling).prefix(mostTerms)
-        return asked.isEmpty ? nil : asked.map { "\"\($0)\"" }.joined(separator: " OR ")
+        return Array((telling.isEmpty ? unique : telling).prefix(mostTerms))
     }
 
     /// A longer question is cut.

@@ -7,3 +7,14 @@ public protocol EmbeddingModel: Sendable {
     /// - Throws: ``DocumentError`` with `service` if the model gives no answer.
     func vectors(for texts: [String]) async throws(DocumentError) -> [[Float]]
 }
+
+extension EmbeddingModel {
+    /// Like ``vectors(for:)``, and checks that each text has got one.
+    func allVectors(for texts: [String]) async throws(DocumentError) -> [[Float]] {
+        let vectors: [[Float]] = try await vectors(for: texts)
+        guard vectors.count == texts.count else {
+            throw DocumentError(.service, "\(name) answered \(vectors.count) vectors for \(texts.count) texts")
+        }
+        return vectors
+    }
+}

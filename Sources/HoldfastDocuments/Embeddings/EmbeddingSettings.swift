@@ -1,5 +1,4 @@
 import Foundation
-import GRDB
 
 /// The embedding model of a collection. The collection keeps it, so that everybody who searches or indexes uses the
 /// same one. A key is not kept, only the name of the variable that holds it.
@@ -15,26 +14,15 @@ public struct EmbeddingSettings: Codable, Sendable, Hashable {
         self.keyVariable = keyVariable
     }
 
-    private static let setting = "embeddings"
-
-    init?(in file: IndexFile) async throws(DocumentError) {
-        let text = try await file.read { db in
-            try String.fetchOne(db, sql: "SELECT value FROM setting WHERE name = ?", arguments: [Self.setting])
-        }
-        guard let text else { return nil }
-        do { self = try JSONDecoder().decode(Self.self, from: Data(text.utf8)) } catch {
-            throw DocumentError(.storage, "\(file.path) has settings that this version cannot read: \(error)")
+    init(json: String) throws(DocumentError) {
+        do { self = try JSONDecoder().decode(Self.self, from: Data(json.utf8)) } catch {
+            throw DocumentError(.storage, "the collection has settings that this version cannot read: \(error)")
         }
     }
 
-    func save(in file: IndexFile) async throws(DocumentError) {
-        let text: String
-        do { text = String(decoding: try JSONEncoder().encode(self), as: UTF8.self) } catch {
+    func json() throws(DocumentError) -> String {
+        do { return String(decoding: try JSONEncoder().encode(self), as: UTF8.self) } catch {
             throw DocumentError(.invalid, "the settings cannot be written as JSON: \(error)")
-        }
-        try await file.write { db in
-            try db.execute(
-                sql: "INSERT OR REPLACE INTO setting (name, value) VALUES (?, ?)", arguments: [Self.setting, text])
         }
     }
 }

@@ -53,11 +53,11 @@ public struct RedisVectorSet: VectorIndex {
 extension DocumentCollection {
     /// Adds the vectors of all documents to ``VectorIndex`` again, for one that is new or has lost its data.
     public func restoreVectors() async throws(DocumentError) {
-        guard let vectors else { return }
+        guard let local = storage as? CollectionFile, let vectors = local.vectors else { return }
         var last: Int64 = 0
         while true {
             let after = last
-            let parts: [(part: Int64, vector: [Float])] = try await file.read { db in
+            let parts: [(part: Int64, vector: [Float])] = try await local.file.read { db in
                 try Row.fetchAll(
                     db, sql: "SELECT part, value FROM vector WHERE part > ? ORDER BY part LIMIT 256", arguments: [after]
                 ).map { row in (row[0], Vector.floats(row[1])) }

@@ -10,4 +10,7 @@ public struct Fact: Sendable, Hashable {
     public var written: WallTime
     /// When the fact is forgotten; nil for never.
     public var expires: WallTime?
+
+    /// The text whose vector stands for the fact.
+    var embeddedText: String { "\(name)\n\(text)" }
 }

@@ -41,10 +41,10 @@ public struct MemoryTools: Sendable {
         ) { arguments, context in
             try await DocumentTools.refusing {
                 let ttl = arguments["days"]?.integer.map { Duration.seconds($0 * 86_400) }
-                try await memory.claim(arguments["name"]?.string ?? "", for: RunOwner.all(of: context))
                 let fact = try await memory.put(
                     arguments["name"]?.string ?? "", arguments["text"]?.string ?? "",
-                    replacing: arguments["revision"]?.integer, ttl: ttl, key: context.idempotencyKey)
+                    replacing: arguments["revision"]?.integer, ttl: ttl, key: context.idempotencyKey,
+                    for: RunOwner.all(of: context))
                 return ["name": .string(fact.name), "revision": .integer(fact.revision)]
             }
         }

@@ -1,4 +1,5 @@
 import Dispatch
+import Foundation
 import GRDB
 import HoldfastRuntime
 import Synchronization
@@ -17,7 +18,8 @@ final class IndexFile: Sendable {
     }
 
     let path: String
-    private let pool: DatabasePool
+    /// Nil if the file is only read.
+    private let pool: DatabasePool?
     /// Writes that have not begun.
     private let waiting = Mutex<[Write]>([])
 
@@ -29,9 +31,19 @@ final class IndexFile: Sendable {
     }
 
     /// Opens the file. If it is missing, it is made.
+    /// - Parameter onlyReads: Never changes the file. A file that the user may not change is always opened so.
     /// - Throws: ``DocumentError`` with `storage`; `invalid` for a file that is another program's.
-    init(_ path: String, _ kind: Kind, runtime: any Runtime) async throws(DocumentError) {
+    init(_ path: String, _ kind: Kind, onlyReads: Bool = false, runtime: any Runtime) async throws(DocumentError) {
         self.path = path
+        if onlyReads || Self.isReadOnly(path) {
+            pool = nil
+            let version: Int64 = try await read { db in try Self.version(db, path, kind) }
+            guard onlyReads || version == kind.version else {
+                throw DocumentError(
+                    .storage, "\(path) has the index of an earlier version: open it once as a user who may change it")
+            }
+            return
+        }
         let deadline = runtime.now.advanced(by: .seconds(30))
         while true {
             let opened: Result<DatabasePool, DocumentError> = await withCheckedContinuation { continuation in
@@ -74,20 +86,16 @@ final class IndexFile: Sendable {
     }
 
     private static func prepare(_ db: Database, _ path: String, _ kind: Kind) throws {
-        let id = try Int64.fetchOne(db, sql: "PRAGMA application_id") ?? 0
-        let version = try Int64.fetchOne(db, sql: "PRAGMA user_version") ?? 0
-        if id == 0, version == 0, try Int.fetchOne(db, sql: "SELECT count(*) FROM sqlite_master") == 0 {
+        let isUnmarked: Bool = try ["application_id", "user_version"].allSatisfy {
+            try Int64.fetchOne(db, sql: "PRAGMA \($0)") == 0
+        }
+        if isUnmarked, try Int.fetchOne(db, sql: "SELECT count(*) FROM sqlite_master") == 0 {
             try db.execute(sql: kind.tables + kind.additions)
             try db.execute(sql: "PRAGMA application_id = \(kind.applicationID)")
             try db.execute(sql: "PRAGMA user_version = \(kind.version)")
             return
         }
-        guard id == kind.applicationID else {
-            throw DocumentError(.invalid, "\(path) is another program's database: choose another name or directory")
-        }
-        guard version <= kind.version else {
-            throw DocumentError(.invalid, "\(path) was written by a later version of Holdfast: use that one")
-        }
+        let version: Int64 = try version(db, path, kind)
         try db.execute(sql: kind.additions)
         if version < kind.version {
             try db.execute(sql: "INSERT INTO word (word) VALUES ('delete-all')")
@@ -96,11 +104,42 @@ final class IndexFile: Sendable {
         }
     }
 
+    /// - Throws: ``DocumentError`` with `invalid` if this version of Holdfast cannot use the file.
+    private static func version(_ db: Database, _ path: String, _ kind: Kind) throws -> Int64 {
+        let id = try Int64.fetchOne(db, sql: "PRAGMA application_id") ?? 0
+        let version = try Int64.fetchOne(db, sql: "PRAGMA user_version") ?? 0
+        guard id == kind.applicationID else {
+            throw DocumentError(.invalid, "\(path) is another program's database: choose another name or directory")
+        }
+        guard version <= kind.version else {
+            throw DocumentError(.invalid, "\(path) was written by a later version of Holdfast: use that one")
+        }
+        return version
+    }
+
+    /// A number that nothing else in the file has had.
+    static func nextNumber(_ db: Database) throws -> Int64 {
+        try db.execute(sql: "UPDATE counter SET value = value + 1")
+        return try Int64.fetchOne(db, sql: "SELECT value FROM counter") ?? 0
+    }
+
+    /// - Throws: ``DocumentError`` with `storage` if the file is only read.
+    @discardableResult
+    func checkWritable() throws(DocumentError) -> DatabasePool {
+        guard let pool else {
+            throw DocumentError(.storage, "\(path) can only be searched: this user may not change it or its directory")
+        }
+        return pool
+    }
+
     /// Runs `body` on a state of the file that does not change meanwhile.
     func read<Value: Sendable>(_ body: @escaping @Sendable (Database) throws -> Value) async throws(DocumentError)
         -> Value
     {
-        do { return try await pool.read(body) } catch { throw Self.failure(error, path) }
+        do {
+            guard let pool else { return try await Self.readOnce(path, body) }
+            return try await pool.read(body)
+        } catch { throw Self.failure(error, path) }
     }
 
     /// Runs `body` while it has the file's write lock, and returns when its changes are on the disk. If it throws,
@@ -111,6 +150,7 @@ final class IndexFile: Sendable {
         _ body: @escaping @Sendable (Database) throws -> Value
     ) async throws(DocumentError) -> Value {
         if Task.isCancelled { throw Self.failure(CancellationError(), path) }
+        let pool: DatabasePool = try checkWritable()
         let result: Result<Value, any Error> = await withCheckedContinuation { continuation in
             let result = Mutex<Result<Value, any Error>>(.failure(CancellationError()))
             let write = Write { db in
@@ -134,7 +174,7 @@ final class IndexFile: Sendable {
     /// Rewrites the file and empties its log, so that neither keeps deleted data.
     func compact() async throws(DocumentError) {
         do {
-            try await pool.writeWithoutTransaction { db in
+            try await checkWritable().writeWithoutTransaction { db in
                 try db.execute(sql: "VACUUM")
                 try db.checkpoint(.truncate)
             }

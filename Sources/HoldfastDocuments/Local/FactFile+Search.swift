@@ -1,17 +1,15 @@
 import GRDB
 import HoldfastRuntime
 
-extension Memory {
-    /// The facts that fit a question best. They have some of its words or, with an embedding model, a similar meaning.
-    /// - Parameter limit: 1 to 100.
-    /// - Throws: ``DocumentError`` with `invalid`; with `service` if the embedding model gives no answer.
-    public func search(_ question: String, limit: Int = 8) async throws(DocumentError) -> [Fact] {
-        try Self.check(limit: limit)
-        let (namespace, now, depth) = (namespace, store.runtime.wallTime.microseconds, max(50, limit))
+extension FactFile {
+    func search(
+        _ question: String, in namespace: String, limit: Int, embeddings: (any EmbeddingModel)?, at time: WallTime
+    ) async throws(DocumentError) -> [Fact] {
+        let (now, depth) = (time.microseconds, max(50, limit))
         var rankings: [[Int64]] = []
         if let query = SearchText.query(question) {
             rankings.append(
-                try await store.file.read { db in
+                try await file.read { db in
                     try Int64.fetchAll(
                         db,
                         sql: """
@@ -21,9 +19,9 @@ extension Memory {
                             """, arguments: [query, namespace, now, depth])
                 })
         }
-        if let model = store.embeddings { rankings.append(try await byMeaning(question, model, now, depth)) }
+        if let model = embeddings { rankings.append(try await byMeaning(question, namespace, model, now, depth)) }
         let best = Ranking.merged(rankings, limit: limit)
-        return try await store.file.read { db in
+        return try await file.read { db in
             // Somebody may have changed one since.
             try best.compactMap { try Row.fetchOne(db, sql: "SELECT * FROM fact WHERE id = ?", arguments: [$0.id]) }
                 .map(Self.fact)
@@ -31,28 +29,29 @@ extension Memory {
     }
 
     private func byMeaning(
-        _ question: String, _ model: any EmbeddingModel, _ now: Int64, _ depth: Int
+        _ question: String, _ namespace: String, _ model: any EmbeddingModel, _ now: Int64, _ depth: Int
     ) async throws(DocumentError) -> [Int64] {
-        try await addVectors(of: model, now)
+        try await addVectors(of: model, namespace, now)
         guard let vector = try await model.vectors(for: [question]).first else { return [] }
-        let (namespace, name) = (namespace, model.name)
-        return try await store.file.read { db in
+        let name: String = model.name
+        return try await file.read { db in
             let rows = try Row.fetchCursor(
                 db,
                 sql: """
                     SELECT id, value FROM fact JOIN vector ON fact = id AND vector.revision = fact.revision
                     WHERE namespace = ? AND model = ? AND (expires IS NULL OR expires > ?)
                     """, arguments: [namespace, name, now])
-            return try Ranking.nearest(to: Vector.normalized(vector), among: rows, count: depth)
+            return try rows.nearest(to: Vector.normalized(vector), count: depth)
         }
     }
 
     /// Adds the vectors that facts lack because they are new or changed, or because there was another model. So a fact
     /// can be written while the model does not answer.
-    private func addVectors(of model: any EmbeddingModel, _ now: Int64) async throws(DocumentError) {
-        let (namespace, name) = (namespace, model.name)
+    private func addVectors(of model: any EmbeddingModel, _ namespace: String, _ now: Int64) async throws(DocumentError)
+    {
+        let name: String = model.name
         while true {
-            let facts: [(id: Int64, fact: Fact)] = try await store.file.read { db in
+            let facts: [(id: Int64, fact: Fact)] = try await file.read { db in
                 try Row.fetchAll(
                     db,
                     sql: """
@@ -63,11 +62,8 @@ extension Memory {
                 ).map { ($0["id"], Self.fact($0)) }
             }
             if facts.isEmpty { return }
-            let vectors = try await model.vectors(for: facts.map { "\($0.fact.name)\n\($0.fact.text)" })
-            guard vectors.count == facts.count else {
-                throw DocumentError(.service, "\(name) answered \(vectors.count) vectors for \(facts.count) texts")
-            }
-            try await store.file.write { db in
+            let vectors = try await model.allVectors(for: facts.map(\.fact.embeddedText))
+            try await file.write { db in
                 for ((id, fact), vector) in zip(facts, vectors) {
                     try db.execute(
                         sql: "INSERT OR REPLACE INTO vector (fact, revision, model, value) VALUES (?, ?, ?, ?)",

@@ -1,9 +1,6 @@
 import GRDB
 
 /// The tables of a collection's file, and how the file is known as ours.
-///
-/// Readers see the parts of the edition that a document names, and no others. So a new version can be written in many
-/// short transactions, and takes the place of the old one in the last of them.
 enum CollectionSchema {
     /// "HFDO", for `file(1)` and for us.
     static let applicationID: Int64 = 0x4846_444F

@@ -1,0 +1,153 @@
+import Foundation
+
+/// One connection to PostgreSQL. Its calls block.
+///
+/// libpq says: "no two threads attempt to manipulate the same PGconn object at the same time". ``PostgresPool`` hands a
+/// connection to one user at a time.
+final class PostgresConnection: @unchecked Sendable {
+    enum Parameter: Sendable {
+        case text(String?)
+        case bytes(Data)
+
+        static func number(_ number: (some BinaryInteger)?) -> Parameter { .text(number.map { String($0) }) }
+    }
+
+    struct Row: Sendable {
+        let columns: [Data?]
+
+        func text(_ column: Int) -> String? { columns[column].map { String(decoding: $0, as: UTF8.self) } }
+        func number(_ column: Int) -> Int64? { text(column).flatMap { Int64($0) } }
+    }
+
+    private let library: LibPQ
+    private let handle: OpaquePointer
+    private let url: PostgresURL
+    /// A copy of the socket, which stays valid when libpq closes its own.
+    private let socket: Int32
+
+    /// The URL and libpq's variables, such as `PGPASSWORD`, have all other settings. The URL can replace timeouts.
+    init(_ url: PostgresURL) throws(DocumentError) {
+        let library: LibPQ = try LibPQ.loaded.get()
+        let settings: [(name: String, value: String)] = [
+            ("connect_timeout", "10"), ("keepalives_idle", "30"), ("keepalives_interval", "10"),
+            ("keepalives_count", "3"), ("fallback_application_name", "holdfast"), ("dbname", url.text),
+            ("client_encoding", "UTF8"),
+        ]
+        let opened: OpaquePointer? = Self.withPointers(settings.map { Data($0.name.utf8) } + [nil]) { names in
+            Self.withPointers(settings.map { Data($0.value.utf8) } + [nil]) { values in
+                library.connect(names, values, 1)
+            }
+        }
+        guard let opened else { throw DocumentError(.storage, "there is no memory for a connection to \(url)") }
+        guard library.status(opened) == 0 else {
+            defer { library.finish(opened) }
+            throw DocumentError(
+                .storage, "cannot connect to the library \(url): \(Self.complaint(library, opened, url))")
+        }
+        // libpq would print the server's notices.
+        _ = library.setNoticeProcessor(opened, { _, _ in }, nil)
+        self.library = library
+        self.url = url
+        handle = opened
+        socket = fcntl(library.socket(opened), F_DUPFD_CLOEXEC, 0)
+    }
+
+    deinit {
+        library.finish(handle)
+        close(socket)
+    }
+
+    /// Whether it can serve the next user. An idle connection has nothing to read unless the server has ended it.
+    var isUsable: Bool {
+        var wanted: pollfd = pollfd(fd: socket, events: Int16(POLLIN), revents: 0)
+        return library.status(handle) == 0 && library.transactionStatus(handle) == 0 && poll(&wanted, 1, 0) == 0
+    }
+
+    /// Ends the connection, and with it the call under way. Any thread may call this.
+    func interrupt() { shutdown(socket, Int32(SHUT_RDWR)) }
+
+    /// Runs statements without parameters, in one transaction unless they begin their own.
+    /// - Returns: the rows of the last one.
+    @discardableResult
+    func script(_ sql: String) throws(DocumentError) -> [Row] { try rows(library.execute(handle, sql)) }
+
+    /// Runs one statement.
+    /// - Parameter isBinary: Whether the columns arrive in their binary form, which for `bytea` is its bytes.
+    @discardableResult
+    func query(_ sql: String, _ parameters: [Parameter] = [], isBinary: Bool = false) throws(DocumentError) -> [Row] {
+        var (values, formats): ([Data?], [Int32]) = ([], [])
+        for parameter in parameters {
+            switch parameter {
+            // PostgreSQL's texts cannot have a NUL, and libpq would end the text there.
+            case .text(let text):
+                values.append(text.map { Data(($0.utf8.contains(0) ? $0.replacing("\0", with: " ") : $0).utf8) })
+                formats.append(0)
+            case .bytes(let bytes):
+                values.append(bytes)
+                formats.append(1)
+            }
+        }
+        let lengths: [Int32] = values.map { Int32($0?.count ?? 0) }
+        return try rows(
+            Self.withPointers(values) {
+                library.executeWithParameters(
+                    handle, sql, Int32(values.count), nil, $0, lengths, formats, isBinary ? 1 : 0)
+            })
+    }
+
+    /// Runs `body` in a transaction. After an error the connection is not used again, which ends the transaction too.
+    func transaction<Value>(_ body: () throws(DocumentError) -> Value) throws(DocumentError) -> Value {
+        // A suspended process must not keep its locks for ever.
+        try script("BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '60s'")
+        let value: Value = try body()
+        try script("COMMIT")
+        return value
+    }
+
+    private func rows(_ result: OpaquePointer?) throws(DocumentError) -> [Row] {
+        defer { result.map(library.clear) }
+        // PGRES_COMMAND_OK and PGRES_TUPLES_OK.
+        guard let result, [1, 2].contains(library.resultStatus(result)) else { throw failure(result) }
+        return (0..<library.rowCount(result)).map { row in
+            Row(
+                columns: (0..<library.columnCount(result)).map { column in
+                    guard library.isNull(result, row, column) == 0, let bytes = library.value(result, row, column)
+                    else {
+                        return nil
+                    }
+                    return Data(bytes: bytes, count: Int(library.length(result, row, column)))
+                })
+        }
+    }
+
+    private func failure(_ result: OpaquePointer?) -> DocumentError {
+        func field(_ code: Unicode.Scalar) -> String? {
+            result.flatMap { library.resultErrorField($0, Int32(code.value)) }.map { String(cString: $0) }
+        }
+        let message: String = field("M") ?? Self.complaint(library, handle, url)
+        switch field("C") {
+        // The schema or the table does not exist.
+        case "3F000", "42P01": return DocumentError(.notFound, "the collection was removed from \(url): \(message)")
+        default: return DocumentError(.storage, "the library \(url) failed: \(message)")
+        }
+    }
+
+    private static func complaint(_ library: LibPQ, _ handle: OpaquePointer, _ url: PostgresURL) -> String {
+        url.masking(String(cString: library.errorMessage(handle))).split(whereSeparator: \.isWhitespace)
+            .joined(separator: " ")
+    }
+
+    /// Each value ends with a NUL, as C wants it.
+    private static func withPointers<Value>(_ values: [Data?], _ body: ([LibPQ.Text?]) -> Value) -> Value {
+        let copies: [UnsafeMutablePointer<CChar>?] = values.map { value in
+            value.map { value in
+                let copy: UnsafeMutablePointer<CChar> = .allocate(capacity: value.count + 1)
+                value.copyBytes(to: UnsafeMutableRawBufferPointer(start: copy, count: value.count))
+                copy[value.count] = 0
+                return copy
+            }
+        }
+        defer { for copy in copies { copy?.deallocate() } }
+        return body(copies.map { UnsafePointer($0) })
+    }
+}
