@@ -398,7 +398,7 @@ let package = Package(
             [
                 "HoldfastDocuments", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs",
                 "HoldfastMain", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LocalHTTPServer", "TestWorld",
-                sqlite,
+                "DocumentQuestions", "RedisFixture", "ServerFixture", sqlite,
             ]),
         tests("DocumentQuestionsTests", ["DocumentQuestions", "HoldfastHTTP", "HoldfastProcess"]),
         tests("HoldfastMetricsTests", ["HoldfastMetrics", "HoldfastHTTP", metrics]),

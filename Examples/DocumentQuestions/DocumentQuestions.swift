@@ -28,11 +28,23 @@ struct DocumentQuestions: AsyncParsableCommand {
     @Flag(help: "Keep the service and its page running until control-C.")
     var serve = false
 
+    @Option(help: "The URL of a store that is running. Default: a store of its own.")
+    var store: String?
+
+    @Option(help: "The library: a directory, or a postgresql:// URL. Default: a temporary directory.")
+    var library: String?
+
+    @Flag(help: "Leave the indexing to 'holdfast worker documents --documents' with the same store and library.")
+    var noWorker: Bool = false
+
     @Argument(help: "Files to upload. Default: the papers of a coffee machine.")
     var files: [String] = []
 
     func validate() throws {
         guard (0...65535).contains(port) else { throw ValidationError("--port must be 0 to 65535.") }
+        guard !noWorker || store != nil && library != nil else {
+            throw ValidationError("--no-worker needs --store and --library.")
+        }
         guard model != nil || question == Samples.question && files.isEmpty else {
             throw ValidationError("The script only knows the answer to its own question. Give --model.")
         }
@@ -46,38 +58,40 @@ struct DocumentQuestions: AsyncParsableCommand {
         }
         let directory = FileManager.default.temporaryDirectory.path + "/questions-\(LiveRuntime().randomHex(bytes: 8))"
         defer { try? FileManager.default.removeItem(atPath: directory) }
+        let library = DocumentLibrary(library ?? directory)
+        if let store { return try await run(on: store, library) }
+        try await withTemporaryCluster(nodes: 0, stores: 1) { try await run(on: $0.storeURLs[0], library) }
+    }
+
+    private func run(on url: String, _ library: DocumentLibrary) async throws {
         let http = HTTPClient()
-        let model = answering(http)
-        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
-            let store = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all)
-            let library = DocumentLibrary(directory)
-            let service = QuestionService(
-                library: library, papers: try await library.collection("papers"),
-                queue: try Queue("documents", client: store), model: model)
-            var handlers = HandlerRegistry()
-            library.serve(in: &handlers)
-            let worker = try Worker(queues: [service.queue.name], client: store, handlers: handlers)
-            try await withThrowingTaskGroup(of: Void.self) { group in
-                let (addresses, found) = AsyncStream.makeStream(of: String.self)
-                group.addTask { try await worker.run() }
-                group.addTask { [port] in try await service.run(port: port) { found.yield($0) } }
-                group.addTask {
-                    for await address in addresses {
-                        print("The service listens on \(address).")
-                        try await Visitor(service: address, http: http).visit(documents(), question)
-                        if !serve { break }
-                        print("\nAsk more on \(address), until control-C.")
-                        // Also for those who read it through a pipe.
-                        fflush(nil)
-                    }
+        let store = RedisClient(try RedisConfiguration(url: url), scripts: JobScripts.all)
+        let service = QuestionService(
+            library: library, papers: try await library.collection("papers"),
+            queue: try Queue("documents", client: store), model: answering(http))
+        var handlers = HandlerRegistry()
+        library.serve(in: &handlers)
+        let worker = try Worker(queues: [service.queue.name], client: store, handlers: handlers)
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            let (addresses, found) = AsyncStream.makeStream(of: String.self)
+            if !noWorker { group.addTask { try await worker.run() } }
+            group.addTask { [port] in try await service.run(port: port) { found.yield($0) } }
+            group.addTask {
+                for await address in addresses {
+                    print("The service listens on \(address).")
+                    try await Visitor(service: address, http: http).visit(documents(), question)
+                    if !serve { break }
+                    print("\nAsk more on \(address), until control-C.")
+                    // Also for those who read it through a pipe.
+                    fflush(nil)
                 }
-                // The visit ends first, unless something fails.
-                try await group.next()
-                worker.shutdown()
-                group.cancelAll()
             }
-            await store.close()
+            // The visit ends first, unless something fails.
+            try await group.next()
+            worker.shutdown()
+            group.cancelAll()
         }
+        await store.close()
         await http.close()
     }
 

@@ -115,6 +115,7 @@ def stored(library):
     """All bytes of the store, without compression, and of the library."""
     redis = ["redis-cli", "-u", os.environ["HOLDFAST_STORE"]]
     subprocess.run([*redis, "CONFIG", "SET", "rdbcompression", "no"], check=True, capture_output=True)
+    library.mkdir(exist_ok=True)
     subprocess.run([*redis, "--rdb", str(library / "store.rdb")], check=True, capture_output=True)
     return b"".join(path.read_bytes() for path in library.iterdir())
 

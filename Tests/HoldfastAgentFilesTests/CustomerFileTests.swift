@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastAgents
 import HoldfastDocuments
+import HoldfastJobs
 import HoldfastRuntime
 import LocalHTTPServer
 import TestWorld
@@ -84,11 +85,9 @@ import Testing
             }
             let erasure = try await world.runs.erase(.context(name: "customer", value: "ann"), libraries: [])
             #expect((erasure.runs, erasure.facts) == (1, 1))
-            let folder = URL(filePath: world.folder + "/library")
-            let bytes = try FileManager.default.contentsOfDirectory(at: folder, includingPropertiesForKeys: nil)
-                .map { try Data(contentsOf: $0) }.reduce(Data(), +)
-            #expect(bytes.range(of: Data("annzq".utf8)) == nil && bytes.range(of: Data("/ann".utf8)) == nil)
-            #expect(bytes.range(of: Data("zqbobzq".utf8)) != nil)
+            let facts = MemoryStore(world.store)
+            #expect(try await facts.namespaces() == ["customers/bob"])
+            #expect(try await facts.namespace("customers/bob").get("iban")?.text == "The IBAN is zqbobzq")
         }
     }
 

@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastAgents
 import HoldfastDocuments
+import HoldfastJobs
 import LocalHTTPServer
 import Synchronization
 import Testing
@@ -39,7 +40,7 @@ import Testing
 
             let remember = try world.agent(tools, call: "remember", ["name": "diet", "text": "no nuts"])
             #expect(try await world.journal(remember, id: "r3").0.status == .completed)
-            let memory = try await MemoryStore.open(in: world.folder + "/library").namespace("customers")
+            let memory = try MemoryStore(world.store).namespace("customers")
             #expect(try await memory.get("diet")?.text == "no nuts")
         }
     }
@@ -75,6 +76,7 @@ import Testing
     }
 
     @Test(arguments: [
+        ("documents: a\n    library: postgresql://app:secret@db/a", "each run would record this password"),
         ("documents: my manuals", "cannot name a collection"),
         ("documents: manuals\n    load: ['ftp://a/b']", "documents cannot be loaded from 'ftp://a/b'"),
         ("documents: manuals\n    approve: [search]", "there is no tool 'search' in this set"),

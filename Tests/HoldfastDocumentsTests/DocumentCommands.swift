@@ -12,8 +12,12 @@ struct Invocation {
     static let program = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
         .appending(path: "holdfast").path
 
-    static func run(_ arguments: [String], input: [UInt8] = []) async throws -> Invocation {
+    static func run(
+        _ arguments: [String], input: [UInt8] = [], program: String = program, in directory: String? = nil,
+        variables: [String: String] = [:]
+    ) async throws -> Invocation {
         var command = Command(program, arguments)
+        (command.directory, command.environment) = (directory, .inheritAnd(variables))
         (command.input, command.output, command.error) = (.pipe, .pipe, .pipe)
         let child = try await ChildProcess.start(command)
         let (output, error) = (try #require(child.output), try #require(child.error))

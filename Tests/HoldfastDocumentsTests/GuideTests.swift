@@ -1,10 +1,12 @@
 import Foundation
 import HoldfastAgents
 import HoldfastDocuments
+import HoldfastJobs
+import HoldfastRedis
 import TestWorld
 import Testing
 
-/// The code of docs/documents.md, compiled and run. `theGuideShowsThisCode` compares the two.
+/// The code of docs/documents.md and docs/memory.md, compiled and run. `theGuideShowsThisCode` compares the two.
 @Suite("The guide to documents", .timeLimit(.minutes(1))) struct GuideTests {
     @Test func documentsAreAddedAndAsked() async throws {
         try await withTemporaryDirectory { directory in
@@ -22,8 +24,8 @@ import Testing
     }
 
     @Test func factsAreRemembered() async throws {
-        try await withTemporaryDirectory { directory in
-            let memory = try await MemoryStore.open(in: directory).namespace("customers/ann")
+        try await StoredFactTests.withClient { client in
+            let memory = try MemoryStore(client).namespace("customers/ann")
             let diet = try await memory.put("diet", "no nuts", ttl: .seconds(30 * 86_400))
             try await memory.put("diet", "no nuts, no milk", replacing: diet.revision)
             try await memory.update("visits") { old in "\((old.flatMap { Int($0) } ?? 0) + 1)" }
@@ -35,8 +37,10 @@ import Testing
 
     @Test func theGuideShowsThisCode() throws {
         let source = Self.squeezed(try String(contentsOf: URL(filePath: #filePath), encoding: .utf8))
-        let guide = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/documents.md")
-        let pieces = try String(contentsOf: guide.standardized, encoding: .utf8).components(separatedBy: "```")
+        let docs = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs").standardized
+        let pieces = try ["documents.md", "memory.md"].flatMap {
+            try String(contentsOf: docs.appending(path: $0), encoding: .utf8).components(separatedBy: "```")
+        }
         let blocks = pieces.filter { $0.hasPrefix("swift\n") }.map { Self.squeezed(String($0.dropFirst(6))) }
         #expect(blocks.count == 2)
         for block in blocks { #expect(source.contains(block), "not compiled:\n\(block)") }

@@ -1,5 +1,7 @@
 import GRDB
 import HoldfastAgents
+import HoldfastJobs
+import HoldfastRedis
 import HoldfastRuntime
 import TestWorld
 import Testing
@@ -7,22 +9,38 @@ import Testing
 @testable import HoldfastDocuments
 
 @Suite("Long-term memory", .timeLimit(.minutes(1))) struct MemoryTests {
-    private func withMemory(_ body: (Memory, SetClock, String) async throws -> Void) async throws {
-        try await withTemporaryDirectory { directory in
-            let clock = SetClock()
-            let store = try await MemoryStore.open(in: directory, runtime: clock)
-            try await body(try store.namespace("customers/ann"), clock, directory)
+    enum Place: CaseIterable { case file, store }
+
+    /// Opens the same facts again, as another process would.
+    typealias Open = @Sendable ((any EmbeddingModel)?) async throws -> MemoryStore
+
+    private func withMemory(
+        in place: Place, _ body: (Memory, SetClock, @escaping Open) async throws -> Void
+    ) async throws {
+        let clock = SetClock()
+        func run(_ open: @escaping Open) async throws {
+            try await body(try await open(nil).namespace("customers/ann"), clock, open)
+        }
+        switch place {
+        case .file:
+            try await withTemporaryDirectory { directory in
+                try await run { try await MemoryStore.open(in: directory, embeddings: $0, runtime: clock) }
+            }
+        case .store:
+            try await StoredFactTests.withClient { client in
+                try await run { MemoryStore(StoredFacts(client: client, keys: .standard), $0, clock) }
+            }
         }
     }
 
-    @Test func factsAreKeptFoundAndForgotten() async throws {
-        try await withMemory { memory, clock, directory in
+    @Test(arguments: Place.allCases) func factsAreKeptFoundAndForgotten(in place: Place) async throws {
+        try await withMemory(in: place) { memory, clock, open in
             let diet = try await memory.put("diet", "Ann eats no nuts.")
             try await memory.put("phone", "Call after 6 pm.", ttl: .seconds(60))
             #expect(try await memory.get("diet") == diet)
             #expect(try await memory.search("which nuts?").map(\.name) == ["diet"])
             #expect(try await memory.list().map(\.name) == ["diet", "phone"])
-            let others = try await MemoryStore.open(in: directory, runtime: clock)
+            let others = try await open(nil)
             #expect(try await others.namespace("customers/bob").search("nuts").isEmpty)
             #expect(try await others.namespaces() == ["customers/ann"])
             clock.advance(seconds: 61)
@@ -36,11 +54,11 @@ import Testing
         }
     }
 
-    @Test func meaningsAreFoundToo() async throws {
-        try await withMemory { words, clock, directory in
+    @Test(arguments: Place.allCases) func meaningsAreFoundToo(in place: Place) async throws {
+        try await withMemory(in: place) { words, _, open in
             // One fact is older than the model, and one is corrected later.
             let pet = try await words.put("pet", "Ann has a hound.")
-            let store = try await MemoryStore.open(in: directory, embeddings: TestEmbeddings(), runtime: clock)
+            let store = try await open(TestEmbeddings())
             let memory = try store.namespace(words.namespace)
             try await memory.put("drive", "She hates automobiles.")
             #expect(try await memory.search("puppy", limit: 1).map(\.name) == ["pet"])
@@ -49,6 +67,8 @@ import Testing
             #expect(try await memory.search("puppy died", limit: 1).map(\.name) == ["pet"])
             #expect(try await store.namespace("others").search("puppy").isEmpty)
             try await words.delete("drive")
+            #expect(try await memory.search("vehicle").map(\.name) == ["pet"])
+            guard place == .file else { return }
             let vectors = try await store.file.read { db in try Int.fetchOne(db, sql: "SELECT count(*) FROM vector") }
             #expect(vectors == 1)
             // llamafile ignores the name, so another model can answer under it.
@@ -60,8 +80,8 @@ import Testing
     }
 
     /// Two runs have read a fact, and both correct it.
-    @Test func noUpdateIsLost() async throws {
-        try await withMemory { memory, _, _ in
+    @Test(arguments: Place.allCases) func noUpdateIsLost(in place: Place) async throws {
+        try await withMemory(in: place) { memory, _, _ in
             let old = try await memory.put("diet", "no nuts")
             let first = try await memory.put("diet", "no nuts, no milk", replacing: old.revision)
             let error = await #expect(throws: DocumentError.self) {
@@ -74,12 +94,12 @@ import Testing
         }
     }
 
-    @Test func concurrentUpdatesAllCount() async throws {
-        try await withMemory { _, clock, directory in
+    @Test(arguments: Place.allCases) func concurrentUpdatesAllCount(in place: Place) async throws {
+        try await withMemory(in: place) { _, _, open in
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for _ in 1...4 {
                     group.addTask {
-                        let memory = try await MemoryStore.open(in: directory, runtime: clock).namespace("n")
+                        let memory = try await open(nil).namespace("n")
                         for _ in 1...10 {
                             try await memory.update("visits") { text in "\((text.flatMap { Int($0) } ?? 0) + 1)" }
                         }
@@ -87,14 +107,14 @@ import Testing
                 }
                 try await group.waitForAll()
             }
-            let memory = try await MemoryStore.open(in: directory, runtime: clock).namespace("n")
+            let memory = try await open(nil).namespace("n")
             #expect(try await memory.get("visits")?.text == "40")
         }
     }
 
     /// A run that continues after a crash makes the call again.
-    @Test func aRepeatedCallWritesOnce() async throws {
-        try await withMemory { memory, _, _ in
+    @Test(arguments: Place.allCases) func aRepeatedCallWritesOnce(in place: Place) async throws {
+        try await withMemory(in: place) { memory, _, _ in
             let tools = try ToolSet(MemoryTools(memory).all)
             let remember = try #require(tools["remember"])
             let context = ToolContext(runID: "r", step: 1, index: 0)

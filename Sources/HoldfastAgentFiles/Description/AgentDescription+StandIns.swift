@@ -43,6 +43,8 @@ extension AgentDescription {
         agent.model = ModelDescription(name: "stand-in", baseURL: modelURL, api: model.api, stream: model.stream)
         // Runs side by side must not wait for each other, and no real model may step in for the stand-in.
         (agent.fallback, agent.concurrency) = (nil, nil)
+        // The judge reads the journals after the end.
+        agent.retention = nil
         agent.tools = tools?.compactMap { tool in
             guard tool.hasStandIn else { return (tool.values ?? tool.locks) != nil || tool.jobs != nil ? tool : nil }
             var tool: ToolDescription = tool

@@ -12,6 +12,7 @@ public struct AgentDescription: Codable, Sendable, Hashable {
     var context: [String]?
     var secrets: [String]?
     var concurrency: ConcurrencyDescription?
+    var retention: RetentionDescription?
     var schedule: ScheduleDescription?
     var tools: [ToolDescription]?
     var limits: LimitsDescription?
@@ -155,6 +156,11 @@ struct PriceDescription: Codable, Sendable, Hashable {
 struct ConcurrencyDescription: Codable, Sendable, Hashable {
     var runs: Int?
     var per: [String: Int]?
+}
+
+struct RetentionDescription: Codable, Sendable, Hashable {
+    var age: Span?
+    var runs: Int?
 }
 
 struct ConversationDescription: Codable, Sendable, Hashable {

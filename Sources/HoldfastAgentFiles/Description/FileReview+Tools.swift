@@ -161,6 +161,9 @@ extension FileReview {
     }
 
     private mutating func checkLibrary(_ tool: ToolDescription, _ node: FileNode, _ place: String) {
+        if tool.library.flatMap(PostgresURL.init)?.hasPassword == true {
+            note(node, place, ["library"], "each run would record this password: give it to workers in PGPASSWORD")
+        }
         do throws(DocumentError) {
             if let name = tool.documents { try DocumentLibrary.check(name) }
             for origin in tool.load ?? [] { try DocumentLoader.check(origin) }

@@ -16,6 +16,7 @@ enum AgentFormat {
                 "context", .list(.text), "The values that a run is started with. Tools use them as {context.NAME}."),
             Form.Field("secrets", .list(.text), "The same for values that must not be recorded, such as credentials."),
             Form.Field("concurrency", concurrency, "How many runs all workers together execute at once."),
+            Form.Field("retention", retention, "How long the store keeps ended runs, and how many."),
             Form.Field("schedule", schedule, "When the agent starts by itself, while 'holdfast cron run' runs."),
             Form.Field("instructions", .prose, "What the model is told before everything else."),
             Form.Field("tools", .list(.kinds(ToolFormat.kinds)), "What the model may do."),
@@ -32,6 +33,12 @@ enum AgentFormat {
             Form.Field("runs", .integer(1...1_000_000), "Runs of this agent."),
             Form.Field(
                 "per", .map(.integer(1...1_000_000)), "Runs with the same context value, such as {customer: 2}."),
+        ]))
+
+    private static let retention: Form = .record(
+        Form.Record([
+            Form.Field("age", .span, "How long a run is kept after its end; 30d if not given."),
+            Form.Field("runs", .integer(1...1_000_000_000), "The most ended runs in each state. The oldest go first."),
         ]))
 
     private static let schedule: Form = .record(

@@ -164,7 +164,7 @@ enum ToolFormat {
         "time_limit", .span, "The longest time for a call; 60s if not given.")
 
     private static let library = Form.Field(
-        "library", .text, "The directory of the library; that of the worker if not given.")
+        "library", .text, "The directory or the postgresql:// URL of the library; that of the worker if not given.")
 
     private static let embeddings = Form.record(
         Form.Record([

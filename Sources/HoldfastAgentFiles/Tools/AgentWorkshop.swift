@@ -25,6 +25,13 @@ public struct AgentWorkshop: Sendable {
     private let celery = CeleryClients()
     /// That of the run whose agent is being made.
     private var context: RunContext = RunContext()
+    package var library: LibrarySettings = LibrarySettings()
+
+    var libraryTools: LibraryTools {
+        LibraryTools(
+            runs: AgentRuns(store, keys: keys), context: context, http: http, runtime: runtime, variable: variable,
+            settings: library)
+    }
 
     /// - Parameters:
     ///   - store: With the scripts of `AgentRuns`.
@@ -87,6 +94,7 @@ public struct AgentWorkshop: Sendable {
             return ModelRate(
                 name: "\(address.baseURL ?? address.api.defaultBaseURL) \(address.name)", requests: requests)
         }
+        agent.retention = RunRetention(age: description.retention?.age?.duration, runs: description.retention?.runs)
         agent.release = { [servers] run in await servers.sessions.close(run: run) }
         agent.memory.tokens = description.conversation?.memoryTokens ?? agent.memory.tokens
         agent.memory.isSummarized = description.conversation?.summarize ?? false
@@ -131,9 +139,7 @@ public struct AgentWorkshop: Sendable {
             return permitted([LockTools.holder(prefix: prefix, locks: locks)], tool)
         }
         if let queues = tool.jobs { return permitted(try JobTools(queues, store: store, keys: keys).all, tool) }
-        let library = LibraryTools(
-            runs: AgentRuns(store, keys: keys), context: context, http: http, runtime: runtime, variable: variable)
-        if let tools = try await library.tools(tool, in: directory) { return permitted(tools, tool) }
+        if let tools = try await libraryTools.tools(tool, in: directory) { return permitted(tools, tool) }
         var made = try single(tool, in: directory).following(tool)
         made.approval = try tool.approval()
         return [made]

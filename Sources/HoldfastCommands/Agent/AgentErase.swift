@@ -49,7 +49,7 @@ struct AgentErase: AsyncParsableCommand {
     func run() async throws {
         let erasure: Erasure = try await connection.withAgentRuns { runs in
             try await runs.erase(
-                try owner(), libraries: [library.directory], namespaces: memory, patience: patience.duration,
+                try owner(), libraries: [library.open().factDirectory], namespaces: memory, patience: patience.duration,
                 by: ConnectionOptions.person)
         }
         let counts: String =
@@ -57,7 +57,8 @@ struct AgentErase: AsyncParsableCommand {
             + "facts \(erasure.facts)"
         try output.done("erased: \(counts)", erasure)
         for directory in erasure.missingLibraries {
-            try Output.error.line("holdfast: workers keep facts in \(directory): repeat this on their machine".visible)
+            try Output.error.line(
+                "holdfast: workers have old facts in \(directory): repeat this on their machine".visible)
         }
         guard let first = erasure.active.first else { return }
         throw CommandFailure(

@@ -13,6 +13,7 @@ extension AgentHost {
         var host = self
         host.files = files
         host.workshop = AgentWorkshop(store: store, keys: keys, locks: locks, http: http, who: who)
+        host.workshop?.library = library
         return host
     }
 

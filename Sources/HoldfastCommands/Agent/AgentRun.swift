@@ -77,6 +77,7 @@ struct AgentRun: AsyncParsableCommand {
     @Flag(help: "Only start the run and print its id. A worker with --agents executes it.")
     var detach = false
 
+    @OptionGroup var retention: RetentionOptions
     @OptionGroup var model: ModelOptions
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
@@ -121,6 +122,7 @@ struct AgentRun: AsyncParsableCommand {
         // Before anything is started: a wrong file or a missing key must not cost a cluster.
         var order = try order()
         order.request.labels = try RunLabels.parse(label)
+        order.request.retention = retention.retention
         order.request.context = RunContext(try context.values(), secrets: try secrets.values())
         try order.request.context.check()
         try order.contextNames.check(order.request.context)

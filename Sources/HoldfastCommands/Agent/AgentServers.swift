@@ -1,4 +1,5 @@
 import Glibc
+import HoldfastAgentFiles
 import HoldfastAgents
 import HoldfastCluster
 import HoldfastHTTP
@@ -27,7 +28,11 @@ struct AgentServers {
             let nodes = try LockClusterConfiguration(urls: cluster.nodeURLs)
             _ = try await LockCluster.initialize(nodes)
             let store = try RedisConfiguration(url: cluster.storeURLs[0])
-            return try await withHost(nodes, store, NIOTransport(), body)
+            return try await withHost(nodes, store, NIOTransport()) { host in
+                var host: AgentHost = host
+                host.library.isStoreTemporary = true
+                return try await body(host)
+            }
         }
     }
 

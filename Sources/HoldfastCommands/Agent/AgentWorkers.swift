@@ -6,19 +6,22 @@ import HoldfastRedis
 import HoldfastRuntime
 
 extension ConnectionOptions {
-    /// Runs `body` with a client of the store, and with handlers that execute runs of agents too if `isWanted`.
-    /// Those of `files` are among them.
+    /// Runs `body` with a client of the store, and with handlers that execute runs of agents too if the options ask
+    /// for that.
     ///
     /// - Throws: `RedisError` when a server does not answer, and what `body` throws.
     func withAgents(
-        _ isWanted: Bool, files: AgentCatalogue?, _ handlers: HandlerRegistry,
+        _ options: WorkerOptions, _ handlers: HandlerRegistry,
         _ body: @escaping @Sendable (RedisClient, HandlerRegistry) async throws -> Void
     ) async throws {
-        guard isWanted else { return try await withJobsClient { try await body($0, handlers) } }
+        let files: AgentCatalogue? = try options.agentFiles()
+        guard options.agents else { return try await withJobsClient { try await body($0, handlers) } }
         let nodes = LockClusterConfiguration(nodes: try nodeConfigurations())
         let transport = try transport(to: nodes.nodes)
         try await withJobsClient(scripts: AgentRuns.scripts) { client in
             try await AgentHost.with(nodes, client, transport) { host in
+                var host: AgentHost = host
+                (host.library.location, host.retention) = (options.library.library, options.retention.retention)
                 try await host.serving(files).executingRuns(handlers) { try await body(client, $0) }
             }
         }
@@ -36,6 +39,11 @@ extension AgentHost {
         try? await runs.guardFunctions(files?.guardedFunctions ?? [])
         do { try await files?.publishSchedules(to: runs) } catch {
             try? Output.error.line("holdfast: the schedules of the agent files are not published: \(error)".visible)
+        }
+        if let files, let workshop {
+            for note in await workshop.prepareLibraries(of: files) {
+                try? Output.error.line("holdfast: \(note)".visible)
+            }
         }
         var handlers = handlers
         runs.serve(in: &handlers, agent: agent)

@@ -45,8 +45,15 @@ struct AgentHost: Sendable {
     var files: AgentCatalogue?
     /// Makes the agents of these files.
     var workshop: AgentWorkshop?
+    var library: AgentWorkshop.LibrarySettings = AgentWorkshop.LibrarySettings()
+    /// For the runs of agents that set none.
+    var retention: RunRetention = RunRetention()
 
-    var runs: AgentRuns { AgentRuns(store, keys: keys) }
+    var runs: AgentRuns {
+        var runs: AgentRuns = AgentRuns(store, keys: keys)
+        runs.workerRetention = retention
+        return runs
+    }
 
     /// Finds the agent for a run; nil if another program started the run.
     @Sendable func agent(for request: RunRequest) async throws -> Agent? {

@@ -11,8 +11,8 @@ struct DocumentsAdd: AsyncParsableCommand {
             A folder stands for all files in it, except hidden ones and those that programs leave there, such as \
             backups. Files that have not changed are not indexed again. If the command is interrupted, repeat it.
 
-            With --detach, workers index the files: one job for each, in the queue 'documents'. Start them on this \
-            machine with 'holdfast worker documents --documents'.
+            With --detach, workers index the files: one job for each, in the queue 'documents'. Start them with \
+            'holdfast worker documents --documents': on this machine, or on any if the library is in PostgreSQL.
 
             With --embeddings, passages of a similar meaning are found too. The collection remembers the model. Files \
             that were added before are searched by their words alone until they are added again.

@@ -63,7 +63,7 @@ struct DocumentsStatus: AsyncParsableCommand {
 
     private func list(_ library: DocumentLibrary) async throws {
         var collections: [Collection] = []
-        for name in library.collections {
+        for name in try await library.collectionNames() {
             let documents = try await library.collection(name, mustExist: true).documents()
             collections.append(
                 Collection(

@@ -6,8 +6,9 @@ import HoldfastDocuments
 struct LibraryOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The directory of the documents' index. Default: \(DocumentLibrary.variable), else "
-                + "\(DocumentLibrary.defaultDirectory).", valueName: "dir"), completion: .directory)
+            "The directory of the documents' index, or the postgresql:// URL of a library that machines share. "
+                + "Default: \(DocumentLibrary.variable), else \(DocumentLibrary.defaultDirectory).", valueName: "dir"),
+        completion: .directory)
     var library: String?
 
     var directory: String { DocumentLibrary.directory(library) { GivenVariable.text($0) } }

@@ -17,9 +17,12 @@ struct ServeServers {
 
     typealias Body = (RedisClient, LockCluster?, NIOTransport) async throws -> Void
 
+    /// Whether the servers end with this process.
+    var areTemporary: Bool { isAlone && !connection.names(somewhere: Environment.variable) }
+
     /// - Parameter needsLocks: Whether a store alone is not enough.
     func with(needsLocks: Bool, _ body: Body) async throws {
-        guard isAlone, !connection.names(somewhere: Environment.variable) else {
+        guard areTemporary else {
             let store = try connection.storeConfiguration()
             let isNamed = needsLocks || connection.namesNodes || connection.storeURL() == nil
             let nodes = try isNamed ? LockClusterConfiguration(nodes: connection.nodeConfigurations()) : nil

@@ -71,10 +71,11 @@ struct ServeStart: AsyncParsableCommand {
     var grace: SpanArgument = SpanArgument(.seconds(30))
 
     @Option(
-        help: ArgumentHelp("Serve the documents and the memory in this directory.", valueName: "dir"),
+        help: ArgumentHelp("Serve the documents in this directory, or at this postgresql:// URL.", valueName: "dir"),
         completion: .directory)
     var library: String?
 
+    @OptionGroup var retention: RetentionOptions
     @OptionGroup var jobs: JobGuardOptions
     @OptionGroup var proxy: ProxyOptions
     @OptionGroup var webhooks: WebhookOptions
@@ -85,6 +86,10 @@ struct ServeStart: AsyncParsableCommand {
 
     private var isExecuting: Bool { agents != nil && !noWorker }
 
+    private var servers: ServeServers {
+        ServeServers(connection: connection, isAlone: agents != nil && tokens == nil, output: output)
+    }
+
     func validate() throws {
         // An IPv6 address has more colons.
         if host.contains("/") || host.count(where: { $0 == ":" }) == 1 {
@@ -93,6 +98,9 @@ struct ServeStart: AsyncParsableCommand {
         guard (1...10_000).contains(concurrency) else { throw ValidationError("--concurrency must be 1 to 10000.") }
         if agents == nil, noWorker || !otherAgent.isEmpty {
             throw ValidationError("--no-worker and --other-agent need --agents.")
+        }
+        if !isExecuting, !retention.arguments.isEmpty {
+            throw ValidationError("--keep-for and --keep-runs need --agents; otherwise give them to the workers.")
         }
         if !isExecuting, webhooks.deliverWebhooks {
             throw ValidationError("--deliver-webhooks needs --agents; otherwise give it to a worker.")
@@ -114,7 +122,7 @@ struct ServeStart: AsyncParsableCommand {
         let stop = WakeUp()
         // A worker takes the signals over as soon as it runs. The server then ends after it.
         Interruption.current?.handle { _ in stop.signal() }
-        let servers = ServeServers(connection: connection, isAlone: agents != nil && tokens == nil, output: output)
+        configuration.isStoreTemporary = servers.areTemporary
         try await servers.with(needsLocks: isExecuting) { [configuration] store, locks, transport in
             let gateway = try Gateway(
                 configuration, store: store, keys: .configured(), locks: locks, transport: transport,
@@ -150,9 +158,10 @@ struct ServeStart: AsyncParsableCommand {
     private func execute(_ store: RedisClient, _ locks: LockCluster) async throws {
         let files = try agents.map { try AgentCatalogue(path: $0) }
         let http = HTTPClient(AgentHost.httpConfiguration)
-        let host = AgentHost(
-            store: store, keys: try .configured(), locks: locks, http: http, who: "serve-\(getpid())"
-        ).serving(files)
+        var host = AgentHost(store: store, keys: try .configured(), locks: locks, http: http, who: "serve-\(getpid())")
+        (host.library.location, host.library.isStoreTemporary) = (library, servers.areTemporary)
+        host.retention = retention.retention
+        host = host.serving(files)
         var configuration: WorkerConfiguration = WorkerConfiguration()
         configuration.concurrency = concurrency
         configuration.grace = grace.duration

@@ -57,7 +57,7 @@ struct WorkerCommand: AsyncParsableCommand {
         let keys = try RQKeys.configured()
         let report = WorkerReport(output, summaryOnly: summary)
         let endpoint = metrics.endpoint()
-        try await connection.withAgents(options.agents, files: try options.agentFiles(), handlers) {
+        try await connection.withAgents(options, handlers) {
             [configuration] client, handlers in
             let worker = try Worker(
                 queues: names, client: client, handlers: handlers, configuration: configuration,

@@ -74,12 +74,14 @@ struct WorkerOptions: ParsableArguments {
 
     @OptionGroup var python: PythonOptions
     @OptionGroup var library: LibraryOptions
+    @OptionGroup var retention: RetentionOptions
     @OptionGroup var webhooks: WebhookOptions
 
     func validate() throws {
         if (order == .weighted) != (weights != nil) {
             throw ValidationError("Give --order weighted and --weights together.")
         }
+        if !agents, !retention.arguments.isEmpty { throw ValidationError("--keep-for and --keep-runs need --agents.") }
         try validateAgentFiles()
     }
 
@@ -153,7 +155,9 @@ struct WorkerOptions: ParsableArguments {
         if allowCommands { arguments.append("--allow-commands") }
         if burst { arguments.append("--burst") }
         if agents { arguments.append("--agents") }
-        if documents { arguments += ["--documents", "--library", library.directory] }
-        return arguments + python.arguments + webhooks.arguments
+        if documents { arguments.append("--documents") }
+        // The variable is inherited. Its URL may have a password, which must not stand in a command line.
+        if let location = library.library { arguments += ["--library", location] }
+        return arguments + retention.arguments + python.arguments + webhooks.arguments
     }
 }

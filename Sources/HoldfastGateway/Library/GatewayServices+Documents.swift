@@ -12,7 +12,7 @@ extension GatewayServices {
                 .get, "/v1/collections", .read, group: "documents", name: "list_collections", "Lists the collections.",
                 answers: [.json(.list("CollectionList", "collections", of: ["type": "string"]), "Their names.")]
             ) { call in
-                let names: [String] = try openLibrary().collections.filter {
+                let names: [String] = try await openLibrary().collectionNames().filter {
                     call.caller.limits.allows(.collection, $0)
                 }
                 return Response(json: ["collections": .array(names.map { .string($0) })])
@@ -70,7 +70,7 @@ extension GatewayServices {
     private func collection(_ call: Call) async throws -> DocumentCollection {
         let (library, name): (DocumentLibrary, String) = (try openLibrary(), call["collection"])
         // The library's own error names its directory and its other collections.
-        guard library.collections.contains(name) else {
+        guard try await library.collectionNames().contains(name) else {
             throw Refusal(.notFound, "not-found", "there is no collection \(name.prefix(100)): see /v1/collections")
         }
         return try await library.collection(name, mustExist: true)

@@ -60,7 +60,13 @@ extension GatewayServices {
     }
 
     private func memory(_ call: Call) async throws -> Memory {
-        try await MemoryStore.open(in: try openLibrary().directory, runtime: runtime).namespace(call["namespace"])
+        let directory: String = try openLibrary().factDirectory
+        if isStoreTemporary {
+            return try await MemoryStore.open(in: directory, runtime: runtime).namespace(call["namespace"])
+        }
+        let facts: MemoryStore = MemoryStore(store, keys: keys)
+        try await facts.copyFacts(from: directory)
+        return try facts.namespace(call["namespace"])
     }
 
     private func noFact(_ call: Call) -> Refusal {

@@ -37,7 +37,7 @@ extension GatewayServices {
         default: throw Refusal(.unprocessableContent, "invalid", "body: needs either thread, or context with one value")
         }
         let erasure: Erasure = try await runs.erase(
-            owner, libraries: library.map { [$0.directory] } ?? [],
+            owner, libraries: library.map { [$0.factDirectory] } ?? [],
             namespaces: call.body["memory"]?.array?.compactMap(\.string) ?? [],
             patience: min(call.wait ?? .seconds(10), limits.longestWait), by: call.caller.name)
         return Response(json: try JSONValue(encoding: erasure), status: erasure.active.isEmpty ? .ok : .accepted)
@@ -54,7 +54,8 @@ extension Erasure {
             "active": ["type": "array", "items": ["type": "string"], "description": "Runs that have not ended."],
             "missingLibraries": [
                 "type": "array", "items": ["type": "string"],
-                "description": "Libraries of workers that are not on the gateway's machine. Their facts stay.",
+                "description":
+                    "Libraries of workers that are not on the gateway's machine. Their copies of facts stay.",
             ],
         ],
     ]

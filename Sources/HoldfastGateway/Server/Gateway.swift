@@ -101,7 +101,7 @@ public struct Gateway: Sendable {
             rate: RequestRate(perSecond: limits.requestsPerSecond, burst: limits.burst, runtime: runtime),
             mcp: MCPWebServer(version: "1", locks: locks, store: store, keys: keys, jobs: jobGuard, runtime: runtime),
             metrics: metrics, offer: agents, logger: logger, jobGuard: jobGuard, library: configuration.library,
-            base: BasePath(configuration.basePath))
+            isStoreTemporary: configuration.isStoreTemporary, base: BasePath(configuration.basePath))
     }
 
     private func server(

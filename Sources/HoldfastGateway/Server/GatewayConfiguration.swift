@@ -14,8 +14,10 @@ public struct GatewayConfiguration: Sendable {
     public var limits = GatewayLimits()
     /// Keeps clients from internal jobs, and from functions that stand behind an approval.
     public var jobs: JobGuard = JobGuard()
-    /// The documents and the memory that clients can use. Nil serves none.
+    /// The documents that clients can use. With a library they can also use the facts in the store; nil serves neither.
     public var library: DocumentLibrary?
+    /// Whether the store ends with this process. Facts then stay in a file of the library, so that they outlive it.
+    package var isStoreTemporary: Bool = false
     /// The path under which a proxy offers the gateway, such as `/holdfast`.
     public var basePath: String = ""
     /// The sites whose pages may use the routes for programs, such as `https://shop.example`.

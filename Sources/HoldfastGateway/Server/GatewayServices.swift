@@ -28,6 +28,7 @@ struct GatewayServices: Sendable {
     let logger: Logger
     var jobGuard: JobGuard = JobGuard()
     var library: DocumentLibrary?
+    var isStoreTemporary: Bool = false
     var base: BasePath = BasePath("")
 
     var runtime: any Runtime { store.runtime }

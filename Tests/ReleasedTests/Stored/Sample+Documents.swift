@@ -69,8 +69,15 @@ extension Sample {
     }
 
     /// Facts are found, a repeated write changes nothing, and revisions still protect updates.
+    /// That holds for their copies in the store too.
     func checkFacts() async throws {
-        let memory = try await memory()
+        let copies = MemoryStore(store, embeddings: Topics())
+        #expect(try await copies.copyFacts(from: libraryPath) == 2)
+        try await check(try copies.namespace("customers"))
+        try await check(try await memory())
+    }
+
+    private func check(_ memory: Memory) async throws {
         #expect(try await memory.list().map(\.text) == ["Ann has a warranty.", "Bob must descale today."])
         #expect(try await memory.search("guarantee").first?.name == "ann")
         let revision = try #require(try await memory.get("ann")).revision
@@ -82,5 +89,6 @@ extension Sample {
     /// A fact expires at the time that it was given.
     func checkLateFacts() async throws {
         #expect(try await memory().list().map(\.name) == ["ann"])
+        #expect(try await MemoryStore(store).namespace("customers").list().map(\.name) == ["ann"])
     }
 }

@@ -1,0 +1,25 @@
+import ArgumentParser
+import HoldfastAgents
+
+/// How long ended runs are kept, and how many.
+struct RetentionOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("Delete a run this long after its end. Default: 30d.", valueName: "time"))
+    var keepFor: SpanArgument?
+
+    @Option(
+        help: ArgumentHelp(
+            "Keep at most this many ended runs of each agent in each state. The oldest go first.", valueName: "count"))
+    var keepRuns: Int?
+
+    func validate() throws {
+        if let keepFor, keepFor.duration < .seconds(1) { throw ValidationError("--keep-for must be at least 1s.") }
+        if let keepRuns, keepRuns < 1 { throw ValidationError("--keep-runs must be at least 1.") }
+    }
+
+    var retention: RunRetention { RunRetention(age: keepFor?.duration, runs: keepRuns) }
+
+    /// The same options again, for a worker process.
+    var arguments: [String] {
+        (keepFor.map { ["--keep-for", $0.exact] } ?? []) + (keepRuns.map { ["--keep-runs", "\($0)"] } ?? [])
+    }
+}
