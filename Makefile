@@ -36,12 +36,12 @@ setup: ## install all system packages that are missing, those for tests too (qui
 setup-program setup-tools:
 	@scripts/setup.sh $(@:setup-%=%)
 
-build: setup-program ## build everything, without optimisation
-	@scripts/build.sh
+build: setup-program ## build the program .build/debug/holdfast, without optimisation
+	@scripts/build.sh --product holdfast
 
 demo: setup-program ## agents move credits while workers and nodes die; ends with an audit
-	@scripts/build.sh --product holdfast
-	@"$$($(SWIFT) build --show-bin-path)/holdfast" demo --seconds 20 --seed 1
+	@scripts/build.sh --product holdfast-demo
+	@"$$($(SWIFT) build --show-bin-path)/holdfast-demo"
 
 chaos-smoke: setup-tools ## break things briefly, with a mutant, and judge what comes of it
 	@scripts/build.sh --product holdfast
@@ -123,6 +123,11 @@ compare-rq: setup-tools ## the same kills and freezes to workers of Python's rq 
 
 model: setup-tools ## check the lock protocol in a model checker, with every rule and without each
 	@docs/model/run.sh
+
+.PHONY: api-docs
+api-docs: setup-program ## the API reference of the Swift libraries, by DocC; fails on a broken link
+	@scripts/build.sh
+	@scripts/api-docs.sh
 
 format: ## format the sources in place
 	$(SWIFT) format --in-place --recursive --parallel $(FORMATTED)

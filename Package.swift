@@ -18,34 +18,41 @@ func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .testTarget(name: name, dependencies: dependencies, swiftSettings: strict)
 }
 
+/// A product of a package that SwiftPM fetches only with the trait `Full`.
+func optional(_ product: String, of package: String) -> Target.Dependency {
+    .product(name: product, package: package, condition: .when(traits: ["Full"]))
+}
+
 let log = Target.Dependency.product(name: "Logging", package: "swift-log")
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
 let nioTLS = Target.Dependency.product(name: "NIOTLS", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
-let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
-let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
+let arguments = optional("ArgumentParser", of: "swift-argument-parser")
+let nioSSL = optional("NIOSSL", of: "swift-nio-ssl")
 let deque = Target.Dependency.product(name: "DequeModule", package: "swift-collections")
 
 let metrics = Target.Dependency.product(name: "CoreMetrics", package: "swift-metrics")
 let tracing = Target.Dependency.product(name: "Tracing", package: "swift-distributed-tracing")
 let metricsTestKit = Target.Dependency.product(name: "MetricsTestKit", package: "swift-metrics")
 let inMemoryTracing = Target.Dependency.product(name: "InMemoryTracing", package: "swift-distributed-tracing")
-let sqlite = Target.Dependency.product(name: "GRDB", package: "GRDB.swift")
+let sqlite = optional("GRDB", of: "GRDB.swift")
 let nioWebSocket = Target.Dependency.product(name: "NIOWebSocket", package: "swift-nio")
-let nioHTTPTypes = Target.Dependency.product(name: "NIOHTTPTypes", package: "swift-nio-extras")
-let nioHTTPTypesHTTP1 = Target.Dependency.product(name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras")
-let hummingbirdCore = Target.Dependency.product(name: "HummingbirdCore", package: "hummingbird")
-let hummingbird = Target.Dependency.product(name: "Hummingbird", package: "hummingbird")
-let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
-let yams = Target.Dependency.product(name: "Yams", package: "Yams")
-let histogram = Target.Dependency.product(name: "Histogram", package: "hdrhistogram-swift")
-let serviceLifecycle = Target.Dependency.product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
+let nioHTTPTypes = optional("NIOHTTPTypes", of: "swift-nio-extras")
+let nioHTTPTypesHTTP1 = optional("NIOHTTPTypesHTTP1", of: "swift-nio-extras")
+let hummingbirdCore = optional("HummingbirdCore", of: "hummingbird")
+let hummingbird = optional("Hummingbird", of: "hummingbird")
+let httpTypes = optional("HTTPTypes", of: "swift-http-types")
+let yams = optional("Yams", of: "Yams")
+let algorithms = optional("Algorithms", of: "swift-algorithms")
+let histogram = optional("Histogram", of: "hdrhistogram-swift")
+let serviceLifecycle = optional("ServiceLifecycle", of: "swift-service-lifecycle")
 
 let package = Package(
     name: "holdfast",
     products: [
         .executable(name: "holdfast", targets: ["HoldfastMain"]),
+        .executable(name: "holdfast-demo", targets: ["HoldfastDemo"]),
         .executable(name: "holdfast-bench", targets: ["HoldfastBench"]),
         .library(name: "Holdfast", targets: ["Holdfast"]),
         .library(name: "HoldfastRuntime", targets: ["HoldfastRuntime"]),
@@ -70,6 +77,12 @@ let package = Package(
         .library(name: "HoldfastAgentFiles", targets: ["HoldfastAgentFiles"]),
         .library(name: "HoldfastServices", targets: ["HoldfastServices"]),
         .library(name: "HoldfastTraces", targets: ["HoldfastTraces"]),
+        .library(name: "HoldfastTesting", targets: ["HoldfastTesting"]),
+    ],
+    // One trait only: SwiftPM passes several to the compiler in a random order, and then compiles everything again.
+    traits: [
+        .trait(name: "Full", description: "The packages for TLS, SQLite, YAML, HTTP servers and the programs."),
+        .default(enabledTraits: ["Full"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
@@ -103,6 +116,7 @@ let package = Package(
         module("HoldfastDigest", ["COpenSSL"]),
         module("HoldfastYAML", [yams]),
         module("HoldfastProcess", ["CProcess", "HoldfastRuntime"]),
+        module("HoldfastTerminal", ["HoldfastProcess", "HoldfastRuntime", log]),
         module("HoldfastHTTP", ["CCurl", "HoldfastRuntime", deque]),
         module("HoldfastRedis", ["CHiredis", "HoldfastRuntime", log, nioCore, nioPosix, nioTLS, deque]),
         module("HoldfastRedisTLS", ["HoldfastRedis", "HoldfastRuntime", nioCore, nioSSL]),
@@ -194,12 +208,19 @@ let package = Package(
         module("HoldfastHistory", ["HoldfastJSON", "HoldfastRuntime"]),
         module("HoldfastCluster", ["HoldfastProcess", "HoldfastRedis", "HoldfastRuntime"]),
         module(
+            "HoldfastTesting",
+            [
+                "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
+                "HoldfastRuntime",
+                "HoldfastWorkflows",
+            ]),
+        module(
             "HoldfastChaos",
             [
                 "HoldfastAgents", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastMeasurement", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources",
                 "HoldfastRuntime", "HoldfastYAML", log, nioCore, nioPosix,
-                .product(name: "Algorithms", package: "swift-algorithms"),
+                algorithms, "HoldfastTerminal",
             ]),
         module(
             "HoldfastCrashTesting",
@@ -216,9 +237,12 @@ let package = Package(
                 "HoldfastMCP",
                 "HoldfastMeasurement", "HoldfastMetrics", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
                 "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces", arguments, log, metrics,
-                nioCore, nioPosix, tracing, "HoldfastCrashTesting",
+                nioCore, nioPosix, tracing, "HoldfastCrashTesting", "HoldfastTerminal",
             ]),
         .executableTarget(name: "HoldfastMain", dependencies: ["HoldfastCommands"], swiftSettings: strict),
+        .executableTarget(
+            name: "HoldfastDemo", dependencies: ["HoldfastChaos", "HoldfastProcess", "HoldfastTerminal"],
+            swiftSettings: strict),
 
         // Benchmarks.
         .target(name: "CFloor", path: "Benchmarks/CFloor", linkerSettings: [.linkedLibrary("hiredis")]),
@@ -260,10 +284,6 @@ let package = Package(
             dependencies: ["HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "TestWorld"],
             path: "Tests/RedisFixture", swiftSettings: strict),
         .target(
-            name: "ServerFixture",
-            dependencies: ["HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis"],
-            path: "Tests/ServerFixture", swiftSettings: strict),
-        .target(
             name: "LockFaults", dependencies: ["HoldfastRedis", "HoldfastRuntime", nioCore], path: "Tests/LockFaults",
             swiftSettings: strict),
         .target(
@@ -295,7 +315,7 @@ let package = Package(
             name: "AgentFaults",
             dependencies: [
                 "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows", "ServerFixture", "TestWorld",
+                "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows", "HoldfastTesting", "TestWorld",
             ], path: "Tests/AgentFaults", swiftSettings: strict),
         .executableTarget(
             name: "agent-worker",
@@ -383,7 +403,7 @@ let package = Package(
                 "HoldfastHTTPResource", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastMain",
                 "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
                 httpTypes,
-                "LocalHTTPServer", "ServerFixture", log, nioCore, nioHTTP1, nioPosix, nioWebSocket, "TestWorld",
+                "LocalHTTPServer", "HoldfastTesting", log, nioCore, nioHTTP1, nioPosix, nioWebSocket, "TestWorld",
             ]),
         tests(
             "HoldfastAgentFilesTests",
@@ -391,7 +411,7 @@ let package = Package(
                 "CRabbitMQ", "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastCluster",
                 "HoldfastDocuments", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess",
                 "HoldfastPrograms", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "LocalHTTPServer",
-                "RedisFixture", "ServerFixture", "TestWorld", "agent-file-worker",
+                "RedisFixture", "HoldfastTesting", "TestWorld", "agent-file-worker",
             ]),
         tests(
             "HoldfastDocumentsTests",
@@ -425,9 +445,10 @@ let package = Package(
         tests(
             "HoldfastChaosTests",
             [
-                "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs",
+                "HoldfastLocks",
                 "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastMain",
-                "RedisFixture", "TestWorld", nioCore, nioPosix,
+                "HoldfastDemo", "RedisFixture", "TestWorld", nioCore, nioPosix,
             ]),
         tests(
             "HoldfastCrashTestingTests",
@@ -435,7 +456,7 @@ let package = Package(
                 "HoldfastAgents", "HoldfastChaos", "HoldfastCrashTesting", "HoldfastHistory", "HoldfastMain",
                 "HoldfastProcess", "HoldfastRuntime", "LocalHTTPServer", "TestWorld",
             ]),
-        tests("HoldfastTests", ["Holdfast", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs"]),
+        tests("HoldfastTests", ["Holdfast", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastTesting"]),
         tests(
             "HoldfastServicesTests",
             [
@@ -457,7 +478,7 @@ let package = Package(
             [
                 "HoldfastMCP", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastMain", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LocalHTTPServer",
-                "ServerFixture", "TestWorld",
+                "HoldfastTesting", "TestWorld",
             ]),
         tests(
             "HoldfastTracesTests",
@@ -478,7 +499,7 @@ let package = Package(
                 "AgentFaults", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastMCP", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastWorkflows",
                 "LocalHTTPServer", "LockFaults",
-                "RedisFixture", "ServerFixture", "TestWorld", "agent-worker",
+                "RedisFixture", "HoldfastTesting", "TestWorld", "agent-worker",
             ]),
     ]
 )

@@ -44,6 +44,15 @@ import Testing
         }
     }
 
+    /// The small program of `make demo` has its own way to start workers.
+    @Test(.timeLimit(.minutes(3))) func theProgramOfMakeDemoPlaysIt() async throws {
+        var command = Command(try ChaosProgram.path() + "-demo")
+        command.output = .pipe
+        let process = try await ChildProcess.start(command)
+        let text = String(decoding: try await process.output?.readAll() ?? [], as: UTF8.self)
+        #expect(await process.wait() == .exited(0) && text.hasSuffix("Every guarantee held.\n"), "\(text)")
+    }
+
     /// Whether a pause of real processes hits the one moment that harms is not the seed's to say, so that a run which
     /// was spared is followed by another; that none of three is guilty would be a broken checker.
     @Test(.timeLimit(.minutes(5))) func withoutFencesTheAuditFindsTheHarm() async throws {

@@ -101,8 +101,8 @@ struct TerminalTests {
     @Test func aFullDiskIsAFailure() throws {
         let full = open("/dev/full", O_WRONLY)
         defer { close(full) }
-        let error = #expect(throws: CommandFailure.self) { try Output(descriptor: full).line("no room") }
-        #expect(error?.sentence == "the output cannot be written: No space left on device")
+        let error = #expect(throws: OutputFailure.self) { try Output(descriptor: full).line("no room") }
+        #expect(error?.description == "the output cannot be written: No space left on device")
     }
 
     @Test func errorsBecomeOneSentenceAndAStatus() {

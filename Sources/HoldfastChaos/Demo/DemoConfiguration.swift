@@ -33,6 +33,13 @@ public struct DemoConfiguration: Sendable, Hashable {
     /// The number of replicas of the store, whose primary is killed if there are any.
     public var replicas: Int { faultRate > 0 ? 2 : 0 }
 
+    /// One line that says what will run.
+    package var summary: String {
+        let store: String = replicas > 0 ? "1 store with \(replicas) replicas" : "1 store"
+        let fences: String = unsafe ? "WITHOUT fences" : "with fences"
+        return "\(nodes) lock nodes, \(store), \(workers) workers, \(seconds) s, seed \(seed), \(fences)"
+    }
+
     var options: ChaosOptions {
         var options = ChaosOptions(program: program)
         options.seed = seed

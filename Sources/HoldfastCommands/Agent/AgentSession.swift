@@ -87,8 +87,8 @@ struct AgentSession: Sendable {
     private func tell(_ entry: RunEntry) {
         // A full disk does not end a run in the middle of its work.
         for line in report.change({ $0.lines(entry) }) {
-            do { try print(line) } catch let error as CommandFailure {
-                printFailure.change { $0 = error.sentence }
+            do { try print(line) } catch let error as OutputFailure {
+                printFailure.change { $0 = error.description }
             } catch {}  // The reader has gone.
         }
     }

@@ -76,10 +76,7 @@ struct DemoCommand: AsyncParsableCommand {
         configuration.unsafe = unsafe
         configuration.directory = dir.map { URL(fileURLWithPath: $0).standardizedFileURL.path }
         let view = ChaosView(isShown: !output.json && !output.quiet, seconds: seconds.count)
-        let fences = unsafe ? "WITHOUT fences" : "with fences"
-        let store: String = configuration.replicas > 0 ? "1 store with \(configuration.replicas) replicas" : "1 store"
-        try output.remark(
-            "\(nodes) lock nodes, \(store), \(workers) workers, \(seconds.count) s, seed \(seed), \(fences)")
+        try output.remark(configuration.summary)
         let verdict: DemoVerdict
         do {
             verdict = try await serve ? playWithPages(configuration, view) : play(configuration, view)

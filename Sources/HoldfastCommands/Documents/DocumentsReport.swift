@@ -49,7 +49,7 @@ final class DocumentsReport: Sendable {
             let remark = line.remark.map { ": \($0.visible)" } ?? ""
             try Output.standard.line("\(line.outcome.rawValue)  \(name)\(parts)\(remark)")
         } catch {
-            throw DocumentError(.storage, (error as? CommandFailure)?.sentence ?? "\(error)")
+            throw DocumentError(.storage, "\(error)")
         }
     }
 

@@ -3,7 +3,7 @@ import Synchronization
 
 /// A block of lines that is redrawn in place on a terminal, and plain lines, one after the other, elsewhere. What the
 /// terminal has no room for is cut off: only lines on the screen can be redrawn.
-final class LiveView: Sendable {
+package final class LiveView: Sendable {
     private let output: Output
     private let isLive: Bool
     private let size: @Sendable () -> TerminalSize?
@@ -13,14 +13,14 @@ final class LiveView: Sendable {
     /// - Parameters:
     ///   - isLive: whether to redraw; by default on a terminal that can.
     ///   - size: the size of the terminal, which may change.
-    init(_ output: Output = .standard, isLive: Bool? = nil, size: (@Sendable () -> TerminalSize?)? = nil) {
+    package init(_ output: Output = .standard, isLive: Bool? = nil, size: (@Sendable () -> TerminalSize?)? = nil) {
         self.output = output
         self.isLive = isLive ?? (output.isTerminal && Environment.variable("TERM") != "dumb")
         self.size = size ?? { output.size }
     }
 
     /// Replaces the block on a terminal; elsewhere writes `plain`, if there is one.
-    func show(_ lines: [String], plain: String? = nil) throws {
+    package func show(_ lines: [String], plain: String? = nil) throws {
         guard isLive else {
             if let plain { try output.line(plain) }
             return
@@ -40,7 +40,7 @@ final class LiveView: Sendable {
     }
 
     /// Writes a line that stays, above the block.
-    func note(_ text: String) throws {
+    package func note(_ text: String) throws {
         try drawn.withLock { drawn in
             try output.write(Self.erase(drawn) + text + "\n")
             drawn = 0
@@ -48,7 +48,7 @@ final class LiveView: Sendable {
     }
 
     /// Removes the block.
-    func clear() throws {
+    package func clear() throws {
         try drawn.withLock { drawn in
             if drawn > 0 { try output.write(Self.erase(drawn)) }
             drawn = 0

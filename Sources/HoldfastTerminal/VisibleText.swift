@@ -1,10 +1,10 @@
 extension String {
     /// The text with control characters written out, so that what users, models and servers wrote cannot steer a
     /// terminal. Line feeds and tabs stay.
-    var visible: String { replacingControls { "\\u{\($0)}" } }
+    package var visible: String { replacingControls { "\\u{\($0)}" } }
 
     /// The same for a text of JSON, which keeps its meaning. Encoders escape only the controls below U+0020.
-    var visibleJSON: String { replacingControls { "\\u" + String(repeating: "0", count: 4 - $0.count) + $0 } }
+    package var visibleJSON: String { replacingControls { "\\u" + String(repeating: "0", count: 4 - $0.count) + $0 } }
 
     /// - Parameter escape: Gets the hexadecimal number of a character.
     private func replacingControls(_ escape: (String) -> String) -> String {

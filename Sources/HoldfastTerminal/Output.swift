@@ -1,34 +1,46 @@
 import Foundation
 
 /// The reader of our output has gone: nothing is left to say.
-struct ClosedOutput: Error {}
+package struct ClosedOutput: Error { package init() {} }
 
-struct TerminalSize: Sendable {
-    var lines: Int
-    var columns: Int
+/// The output cannot be written, for example because the disk is full.
+package struct OutputFailure: Error, CustomStringConvertible {
+    package let description: String
+}
+
+package struct TerminalSize: Sendable {
+    package var lines: Int
+    package var columns: Int
+
+    package init(lines: Int, columns: Int) { (self.lines, self.columns) = (lines, columns) }
 }
 
 /// Standard output or standard error.
-struct Output: Sendable {
-    static let standard = Output(descriptor: STDOUT_FILENO)
-    static let error = Output(descriptor: STDERR_FILENO)
+package struct Output: Sendable {
+    package static let standard = Output(descriptor: STDOUT_FILENO)
+    package static let error = Output(descriptor: STDERR_FILENO)
 
     /// Standard output of a command that only prints, and would never end by itself.
-    static let endless = Output(descriptor: STDOUT_FILENO, endsWithReader: true)
+    package static let endless = Output(descriptor: STDOUT_FILENO, endsWithReader: true)
 
-    let descriptor: Int32
+    package let descriptor: Int32
     /// Otherwise the text is dropped once the reader has gone, as after `| head`: the command finishes its work, and
     /// its exit status stays true.
-    var endsWithReader: Bool = false
+    package let endsWithReader: Bool
+
+    package init(descriptor: Int32, endsWithReader: Bool = false) {
+        self.descriptor = descriptor
+        self.endsWithReader = endsWithReader
+    }
 
     /// Whether a person reads it.
-    var isTerminal: Bool { isatty(descriptor) == 1 }
+    package var isTerminal: Bool { isatty(descriptor) == 1 }
 
     /// A result as it is for programs, and without control characters for a person.
-    func shown(_ result: String) -> String { isTerminal ? result.visible : result }
+    package func shown(_ result: String) -> String { isTerminal ? result.visible : result }
 
     /// The size of the terminal; nil if that is unknown.
-    var size: TerminalSize? {
+    package var size: TerminalSize? {
         var size = winsize()
         guard ioctl(descriptor, UInt(TIOCGWINSZ), &size) == 0, size.ws_row > 0, size.ws_col > 0 else { return nil }
         return TerminalSize(lines: Int(size.ws_row), columns: Int(size.ws_col))
@@ -42,10 +54,10 @@ struct Output: Sendable {
 
     /// Writes text and a line feed, at once and as one write where it fits.
     ///
-    /// - Throws: `CommandFailure` if the disk is full. With ``endsWithReader``, `ClosedOutput`; let it pass.
-    func line(_ text: String = "") throws { try write(text + "\n") }
+    /// - Throws: `OutputFailure` if the disk is full. With ``endsWithReader``, `ClosedOutput`; let it pass.
+    package func line(_ text: String = "") throws { try write(text + "\n") }
 
-    func write(_ text: String) throws {
+    package func write(_ text: String) throws {
         var rest = Array(text.utf8)[...]
         while !rest.isEmpty {
             let count = rest.withUnsafeBytes { Foundation.write(descriptor, $0.baseAddress, $0.count) }
@@ -58,29 +70,29 @@ struct Output: Sendable {
                 if endsWithReader { throw ClosedOutput() }
                 return
             } else if errno != EINTR {
-                throw CommandFailure("the output cannot be written: \(String(cString: strerror(errno)))")
+                throw OutputFailure(description: "the output cannot be written: \(String(cString: strerror(errno)))")
             }
         }
     }
 
     /// Writes a value as JSON on one line, with its keys in order.
-    func jsonLine(_ value: some Encodable) throws { try line(try Self.compact(value)) }
+    package func jsonLine(_ value: some Encodable) throws { try line(try Self.compact(value)) }
 
-    static func compact(_ value: some Encodable) throws -> String {
+    package static func compact(_ value: some Encodable) throws -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         return String(decoding: try encoder.encode(value), as: UTF8.self).visibleJSON
     }
 
     /// Writes a value as indented JSON with its keys in order.
-    func json(_ value: some Encodable) throws { try line(try Self.indented(value)) }
+    package func json(_ value: some Encodable) throws { try line(try Self.indented(value)) }
 
     /// Writes the same as ``json(_:)`` for an object with a list that is too long to be encoded as a whole.
     /// - Parameters:
     ///   - name: The list's name. It must be in order between those of the other members.
     ///   - before: The members in front of the list, by name.
     ///   - after: The members behind it.
-    func json<Element>(
+    package func json<Element>(
         _ name: String, _ list: some Collection<Element>, before: KeyValuePairs<String, any Encodable>,
         after: KeyValuePairs<String, any Encodable>, _ encoded: (Element) -> some Encodable
     ) throws {

@@ -1,9 +1,9 @@
 import Foundation
-import HoldfastRuntime
+package import HoldfastRuntime
 
 extension Duration {
     /// For people: `340ms`, `2.5s`, `3m 20s`, `4h 5m`, `2d 3h`.
-    var brief: String {
+    package var brief: String {
         let seconds = self.seconds
         if seconds < 1 { return "\(Int(seconds * 1000))ms" }
         if seconds < 60 { return "\((seconds * 10).rounded(.down) / 10)s" }
@@ -17,17 +17,17 @@ extension Duration {
 
 extension Int {
     /// `1 error`, `2 errors`.
-    func counted(_ noun: String) -> String { "\(self) \(noun)\(self == 1 ? "" : "s")" }
+    package func counted(_ noun: String) -> String { "\(self) \(noun)\(self == 1 ? "" : "s")" }
 }
 
 extension WallTime {
     /// ISO 8601 in UTC, to the millisecond.
-    var text: String {
+    package var text: String {
         // The formatter cuts digits off, and .123 is a little less than that as a Double.
         Date(timeIntervalSince1970: seconds + 0.000_000_5).formatted(
             .iso8601.year().month().day().time(includingFractionalSeconds: true).timeZone(separator: .omitted))
     }
 
     /// The same to the second, for tables.
-    var brief: String { text.prefix(19) + "Z" }
+    package var brief: String { text.prefix(19) + "Z" }
 }

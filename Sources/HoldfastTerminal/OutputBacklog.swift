@@ -2,9 +2,9 @@ import Dispatch
 import Synchronization
 
 /// Lines that another thread writes, so that a reader who pauses does not stop a worker, a pool or a scheduler.
-final class OutputBacklog: TextOutputStream, Sendable {
-    static let standard: OutputBacklog = OutputBacklog(.standard)
-    static let error: OutputBacklog = OutputBacklog(.error)
+package final class OutputBacklog: TextOutputStream, Sendable {
+    package static let standard: OutputBacklog = OutputBacklog(.standard)
+    package static let error: OutputBacklog = OutputBacklog(.error)
 
     /// Lines are dropped while so many bytes wait.
     private static let limit: Int = 64 << 20
@@ -22,7 +22,7 @@ final class OutputBacklog: TextOutputStream, Sendable {
     private init(_ output: Output) { self.output = output }
 
     /// Takes a line with its line feed, and returns at once. A full disk drops the line.
-    func write(_ line: String) {
+    package func write(_ line: String) {
         let isFirst: Bool = state.withLock { state in
             guard state.bytes < Self.limit else {
                 state.dropped += 1
@@ -36,10 +36,10 @@ final class OutputBacklog: TextOutputStream, Sendable {
     }
 
     /// Takes a value as one line of JSON.
-    func write(json value: some Encodable) { if let text = try? Output.compact(value) { write(text + "\n") } }
+    package func write(json value: some Encodable) { if let text = try? Output.compact(value) { write(text + "\n") } }
 
     /// Blocks until all lines are written.
-    func drain() { queue.sync {} }
+    package func drain() { queue.sync {} }
 
     private func flush() {
         let taken: State = state.withLock { exchange(&$0, with: State()) }

@@ -1,12 +1,12 @@
 import Glibc
-import HoldfastProcess
-import HoldfastRuntime
+package import HoldfastProcess
+package import HoldfastRuntime
 import Synchronization
 
 /// Runs `body` and cancels it when SIGINT or SIGTERM arrives, or when the terminal is closed, so that it stops in order
 /// what it started. Another signal a second or more later ends the process at once. A command may answer signals by
 /// itself, see `Interruption.handle`.
-func withInterruption(
+package func withInterruption(
     runtime: any Runtime = LiveRuntime(), _ body: sending @escaping @isolated(any) () async throws -> Void
 ) async throws {
     let interruption = Interruption(runtime: runtime)
@@ -15,7 +15,7 @@ func withInterruption(
         try SignalHandler(signal) {
             guard interruption.signalled(signal) else { return }
             Interruption.endByControlC()
-            _exit(ExitCode.interrupted.rawValue)
+            _exit(Interruption.exitStatus)
         }
     }
     defer { for handler in handlers { handler.remove() } }
@@ -32,9 +32,12 @@ func withInterruption(
 }
 
 /// Whether signals came, and what they do to the command that runs now.
-final class Interruption: Sendable {
+package final class Interruption: Sendable {
     /// That of the present command; nil outside of `withInterruption`.
-    @TaskLocal static var current: Interruption?
+    @TaskLocal package static var current: Interruption?
+
+    /// The exit status of a process that SIGINT or SIGTERM has ended.
+    package static let exitStatus: Int32 = 130
 
     private struct State {
         var work: Task<Void, any Error>?
@@ -48,12 +51,12 @@ final class Interruption: Sendable {
     private let runtime: any Runtime
     private let state = Mutex(State())
 
-    init(runtime: any Runtime) { self.runtime = runtime }
+    package init(runtime: any Runtime) { self.runtime = runtime }
 
     /// Lets a command that has an orderly end of its own, such as a worker, answer the first signal and the second.
     /// It is then not cancelled, and how it ends is its own affair. The third signal ends the process at once.
     /// - Parameter body: Gets the number of the signal, from 1.
-    func handle(_ body: @escaping @Sendable (_ signals: Int) -> Void) {
+    package func handle(_ body: @escaping @Sendable (_ signals: Int) -> Void) {
         let missed = state.withLock { state in
             state.handler = body
             return state.signals
@@ -63,26 +66,28 @@ final class Interruption: Sendable {
 
     /// Runs a read that blocks, and that no cancellation ends. The first signal meanwhile ends the process, so the
     /// command must have nothing to clean up.
-    static func reading<Value>(_ body: () throws -> Value) throws -> Value {
+    package static func reading<Value>(_ body: () throws -> Value) throws -> Value {
         current?.state.withLock { $0.isReading = true }
         defer { current?.state.withLock { $0.isReading = false } }
         if current?.isInterrupted == true { throw CancellationError() }
         return try body()
     }
 
-    /// Ends the process by SIGINT if somebody has pressed control-C; see ``EndedBySignal``. A program that has sent the
-    /// signal itself expects the exit status.
-    static func endByControlC() {
+    /// Ends the process by SIGINT if somebody has pressed control-C, because a shell ends its loop only then. A
+    /// program that has sent the signal itself expects the exit status.
+    package static func endByControlC() {
         if Signal.interrupt.wasTyped { Signal.interrupt.endThisProcess() }
     }
 
     /// From here on these signals mean nothing.
-    func ignore(_ isIgnored: @escaping @Sendable (Signal) -> Bool) { state.withLock { $0.isIgnored = isIgnored } }
+    package func ignore(_ isIgnored: @escaping @Sendable (Signal) -> Bool) {
+        state.withLock { $0.isIgnored = isIgnored }
+    }
 
     /// Whether a signal came that the command did not answer by itself.
-    var isInterrupted: Bool { state.withLock { $0.signals > 0 && $0.handler == nil } }
+    package var isInterrupted: Bool { state.withLock { $0.signals > 0 && $0.handler == nil } }
 
-    func watch(_ work: Task<Void, any Error>) {
+    package func watch(_ work: Task<Void, any Error>) {
         let happened = state.withLock { state in
             state.work = work
             return state.signals > 0 && state.handler == nil
@@ -91,7 +96,7 @@ final class Interruption: Sendable {
     }
 
     /// Answers a signal; true when the process must end at once.
-    func signalled(_ signal: Signal = .interrupt) -> Bool {
+    package func signalled(_ signal: Signal = .interrupt) -> Bool {
         if state.withLock({ $0.isIgnored })(signal) { return false }
         let now = runtime.now
         let (signals, handler, work) = state.withLock {

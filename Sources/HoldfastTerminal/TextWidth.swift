@@ -1,11 +1,11 @@
 extension StringProtocol {
     /// How many columns a terminal needs for the text: two for each character of East Asian scripts, and for emoji.
-    var columns: Int { reduce(0) { $0 + $1.columns } }
+    package var columns: Int { reduce(0) { $0 + $1.columns } }
 }
 
 extension String {
     /// The text, or as much of its beginning as fits into these columns. Colours take none.
-    func cut(to width: Int) -> String {
+    package func cut(to width: Int) -> String {
         let colour = /\u{1B}\[[0-9;]*m/
         if replacing(colour, with: "").columns <= width { return self }
         var (kept, room, rest) = ("", width - 1, self[...])

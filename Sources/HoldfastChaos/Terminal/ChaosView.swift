@@ -1,9 +1,9 @@
-import HoldfastChaos
 import HoldfastRuntime
+import HoldfastTerminal
 import Synchronization
 
 /// A run under way: a block on a terminal, a line a second in a pipe.
-final class ChaosView: Sendable {
+package final class ChaosView: Sendable {
     private let view: LiveView?
     private let seconds: Int
     private let lastSecond = Mutex<Int64>(-1)
@@ -11,13 +11,13 @@ final class ChaosView: Sendable {
     private let page = Mutex<(url: String, isTold: Bool)>(("", true))
     private let palette = Palette(for: .standard)
 
-    init(isShown: Bool, seconds: Int) {
+    package init(isShown: Bool, seconds: Int) {
         view = isShown ? LiveView() : nil
         self.seconds = seconds
     }
 
     /// A watcher cannot throw; a full disk shows when the verdict is written.
-    func show(_ snapshot: ChaosSnapshot) {
+    package func show(_ snapshot: ChaosSnapshot) {
         let second = snapshot.elapsed.components.seconds
         let isNewSecond = lastSecond.withLock { last in
             defer { last = second }
@@ -27,9 +27,9 @@ final class ChaosView: Sendable {
     }
 
     /// Tells with the next state where a browser shows the run.
-    func announce(_ url: String) { page.withLock { $0 = (url, false) } }
+    package func announce(_ url: String) { page.withLock { $0 = (url, false) } }
 
-    func clear() throws { try view?.clear() }
+    package func clear() throws { try view?.clear() }
 
     private func plain(_ snapshot: ChaosSnapshot) -> String {
         let up = snapshot.nodes.values.count { $0 }

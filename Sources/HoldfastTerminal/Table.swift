@@ -1,38 +1,38 @@
 /// Rows under a heading, each column as wide as its widest cell.
-struct Table: Sendable {
-    struct Cell: Sendable, ExpressibleByStringInterpolation {
-        var text: String
-        var style: Style?
+package struct Table: Sendable {
+    package struct Cell: Sendable, ExpressibleByStringInterpolation {
+        package var text: String
+        package var style: Style?
 
-        init(_ text: String, _ style: Style? = nil) {
+        package init(_ text: String, _ style: Style? = nil) {
             // A line end in a name must not look like another row.
             self.text = String(text.visible.map { $0.isNewline || $0 == "\t" ? " " : $0 })
             self.style = style
         }
 
-        init(stringLiteral text: String) { self.init(text) }
+        package init(stringLiteral text: String) { self.init(text) }
     }
 
-    enum Alignment: Sendable { case left, right }
+    package enum Alignment: Sendable { case left, right }
 
     private let heading: [String]
     private let alignments: [Alignment]
     private var rows: [[Cell]] = []
 
     /// - Parameter right: the columns whose cells end at the same place, for numbers.
-    init(_ heading: [String], right: Set<Int> = []) {
+    package init(_ heading: [String], right: Set<Int> = []) {
         self.heading = heading
         alignments = heading.indices.map { right.contains($0) ? .right : .left }
     }
 
-    mutating func add(_ cells: [Cell]) {
+    package mutating func add(_ cells: [Cell]) {
         precondition(cells.count == heading.count, "a row has a cell for each column")
         rows.append(cells)
     }
 
     /// The lines, without white space at their ends. On a narrow terminal, the columns for which a line has no room
     /// stand on the next one.
-    func lines(_ palette: Palette) -> [String] {
+    package func lines(_ palette: Palette) -> [String] {
         let all = [heading.map { Cell($0, .bold) }] + rows
         let widths = heading.indices.map { column in all.map { $0[column].text.columns }.max() ?? 0 }
         let parts = parts(widths, palette.columns ?? .max)

@@ -1,0 +1,2 @@
+// Every command writes to a terminal.
+@_exported public import HoldfastTerminal
