@@ -6,7 +6,7 @@ public import HoldfastProcess
 public import HoldfastRedis
 import HoldfastRuntime
 import HoldfastWorkflows
-import ServerFixture
+import HoldfastTesting
 import TestWorld
 
 /// Servers, and an agent whose every effect leaves a trace, for tests that end and freeze its worker.
@@ -19,13 +19,14 @@ public struct PurchaseFixture: Sendable {
     public static func with(_ body: @escaping @Sendable (PurchaseFixture) async throws -> Void) async throws {
         let world = try TemporaryDirectory()
         defer { world.remove() }
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             let store = servers.store
             let purchase = Purchase(effects: world.path, store: store, locks: servers.locks)
             try await purchase.open()
             try await body(
                 PurchaseFixture(
-                    purchase: purchase, store: store, runs: AgentRuns(store), servers: servers.arguments + [world.path])
+                    purchase: purchase, store: store, runs: AgentRuns(store),
+                    servers: [servers.storeURL, servers.nodeURLs.joined(separator: ",")] + [world.path])
             )
         }
     }

@@ -6,7 +6,7 @@ import HoldfastJobs
 import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
-import ServerFixture
+import HoldfastTesting
 import TestWorld
 import Testing
 
@@ -24,7 +24,7 @@ struct AgentFileWorld: Sendable {
     ) async throws {
         let folder = try TemporaryDirectory()
         defer { folder.remove() }
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             var configuration = HTTPConfiguration()
             configuration.usesProxyFromEnvironment = false
             let http = HTTPClient(configuration)
@@ -33,7 +33,7 @@ struct AgentFileWorld: Sendable {
             }
             let world = AgentFileWorld(
                 folder: folder.path, workshop: workshop, runs: AgentRuns(servers.store), store: servers.store,
-                servers: servers.arguments)
+                servers: [servers.storeURL, servers.nodeURLs.joined(separator: ",")])
             let result: Result<Void, any Error>
             do { result = .success(try await body(world)) } catch { result = .failure(error) }
             await http.close()

@@ -6,7 +6,7 @@ import HoldfastLocks
 import HoldfastRedis
 import HoldfastRuntime
 import Logging
-import ServerFixture
+import HoldfastTesting
 import Testing
 
 typealias Answer = HoldfastHTTP.HTTPResponse
@@ -18,7 +18,7 @@ struct GatewayFixture: Sendable {
     let http: HTTPClient
 
     static func with(_ body: @escaping @Sendable (GatewayFixture) async throws -> Void) async throws {
-        try await Servers.with(configure: { $0.asks = .all }) { servers in
+        try await TestCluster.with(configure: { $0.asks = .all }) { servers in
             let http = HTTPClient()
             let result: Result<Void, any Error>
             do {

@@ -1,7 +1,7 @@
 import Foundation
 import HoldfastAgents
 import HoldfastProcess
-import ServerFixture
+import HoldfastTesting
 import TestWorld
 import Testing
 
@@ -22,7 +22,7 @@ import Testing
                 + "tools: [{name: pay, description: Pays., command: sh pay.sh}]",
         ]
         for (name, text) in files { try text.write(toFile: "\(folder)/\(name)", atomically: true, encoding: .utf8) }
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             let runs = AgentRuns(servers.store)
             for number in 1...17 { try await runs.start("clerk", "Pay.", id: "r\(number)") }
             var command = Command(
@@ -30,7 +30,7 @@ import Testing
                 [
                     "serve", "--port", "0", "--agents", "\(folder)/clerk.yml", "--concurrency", "17", "--json",
                     "--store",
-                    servers.arguments[0], "--nodes", servers.arguments[1],
+                    servers.storeURL, "--nodes", servers.nodeURLs.joined(separator: ","),
                 ])
             command.output = .pipe
             let server = try await ChildProcess.start(command)

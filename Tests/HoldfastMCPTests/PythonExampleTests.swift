@@ -4,7 +4,7 @@ import HoldfastCluster
 import HoldfastLocks
 import HoldfastProcess
 import LocalHTTPServer
-import ServerFixture
+import HoldfastTesting
 import Synchronization
 import TestWorld
 import Testing
@@ -67,7 +67,7 @@ struct PythonExampleTests {
 
     @Test(arguments: ["openai_agent", "langgraph_agent"])
     func aToolRunsUnderItsLock(_ example: String) async throws {
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             let locks = servers.locks
             let deployments = Mutex<[(token: Int64, isLocked: Bool)]>([])
             let output = try await LocalHTTPServer.run { request, responder in
@@ -87,7 +87,7 @@ struct PythonExampleTests {
                 try await Self.run(
                     example,
                     [
-                        "HOLDFAST_NODES": servers.cluster.nodeURLs.joined(separator: ","),
+                        "HOLDFAST_NODES": servers.nodeURLs.joined(separator: ","),
                         "DEPLOY_HOOK": "\(server.url)/deploy", "OPENAI_BASE_URL": "\(server.url)/v1",
                         "OPENAI_API_KEY": "none", "OPENAI_AGENTS_DISABLE_TRACING": "1", "LANGSMITH_TRACING": "false",
                     ])

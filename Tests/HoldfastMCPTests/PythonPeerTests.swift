@@ -5,7 +5,7 @@ import HoldfastLocks
 import HoldfastMCP
 import HoldfastProcess
 import HoldfastRedis
-import ServerFixture
+import HoldfastTesting
 import Testing
 
 /// Ours beside Python's `mcp`, in both directions and both protocols.
@@ -99,9 +99,9 @@ struct PythonPeerTests {
     ]
 
     @Test func hostsTakeLocksThatEndWithThem() async throws {
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             for (peer, (host, version)) in zip(PythonMCP.all, zip(Self.hosts, ["2026-07-28", "2025-11-25"])) {
-                let output = try await peer.run(host, [PythonMCP.holdfast, servers.cluster.directory])
+                let output = try await peer.run(host, [PythonMCP.holdfast, servers.processes.directory])
                 #expect(output == "\(version) True\n")
                 await servers.locks.release(try await servers.locks.acquire("shop"))
             }

@@ -1,7 +1,7 @@
 import HoldfastAgents
 import HoldfastJobs
 import HoldfastLocks
-import ServerFixture
+import HoldfastTesting
 import Synchronization
 import Testing
 
@@ -107,7 +107,7 @@ import Testing
     }
 
     @Test func aHostsLocksEndWithIt() async throws {
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             let locks = servers.locks
             let tools = HoldfastTools(locks: locks, store: servers.store)
             let server = try MCPServer(name: "t", version: "1", instructions: "", tools: tools.all)
@@ -143,7 +143,7 @@ import Testing
     }
 
     @Test func sharedToolsDoNotTellTheTokenOfAnotherClient() async throws {
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             let tools = HoldfastTools(locks: servers.locks, store: nil, isShared: true)
             let server = try MCPServer(name: "t", version: "1", instructions: "", tools: tools.all)
             _ = try await ask(server, "tools/call", ["name": "acquire_lock", "arguments": ["name": "a"]])

@@ -1,20 +1,20 @@
 import Foundation
 import HoldfastProcess
-import ServerFixture
+import HoldfastTesting
 import Testing
 
 @Suite(.timeLimit(.minutes(4)), .enabled(if: Examples.areInstalled, "run scripts/examples-venv.sh"))
 struct ShopExampleTests {
     @Test func twoCustomersAreServedAndOneIsErased() async throws {
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             let program = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
                 .appending(path: "holdfast").path
             var command = Command(
                 Examples.python, ["-m", "pytest", "-q", "-p", "no:cacheprovider", "Tests/Examples/test_shop.py"])
             command.directory = Examples.package
             command.environment = .inheritAnd([
-                "HOLDFAST_PROGRAM": program, "HOLDFAST_STORE": servers.arguments[0],
-                "HOLDFAST_NODES": servers.arguments[1],
+                "HOLDFAST_PROGRAM": program, "HOLDFAST_STORE": servers.storeURL,
+                "HOLDFAST_NODES": servers.nodeURLs.joined(separator: ","),
             ])
             let guardian = GroupGuard()
             let child = try await guardian.start(command)

@@ -4,16 +4,16 @@ import HoldfastHTTP
 import HoldfastLocks
 import HoldfastMCP
 import HoldfastProcess
-import ServerFixture
+import HoldfastTesting
 import Testing
 
 /// `holdfast serve` as an MCP server with a URL.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct WebServerTests {
     /// - Parameter body: Gets the URL of the gateway, and its lock nodes.
     private func serving(_ body: (String, LockCluster) async throws -> Void) async throws {
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             var command = Command(
-                PythonMCP.holdfast, ["serve", "--port", "0", "--quiet", "--dir", servers.cluster.directory])
+                PythonMCP.holdfast, ["serve", "--port", "0", "--quiet", "--dir", servers.processes.directory])
             command.output = .pipe
             let child = try await ChildProcess.start(command)
             let result: Result<Void, any Error>

@@ -1,5 +1,5 @@
 import HoldfastMCP
-import ServerFixture
+import HoldfastTesting
 import Testing
 
 @testable import HoldfastAgents
@@ -71,7 +71,7 @@ struct ToolChoiceTests {
 
     /// None of them is called, but they are the real ones.
     private func withTools(_ body: @escaping @Sendable ([AnyTool]) async throws -> Void) async throws {
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             try await body(HoldfastTools(locks: servers.locks, store: servers.store).all)
         }
     }

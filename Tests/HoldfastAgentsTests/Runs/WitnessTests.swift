@@ -5,7 +5,7 @@ import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
-import ServerFixture
+import HoldfastTesting
 import TestWorld
 import Testing
 
@@ -14,7 +14,7 @@ import Testing
 @Suite(.timeLimit(.minutes(3))) struct WitnessTests {
     /// Serves the run `r` until it ends or waits. Its model looks first, or refunds at once.
     private func serve(
-        _ runs: AgentRuns, _ servers: Servers, looksFirst: Bool, keys: Log<String>
+        _ runs: AgentRuns, _ servers: TestCluster, looksFirst: Bool, keys: Log<String>
     ) async throws -> RunStatus? {
         let refund = AnyTool(name: "refund", description: "Refunds.", effect: .idempotent) { _, context in
             keys.add(context.idempotencyKey)
@@ -37,11 +37,11 @@ import Testing
 
     /// Backup and restore are made as docs/store.md says.
     @Test(arguments: [true, false]) func aRunThatWentOnAfterTheBackup(hasWitness: Bool) async throws {
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             var runs = AgentRuns(servers.store)
             if !hasWitness { runs.witness = nil }
-            let (store, keys) = (servers.cluster.stores[0], Log<String>())
-            let backup = servers.cluster.directory + "/backup.rdb"
+            let (store, keys) = (servers.processes.stores[0], Log<String>())
+            let backup = servers.processes.directory + "/backup.rdb"
             try await runs.start("clerk", "Refund.", id: "r")
             try await servers.store.send(RedisCommand("CONFIG", "SET", "repl-diskless-sync-delay", 0))
             var command = Command("redis-cli", ["-u", store.url, "--rdb", backup])
@@ -71,9 +71,9 @@ import Testing
     }
 
     @Test func noEffectBeginsWithoutAMajorityOfLockNodes() async throws {
-        try await Servers.with { servers in
+        try await TestCluster.with { servers in
             let (runs, keys) = (AgentRuns(servers.store), Log<String>())
-            for node in servers.cluster.nodes.prefix(2) { await node.kill() }
+            for node in servers.processes.nodes.prefix(2) { await node.kill() }
             try await runs.start("clerk", "Refund.", id: "r")
             #expect(try await serve(runs, servers, looksFirst: true, keys: keys) == .waiting)
             #expect(try await runs.approvals().isEmpty && keys.all.isEmpty)

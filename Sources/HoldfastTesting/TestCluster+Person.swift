@@ -1,0 +1,34 @@
+public import HoldfastAgents
+import HoldfastRedis
+import HoldfastRuntime
+
+/// A run under test did not come to the end that the test needs.
+public struct UnfinishedRun: Error, CustomStringConvertible {
+    public let description: String
+}
+
+extension TestCluster {
+    /// Answers a question of a run, as a person would.
+    public typealias Person = @Sendable (RunQuestion) async throws -> RunDecision.Verdict
+
+    /// Waits for the end of a run that a worker executes, and lets `person` answer its questions and its children's.
+    /// - Throws: ``UnfinishedRun`` if the run has a question and there is no person, or if it takes too long.
+    public func end(of run: String, patience: Duration = .seconds(60), person: Person? = nil) async throws -> RunEnd {
+        let runtime: any Runtime = store.runtime
+        let deadline: Instant = runtime.now.advanced(by: patience)
+        while true {
+            let info: RunInfo = try await runs.wait(for: run, patience: .milliseconds(50))
+            if let end = try await runs.end(of: run) { return end }
+            for approval in try await runs.approvals(of: run) {
+                guard let person else {
+                    throw UnfinishedRun(
+                        description: "the run asks about \(approval.question.tool): pass a person who answers")
+                }
+                try await runs.decide(approval.id, RunDecision(try await person(approval.question), by: "test"))
+            }
+            guard runtime.now < deadline else {
+                throw UnfinishedRun(description: "the run is still \(info.status.rawValue) after \(patience)")
+            }
+        }
+    }
+}
