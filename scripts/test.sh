@@ -56,7 +56,7 @@ lanes=('HoldfastCommandsTests|HoldfastChaosTests|HoldfastDocumentsTests'
 # The two lanes of slow suites: those that run loads under faults, and those that run other projects' programs.
 loads='HoldfastCommandsTests\.Verify[A-Za-z]*Tests|HoldfastChaosTests\.(ChaosCommand|Demo)Tests'
 loads+='|HoldfastLocksTests\.SoakTests|HoldfastCommandsTests\.TutorialTests'
-loads+='|HoldfastCrashTestingTests\.Slow[A-Za-z]*Tests'
+loads+='|[A-Za-z]*Tests\.Slow[A-Za-z]*Tests'
 peers='HoldfastJobsTests\.(Dashboard|Interop|Producer|RQToday)Tests|HoldfastMCPTests\.PythonPeerTests'
 peers+='|HoldfastAgentFilesTests\.CeleryThrough[A-Za-z]*Tests|HoldfastMCPTests\.ShopExampleTests'
 peers+='|HoldfastGatewayTests\.OpenAPITests/theGatewayDoesWhatTheDocumentSays'

@@ -13,7 +13,9 @@ struct CeleryNote: Sendable, Hashable {
     /// Since the last call that asked for the task.
     static let retention = Duration.seconds(30 * 86_400)
 
-    static func key(_ id: String) -> RedisArgument { RedisArgument(ToolContext.taskNote(id)) }
+    static func key(_ id: String, on client: RedisClient) -> RedisArgument {
+        RedisArgument(client.configuration.key(ToolContext.taskNote(id)))
+    }
 
     init(sent: WallTime, digest: String, state: String? = nil) {
         (self.sent, self.digest, self.state) = (sent, digest, state)

@@ -7,7 +7,10 @@ public struct ClusterConfiguration: Sendable, Hashable {
     /// The number of replicas of the store: 0, or 2...8 for a single store. They are further members with the role
     /// `store`, and three Sentinels come with them.
     public var replicas: Int = 0
-    /// How long the primary may be silent before the Sentinels replace it.
+    /// The number of shards, 1...9, if the single store is a Redis Cluster; else 0. Each shard has a primary and
+    /// ``replicas`` replicas, and there are no Sentinels. A failover needs at least three shards.
+    public var shards: Int = 0
+    /// How long a primary may be silent before a replica replaces it.
     public var failureTimeout: Duration = .seconds(2)
     /// The directory for data, logs and state. It is created if it is missing; only its owner has access.
     public var directory: String
@@ -38,6 +41,12 @@ public struct ClusterConfiguration: Sendable, Hashable {
                 "a store must have 2 to 8 replicas, or none: after a failover one must be left to confirm writes")
         }
         guard replicas == 0 || stores == 1 else { throw .invalidConfiguration("replicas need exactly one store") }
+        guard shards == 0 || (1...9).contains(shards) && stores == 1 else {
+            throw .invalidConfiguration("a Redis Cluster must have 1 to 9 shards, and be the only store")
+        }
+        guard shards == 0 || shards >= 3 || replicas == 0 else {
+            throw .invalidConfiguration("replicas need at least 3 shards, because a majority of shards promotes them")
+        }
         guard !directory.isEmpty, !directory.utf8.contains(0), !directory.contains("\n") else {
             throw .invalidConfiguration("the cluster's directory needs a name on one line")
         }
@@ -47,11 +56,13 @@ public struct ClusterConfiguration: Sendable, Hashable {
         }
     }
 
+    var hasSentinels: Bool { replicas > 0 && shards == 0 }
+
     /// The members by name and role, nodes first.
     var members: [(name: String, role: MemberRole)] {
         (0..<nodes).map { ("node-\($0 + 1)", .lockNode) }
-            + (0..<stores + replicas).map { ("store-\($0 + 1)", .store) }
-            + (0..<(replicas > 0 ? ReplicatedStore.sentinels : 0)).map { ("sentinel-\($0 + 1)", .sentinel) }
+            + (0..<(stores + replicas) * max(1, shards)).map { ("store-\($0 + 1)", .store) }
+            + (0..<(hasSentinels ? ReplicatedStore.sentinels : 0)).map { ("sentinel-\($0 + 1)", .sentinel) }
     }
 
     /// The settings of a member, its own on top.
@@ -62,7 +73,9 @@ public struct ClusterConfiguration: Sendable, Hashable {
             case .store: ServerSetting.store(fsync: storeFsync)
             case .sentinel: []
             }
-        return standard + ServerSetting.local + (extraSettings[name] ?? [])
+        let isSharded: Bool = role == .store && shards > 0
+        let sharding: [ServerSetting] = isSharded ? ShardedStore.settings(failureTimeout: failureTimeout) : []
+        return standard + sharding + ServerSetting.local + (extraSettings[name] ?? [])
     }
 }
 

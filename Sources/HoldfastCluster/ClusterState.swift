@@ -19,14 +19,17 @@ struct ClusterState: Codable, Equatable {
     var nodeFsync: AppendFsync
     var storeFsync: AppendFsync
     var members: [Member]
+    /// Nil unless the store is a Redis Cluster.
+    var shards: Int?
 
     /// The numbers of servers and their fsync settings.
     func configuration(directory: String) -> ClusterConfiguration {
-        let servers: Int = members.count { $0.role == .store }
-        let replicas: Int = members.contains { $0.role == .sentinel } ? servers - 1 : 0
+        let servers: Int = members.count { $0.role == .store } / max(1, shards ?? 1)
+        let replicas: Int = shards != nil || members.contains { $0.role == .sentinel } ? servers - 1 : 0
         var configuration: ClusterConfiguration = ClusterConfiguration(
             nodes: members.count { $0.role == .lockNode }, stores: servers - replicas, directory: directory)
         (configuration.replicas, configuration.nodeFsync, configuration.storeFsync) = (replicas, nodeFsync, storeFsync)
+        configuration.shards = shards ?? 0
         return configuration
     }
 

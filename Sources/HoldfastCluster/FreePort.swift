@@ -8,12 +8,15 @@ enum FreePort {
     /// that tried to reach that very server and was connected to itself.
     static let range = 10_000..<32_768
 
+    /// - Parameter offset: The server also listens on the port that is so much higher.
     /// - Throws: `ClusterError.noFreePort` after 200 tries.
-    static func choose(avoiding taken: Set<Int>, runtime: any Runtime) throws(ClusterError) -> Int {
+    static func choose(avoiding taken: Set<Int>, alsoAbove offset: Int = 0, runtime: any Runtime) throws(ClusterError)
+        -> Int
+    {
         let tries = 200
         for _ in 0..<tries {
-            let port = range.lowerBound + Int(runtime.randomBits() % UInt64(range.count))
-            if !taken.contains(port), isFree(port) { return port }
+            let port = range.lowerBound + Int(runtime.randomBits() % UInt64(range.count - offset))
+            if Set([port, port + offset]).allSatisfy({ !taken.contains($0) && isFree($0) }) { return port }
         }
         throw .noFreePort(tries: tries)
     }

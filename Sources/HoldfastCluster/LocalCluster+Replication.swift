@@ -4,18 +4,25 @@ import HoldfastRuntime
 extension LocalCluster {
     public var sentinels: [ClusterMember] { members.filter { $0.role == .sentinel } }
 
-    /// The server of the store that takes writes: the one that the Sentinels have chosen last, else the first store.
+    /// The server of the store that takes writes: the one that the Sentinels have chosen last, the one that has the
+    /// standard partition of a Redis Cluster, else the first store.
     public var primary: ClusterMember? {
+        guard shards == nil else { return recordedOwner().flatMap(member) }
         let port: Int? = SentinelRecord(directory: directory).primary
         return stores.first { $0.port == port } ?? stores.first
     }
 
     /// Waits until all other servers of the store replicate the primary, and every Sentinel could promote any of them.
-    /// Returns immediately for a store without replicas.
+    /// With shards, it waits until all nodes agree. It returns immediately for a single server.
     /// - Throws: `ClusterError.didNotStart` after `patience`, or `.cancelled`.
     public func waitForReplicas(patience: Duration = .seconds(30)) async throws(ClusterError) {
+        try await wait(patience) { shards == nil ? await replicationObstacle() : await shardObstacle() }
+    }
+
+    /// - Parameter obstacle: Names a member that is not ready, and says why.
+    func wait(_ patience: Duration, for obstacle: () async -> (ClusterMember, String)?) async throws(ClusterError) {
         let deadline: Instant = runtime.now.advanced(by: patience)
-        while let (member, reason) = await replicationObstacle() {
+        while let (member, reason) = await obstacle() {
             guard runtime.now < deadline else {
                 throw .didNotStart(member: member.name, reason: "\(reason); see \(member.logPath)", log: "")
             }
@@ -40,12 +47,23 @@ extension LocalCluster {
         return nil
     }
 
-    private func ask(_ member: ClusterMember, _ command: RedisCommand) async -> RedisReply? {
-        var configuration: RedisConfiguration = RedisConfiguration(address: .tcp(host: "127.0.0.1", port: member.port))
-        configuration.connectTimeout = .seconds(1)
-        let client: RedisClient = RedisClient(configuration, runtime: runtime)
-        let reply: RedisReply? = try? await client.send(command)
-        await client.close(grace: .zero)
-        return reply
+    /// Nil if the member does not answer, or refuses.
+    func ask(_ member: ClusterMember, _ command: RedisCommand) async -> RedisReply? {
+        try? await send(command, to: member)
     }
+
+    @discardableResult
+    func send(_ command: RedisCommand, to member: ClusterMember) async throws(RedisError) -> RedisReply {
+        var configuration: RedisConfiguration = RedisConfiguration(address: member.address)
+        configuration.connectTimeout = .seconds(5)
+        let client: RedisClient = RedisClient(configuration, runtime: runtime)
+        let result: Result<RedisReply, RedisError>
+        do { result = .success(try await client.send(command)) } catch { result = .failure(error) }
+        await client.close(grace: .zero)
+        return try result.get()
+    }
+}
+
+extension ClusterMember {
+    var address: RedisAddress { .tcp(host: "127.0.0.1", port: port) }
 }

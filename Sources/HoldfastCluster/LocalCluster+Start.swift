@@ -25,8 +25,13 @@ extension LocalCluster {
             let recorded = earlier?.members.first { $0.name == name }
             let process = found[name]
             let port: Int
-            if let recorded, process != nil || FreePort.isFree(recorded.port) {
+            let isSharded: Bool = role == .store && configuration.shards > 0
+            // The nodes of a Redis Cluster remember each other's ports.
+            if let recorded, process != nil || isSharded || FreePort.isFree(recorded.port) {
                 port = recorded.port
+            } else if isSharded {
+                port = try FreePort.choose(avoiding: ports, alsoAbove: ShardedStore.busOffset, runtime: runtime)
+                ports.insert(port + ShardedStore.busOffset)
             } else {
                 port = try FreePort.choose(avoiding: ports, runtime: runtime)
             }
@@ -56,7 +61,7 @@ extension LocalCluster {
         _ places: [ClusterState.Member], _ earlier: ClusterState?, _ configuration: ClusterConfiguration,
         in directory: String
     ) -> ReplicatedStore? {
-        guard configuration.replicas > 0 else { return nil }
+        guard configuration.hasSentinels else { return nil }
         let stores: [ClusterState.Member] = places.filter { $0.role == .store }
         // By its name, because it may have got another port.
         let recorded: Int? = SentinelRecord(directory: directory).primary
@@ -78,14 +83,16 @@ extension LocalCluster {
         do {
             // A replica that finds no primary tries again only after a second, and Sentinels would begin a failover.
             let isReplica = { (member: ClusterMember) in
-                self.configuration.replicas > 0 && member.role == .store && member !== self.primary
+                self.configuration.hasSentinels && member.role == .store && member !== self.primary
             }
             try await start(missing.filter { $0.role != .sentinel && !isReplica($0) })
             try await start(missing.filter(isReplica))
             try await start(missing.filter { $0.role == .sentinel })
             try record()
             // A paused member would never join.
-            if status.isAllRunning { try await waitForReplicas(patience: configuration.startTimeout) }
+            guard status.isAllRunning else { return }
+            try await formShards()
+            try await waitForReplicas(patience: configuration.startTimeout)
         } catch {
             await withTaskGroup { group in
                 for member in missing { group.addTask { await member.stop(grace: .seconds(2)) } }
@@ -96,7 +103,7 @@ extension LocalCluster {
     }
 
     private func start(_ some: [ClusterMember]) async throws(ClusterError) {
-        let isReplicated: Bool = configuration.replicas > 0
+        let isReplicated: Bool = configuration.replicas > 0 || configuration.shards > 0
         let outcomes = await withTaskGroup(of: Result<Void, ClusterError>.self) { group in
             for member in some {
                 group.addTask {
@@ -143,6 +150,10 @@ extension LocalCluster {
         guard had.nodes == configuration.nodes, had.stores == configuration.stores else {
             let (nodes, stores) = (had.nodes == 1 ? "node" : "nodes", had.stores == 1 ? "store" : "stores")
             throw .differs(path: directory, what: "\(had.nodes) \(nodes) and \(had.stores) \(stores)")
+        }
+        guard had.shards == configuration.shards, had.shards == 0 || had.replicas == configuration.replicas else {
+            let what: String = had.shards == 0 ? "no shards" : "\(had.shards) shards with \(had.replicas) replicas each"
+            throw .differs(path: directory, what: what)
         }
         // A store can get replicas later. Once it has them, any of its servers may be the one with the newest data.
         guard had.replicas == 0 || had.replicas == configuration.replicas else {

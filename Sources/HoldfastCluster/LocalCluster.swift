@@ -35,13 +35,13 @@ public final class LocalCluster: Sendable {
 
     /// The URLs of the lock nodes, in order.
     public var nodeURLs: [String] { nodes.map(\.url) }
-    /// The URLs of the stores, in order. A store with replicas has one URL, which names its Sentinels.
+    /// The URLs of the stores, in order. A store with replicas or shards has one URL.
     public var storeURLs: [String] { status.storeURLs }
 
     public func member(_ name: String) -> ClusterMember? { members.first { $0.name == name } }
 
     public var status: ClusterStatus {
-        ClusterStatus(directory: directory, lifetime: lifetime, members: members.map(\.status))
+        ClusterStatus(directory: directory, lifetime: lifetime, members: members.map(\.status), shards: shards)
     }
 
     /// Stops all servers after they have saved their data, and releases the directory. It can be called repeatedly.
@@ -67,7 +67,7 @@ public final class LocalCluster: Sendable {
                     ClusterState.Member(
                         name: member.name, role: member.role, port: state.port, process: state.process?.identity)
                 }
-            })
+            }, shards: shards)
         try recording.withLock { _ throws(ClusterError) in try state.save(to: directory) }
     }
 }

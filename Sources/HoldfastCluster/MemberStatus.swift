@@ -21,6 +21,8 @@ public struct ClusterStatus: Sendable, Hashable, Codable {
     public var directory: String
     public var lifetime: ClusterLifetime
     public var members: [MemberStatus]
+    /// The number of shards; nil unless the store is a Redis Cluster.
+    public var shards: Int?
 
     public var isAllRunning: Bool { members.allSatisfy { $0.state == .running } }
 
@@ -29,8 +31,11 @@ public struct ClusterStatus: Sendable, Hashable, Codable {
 
     /// The URLs of the lock nodes, in order.
     public var nodeURLs: [String] { members.filter { $0.role == .lockNode }.map(\.url) }
-    /// The URLs of the stores, in order. A store with replicas has one URL, which names its Sentinels.
+    /// The URLs of the stores, in order. A store with replicas or shards has one URL, which names its Sentinels or its
+    /// nodes.
     public var storeURLs: [String] {
+        let ports: [Int] = members.filter { $0.role == .store }.map(\.port)
+        if let shards { return [ShardedStore.url(ports: ports, hasReplicas: ports.count > shards)] }
         let sentinels: [Int] = members.filter { $0.role == .sentinel }.map(\.port)
         guard sentinels.isEmpty else { return [ReplicatedStore.url(sentinelPorts: sentinels)] }
         return members.filter { $0.role == .store }.map(\.url)

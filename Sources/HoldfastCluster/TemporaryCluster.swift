@@ -5,8 +5,9 @@ public import HoldfastRuntime
 /// throws, the servers are stopped and the directory is removed.
 /// - Parameter nodeSettings: Additional settings for every lock node.
 /// - Parameter replicas: See ``ClusterConfiguration/replicas``.
+/// - Parameter shards: See ``ClusterConfiguration/shards``.
 public func withTemporaryCluster<Value>(
-    nodes: Int = 5, stores: Int = 1, replicas: Int = 0, nodeFsync: AppendFsync = .always,
+    nodes: Int = 5, stores: Int = 1, replicas: Int = 0, shards: Int = 0, nodeFsync: AppendFsync = .always,
     storeFsync: AppendFsync = .everySecond,
     nodeSettings: [ServerSetting] = [], runtime: any Runtime = LiveRuntime(),
     isolation: isolated (any Actor)? = #isolation,
@@ -16,6 +17,7 @@ public func withTemporaryCluster<Value>(
     defer { try? FileManager.default.removeItem(atPath: directory) }
     var configuration = ClusterConfiguration(nodes: nodes, stores: stores, directory: directory)
     configuration.replicas = replicas
+    configuration.shards = shards
     configuration.nodeFsync = nodeFsync
     configuration.storeFsync = storeFsync
     for member in configuration.members where member.role == .lockNode && !nodeSettings.isEmpty {

@@ -12,7 +12,7 @@ public struct RedisRequestStore: RequestStore {
 
     public init(on client: RedisClient, prefix: String = "holdfast:") {
         self.client = client
-        self.prefix = prefix
+        self.prefix = client.configuration.key(prefix)
     }
 
     public func begin(

@@ -219,7 +219,9 @@ public struct JobLoad: Sendable {
         var cursor = "0"
         repeat {
             let reply = try await client.send(
-                RedisCommand("SCAN", RedisArgument(cursor), "MATCH", RedisArgument("\(keys.prefix):*"), "COUNT", 1000))
+                RedisCommand(
+                    "SCAN", RedisArgument(cursor), "MATCH", RedisArgument("\(keys.on(client).prefix):*"), "COUNT", 1000)
+            )
             guard let parts = reply.array, parts.count == 2, let next = parts[0].text else { return }
             let found = (parts[1].array ?? []).compactMap(\.bytes)
             if !found.isEmpty {

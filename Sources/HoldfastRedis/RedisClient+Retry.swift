@@ -33,9 +33,9 @@ extension RedisClient {
     }
 
     /// - Throws: `error`, unless a failover may still end it.
-    private func pause(after error: RedisError, since: Instant) async throws(RedisError) {
-        // Sentinels that have never answered are more likely a wrong URL than a failover.
-        let standard: Duration = link.sentinels?.hasNamedPrimary == true ? .seconds(30) : .zero
+    func pause(after error: RedisError, since: Instant) async throws(RedisError) {
+        // Sentinels or nodes that have never answered are more likely a wrong URL than a failover.
+        let standard: Duration = link.watch?.hasNamedPrimary == true ? .seconds(30) : .zero
         guard error.isPassing, since.duration(to: runtime.now) < configuration.failoverTimeout ?? standard else {
             throw error
         }

@@ -2,8 +2,8 @@ public import HoldfastRuntime
 import Synchronization
 
 /// A client of one Redis server. Any number of tasks share its single pipelined connection, which reconnects
-/// automatically. With ``RedisConfiguration/sentinels`` the server is whichever is the primary, and with
-/// ``RedisConfiguration/replicas`` replies wait until replicas have what they say.
+/// automatically. With ``RedisConfiguration/sentinels`` or a ``RedisConfiguration/partition`` the server is whichever is
+/// the primary, and with ``RedisConfiguration/replicas`` replies wait until replicas have what they say.
 ///
 /// Commands of concurrent tasks are sent in batches, and replies arrive in order. Cancelling a task ends only its wait:
 /// the server may still execute the command, and the connection stays open.
@@ -49,7 +49,8 @@ public final class RedisClient: Sendable {
         link.start()
     }
 
-    /// The server, as `host:port` or as the path of a socket; or its Sentinels, as `host:port,host:port/name`.
+    /// The server, as `host:port` or as the path of a socket; or its Sentinels or its cluster, as
+    /// `host:port,host:port/name`.
     public var server: String { link.server }
 
     /// The serial context of the connection. Its executor is suited to inner loops, see ``Strand/executor``.
@@ -88,8 +89,24 @@ public final class RedisClient: Sendable {
 
     /// Sends several commands in one batch and waits for all replies. Each command has its own result, in the order of
     /// `commands`. The commands share a connection, so the server executes them in order, but not atomically. None is
-    /// retried.
+    /// retried, except that commands which a cluster has turned away are sent again, after the others.
     public func pipeline(_ commands: [RedisCommand]) async throws(RedisError) -> [Result<RedisReply, RedisError>] {
+        var outcomes: [Result<RedisReply, RedisError>] = try await attempt(commands)
+        guard configuration.partition != nil else { return outcomes }
+        let since: Instant = runtime.now
+        while true {
+            let refused: [(index: Int, error: RedisError)] = outcomes.enumerated().compactMap { index, outcome in
+                guard case .failure(let error) = outcome, error.outcome == .notSent else { return nil }
+                return (index, error)
+            }
+            guard let first = refused.first, (try? await pause(after: first.error, since: since)) != nil,
+                let again = try? await attempt(refused.map { commands[$0.index] })
+            else { return outcomes }
+            for (command, outcome) in zip(refused, again) { outcomes[command.index] = outcome }
+        }
+    }
+
+    private func attempt(_ commands: [RedisCommand]) async throws(RedisError) -> [Result<RedisReply, RedisError>] {
         let connection = try await connectionThroughFailover()
         var promises: [Promise<RedisReply>] = []
         promises.reserveCapacity(commands.count)
@@ -128,7 +145,7 @@ public final class RedisClient: Sendable {
         _ script: RedisScript, keys: [RedisArgument], arguments: [RedisArgument] = [], idempotent: Bool = false
     ) async throws(RedisError) -> RedisReply {
         try await run(idempotent: idempotent) { bySource in
-            script.encodeCall(keys: keys, arguments: arguments, bySource: bySource)
+            script.encodeCall(keys: configuration.declaring(keys), arguments: arguments, bySource: bySource)
         }
     }
 
@@ -137,7 +154,7 @@ public final class RedisClient: Sendable {
         _ script: RedisScript, keys: [RedisArgument], arguments: RedisArguments, idempotent: Bool = false
     ) async throws(RedisError) -> RedisReply {
         try await run(idempotent: idempotent) { bySource in
-            script.encodeCall(keys: keys, arguments: arguments, bySource: bySource)
+            script.encodeCall(keys: configuration.declaring(keys), arguments: arguments, bySource: bySource)
         }
     }
 

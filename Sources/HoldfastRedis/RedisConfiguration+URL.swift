@@ -9,6 +9,9 @@ extension RedisConfiguration {
     /// for the primary. User and password are the primary's; the Sentinels get `sentinel_username` and
     /// `sentinel_password`. With `rediss+sentinel://` all connections use TLS.
     ///
+    /// `redis+cluster://[user[:password]@]host[:port],host[:port],…[/name]` names nodes of a Redis Cluster, and the
+    /// ``partition`` on it. With `rediss+cluster://` all connections use TLS.
+    ///
     /// `replicas`, `replica_timeout` and `failover_timeout` set ``replicas``, ``replicaTimeout`` and
     /// ``failoverTimeout``.
     ///
@@ -21,11 +24,13 @@ extension RedisConfiguration {
     public init(url: String) throws(RedisError) {
         // Secrets and files of variables often end with a line feed.
         let url = url.trimmingCharacters(in: .whitespacesAndNewlines)
-        let parts: SentinelURL? = SentinelURL(url)
+        let parts: SeedURL? = SeedURL(url)
         let forms: String =
-            parts == nil
-            ? "redis://host:port/database, rediss://… for TLS, or unix:///path"
-            : "redis+sentinel://host:port,host:port/name, or rediss+sentinel://… for TLS"
+            switch parts?.kind {
+            case nil: "redis://host:port/database, rediss://… for TLS, or unix:///path"
+            case .sentinel?: "redis+sentinel://host:port,host:port/name, or rediss+sentinel://… for TLS"
+            case .cluster?: "redis+cluster://host:port,host:port, or rediss+cluster://… for TLS"
+            }
         func refuse(_ problem: String) -> RedisError {
             RedisError(
                 .invalidConfiguration, .notSent, "\(Self.redacted(url)) is no Redis URL: \(problem); use \(forms)")
@@ -34,10 +39,19 @@ extension RedisConfiguration {
             try self.init(url, primary: nil, refuse)
             return
         }
-        try self.init(parts.urls[0], primary: parts.name, refuse)
-        guard !parts.name.isEmpty else { throw refuse("the name of the primary is missing") }
+        let primary: String? = parts.kind == .sentinel ? parts.name : nil
+        try self.init(parts.urls[0], primary: primary, refuse)
+        guard primary != "" else { throw refuse("the name of the primary is missing") }
         var addresses: [RedisAddress] = []
-        for url in parts.urls { addresses.append(try Self(url, primary: parts.name, refuse).address) }
+        for url in parts.urls { addresses.append(try Self(url, primary: primary, refuse).address) }
+        if parts.kind == .cluster {
+            // Other clients write /0 for the only database that a cluster has.
+            let name: String = ["", "0"].contains(parts.name) ? RedisPartition.standardName : parts.name
+            guard database == 0, Int(name) == nil else { throw refuse("a cluster has only the database 0") }
+            guard RedisPartition.isName(name) else { throw refuse(RedisPartition.nameRule) }
+            partition = RedisPartition(nodes: addresses, name: name)
+            return
+        }
         guard Set(addresses).count == addresses.count else { throw refuse("a Sentinel is listed twice") }
         sentinels?.addresses = addresses
         if sentinels?.username != nil && sentinels?.password == nil { sentinels?.password = "" }
@@ -124,7 +138,7 @@ extension RedisConfiguration {
         let safe: Substring
         if let at = url.lastIndex(of: "@") {
             safe = "…" + url[at...]
-        } else if let parts = URLComponents(string: SentinelURL(url)?.urls.first ?? url),
+        } else if let parts = URLComponents(string: SeedURL(url)?.urls.first ?? url),
             parts.host != nil || parts.scheme == nil
         {
             safe = url.dropFirst(scheme.count)

@@ -1,9 +1,11 @@
 /// The address of one server, and the limits of a client's connection to it.
 public struct RedisConfiguration: Sendable, Hashable {
-    /// The server. It is not used if there are ``sentinels``.
+    /// The server. It is not used if there are ``sentinels`` or a ``partition``.
     public var address: RedisAddress
     /// The Sentinels that name the server; nil if ``address`` is the server.
     public var sentinels: SentinelConfiguration?
+    /// The part of a Redis Cluster that the client uses; nil if the server belongs to no cluster.
+    public var partition: RedisPartition?
     /// Whether the connection uses TLS (`rediss://`).
     public var secure = false
     /// The ACL user; nil means the default user.
@@ -20,7 +22,8 @@ public struct RedisConfiguration: Sendable, Hashable {
     /// How long the replicas may take to confirm.
     public var replicaTimeout: Duration = .seconds(2)
     /// How long a command keeps trying after its first failure while another server may be taking over. A command that
-    /// was sent is repeated only if it is idempotent. Nil means 30 s with ``sentinels``, and no such wait without them.
+    /// was sent is repeated only if it is idempotent. Nil means 30 s with ``sentinels`` or a ``partition``, and no such
+    /// wait otherwise.
     public var failoverTimeout: Duration?
 
     /// The operator guarantees that the server never evicts a key. This is for lock nodes that do not report their

@@ -40,7 +40,7 @@ public final class RedisSubscriber: Sendable {
     /// A subscriber to the server of a client's link.
     init(beside other: Link, onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void) {
         core = Core(server: other.server, onRefusal: onRefusal)
-        link = Self.link(other.configuration, other.transport, other.runtime, core, sentinels: other.sentinels) { _ in }
+        link = Self.link(other.configuration, other.transport, other.runtime, core, watch: other.watch) { _ in }
         link.start()
     }
 
@@ -60,13 +60,13 @@ public final class RedisSubscriber: Sendable {
 
     private static func link(
         _ configuration: RedisConfiguration, _ transport: any ByteTransport, _ runtime: any Runtime, _ core: Core,
-        sentinels: SentinelWatch? = nil, _ observe: @escaping @Sendable (ConnectionEvent) -> Void
+        watch: PrimaryWatch? = nil, _ observe: @escaping @Sendable (ConnectionEvent) -> Void
     ) -> Link {
         // A connection that listens cannot write, and messages promise nothing.
         var configuration: RedisConfiguration = configuration
         configuration.replicas = 0
         return Link(
-            configuration, transport: transport, runtime: runtime, sentinels: sentinels, scripts: [],
+            configuration, transport: transport, runtime: runtime, watch: watch, scripts: [],
             onEvent: { event in
                 if case .disconnected = event { core.disconnected() }
                 observe(event)

@@ -21,6 +21,7 @@ public struct RedisResource: FencedResource {
         self.name = name
         self.client = client
         self.retention = retention
+        let prefix: String = client.configuration.key(prefix)
         key = "\(prefix)resource:\(name)"
         // With its length, so that `a` and key `b:c` are not taken for `a:b` and key `c`.
         oncePrefix = "\(prefix)once:\(name.utf8.count):\(name):"

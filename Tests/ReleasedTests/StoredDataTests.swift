@@ -6,8 +6,14 @@ import Testing
         try await Archive.stored.unpack(of: release, check)
     }
 
-    private func check(_ directory: String) async throws {
-        try await Sample.open(in: directory) { sample, pass in
+    @Test func theyCanBeMovedToARedisCluster() async throws {
+        try await Archive.stored.unpack(of: "17dd4be") { try await check($0, isMoved: true) }
+    }
+
+    private func check(_ directory: String) async throws { try await check(directory, isMoved: false) }
+
+    private func check(_ directory: String, isMoved: Bool) async throws {
+        try await Sample.open(in: directory, isMoved: isMoved) { sample, pass in
             try await sample.checkHeldLocks()
             try await sample.checkTokens(of: ["free"])
             try await sample.checkValues()

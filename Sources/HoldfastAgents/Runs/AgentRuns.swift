@@ -35,7 +35,9 @@ public struct AgentRuns: Sendable {
 
     public var client: RedisClient { store.client }
 
-    public init(_ client: RedisClient, keys: RQKeys = .standard) { store = RunStore(client: client, keys: keys) }
+    public init(_ client: RedisClient, keys: RQKeys = .standard) {
+        store = RunStore(client: client, keys: keys.on(client))
+    }
 
     /// What happens when a run starts in a thread that has an active run.
     public enum ThreadPolicy: String, Sendable, Hashable, CaseIterable {

@@ -58,8 +58,10 @@ struct RabbitBroker: Sendable {
         let seconds = Int(CeleryNote.retention.seconds)
         do {
             try await store.send(
-                RedisCommand("SET", CeleryNote.key(task.id), RedisArgument(note.text), "EX", RedisArgument(seconds))
-                    .idempotent)
+                RedisCommand(
+                    "SET", CeleryNote.key(task.id, on: store), RedisArgument(note.text), "EX", RedisArgument(seconds)
+                )
+                .idempotent)
         } catch {
             throw .unavailable(error.description)
         }
@@ -72,7 +74,7 @@ struct RabbitBroker: Sendable {
     private func note(of id: String) async throws(CeleryError) -> CeleryNote? {
         let reply: RedisReply
         do {
-            reply = try await store.send(RedisCommand("GET", CeleryNote.key(id)).idempotent)
+            reply = try await store.send(RedisCommand("GET", CeleryNote.key(id, on: store)).idempotent)
         } catch {
             throw .unavailable(error.description)
         }

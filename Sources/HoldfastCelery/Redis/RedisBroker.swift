@@ -33,7 +33,8 @@ struct RedisBroker: Sendable {
         let reply: RedisReply
         do {
             reply = try await client.run(
-                Self.send, keys: [RedisArgument(task.options.brokerKeyPrefix + task.queue), CeleryNote.key(task.id)],
+                Self.send,
+                keys: [RedisArgument(task.options.brokerKeyPrefix + task.queue), CeleryNote.key(task.id, on: client)],
                 arguments: [
                     RedisArgument(Self.envelope(task, body, now: now).text),
                     RedisArgument(CeleryNote(sent: now, digest: CeleryTask.digest(body)).text),

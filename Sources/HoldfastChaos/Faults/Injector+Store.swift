@@ -3,7 +3,7 @@ import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
 
-/// Faults of the store. With replicas, each lasts until real Sentinels have promoted one.
+/// Faults of the store. With replicas, each lasts until real Sentinels or a real cluster have promoted one.
 extension Injector {
     /// How long replicas lag before their primary dies, and how much a server forgets of its file.
     private static let lostSpan: Duration = .milliseconds(900)
@@ -15,7 +15,9 @@ extension Injector {
             return skip(entry, "store", "the store is not the run's own")
         }
         do {
-            if !cluster.sentinels.isEmpty {
+            if kind == .reshard {
+                try await reshard(entry, from: primary, of: cluster, span: span)
+            } else if !cluster.replicas.isEmpty {
                 try await failOver(entry, kind, primary, of: cluster, span: span, restart)
             } else if kind == .pause {
                 await pause(entry, [primary], span: span)
@@ -35,14 +37,16 @@ extension Injector {
         note(entry, kind, old.name, Self.words(kind))
         switch kind {
         case .pause: await old.pause()
-        case .lag: try await lagAndKill(old, replicas: cluster.stores.filter { $0 !== old })
+        case .lag: try await lagAndKill(old, replicas: cluster.replicas)
         case .cutOff: try await cutOff(old)
         case .failover: try await orderFailover(cluster)
         default: await old.kill()
         }
         let deadline: Instant = runtime.now.advanced(by: .seconds(60))
         while cluster.primary === old, runtime.now < deadline { try await runtime.sleep(for: .milliseconds(20)) }
-        if let new = cluster.primary, new !== old { confirm(entry, "the Sentinels have promoted \(new.name)") }
+        if let new = cluster.primary, new !== old {
+            confirm(entry, "the \(cluster.shards == nil ? "Sentinels" : "shards") have promoted \(new.name)")
+        }
         // It wakes up as a primary, and executes what it was sent meanwhile.
         if kind == .pause { old.resume() }
         try await runtime.sleep(for: span)
@@ -52,12 +56,22 @@ extension Injector {
         heal(entry)
     }
 
+    /// - Parameter span: How long half of the keys are on each shard.
+    private func reshard(
+        _ entry: FaultPlan.Entry, from old: ClusterMember, of cluster: LocalCluster, span: Duration
+    ) async throws {
+        note(entry, .reshard, old.name, "the partition moves to another shard, and rests halfway")
+        let new: ClusterMember = try await cluster.movePartition { try await runtime.sleep(for: span) }
+        confirm(entry, "\(new.name) has the partition")
+        heal(entry)
+    }
+
     private static func words(_ kind: FaultSpec.Kind) -> String {
         switch kind {
         case .pause: "SIGSTOP of the primary until a replica is promoted"
         case .lag: "the replicas fall behind, then SIGKILL of the primary"
         case .cutOff: "the primary keeps its clients, and loses its replicas and Sentinels"
-        case .failover: "SENTINEL FAILOVER while the primary works"
+        case .failover: "an ordered failover while the primary works"
         default: "SIGKILL of the primary"
         }
     }
@@ -114,6 +128,11 @@ extension Injector {
 
     /// A Sentinel refuses while it is busy with the last failover.
     private func orderFailover(_ cluster: LocalCluster) async throws {
+        if cluster.shards != nil, let replica = cluster.replicas.first {
+            // With FORCE the replica does not wait for the primary, which goes on taking writes for a moment.
+            if await ask(replica, RedisCommand("CLUSTER", "FAILOVER", "FORCE")) != nil { return }
+            throw ChaosError("\(replica.name) began no failover")
+        }
         for attempt in 0..<100 {
             let sentinel: ClusterMember = cluster.sentinels[attempt % cluster.sentinels.count]
             if await ask(sentinel, RedisCommand("SENTINEL", "FAILOVER", "holdfast")) != nil { return }

@@ -59,7 +59,9 @@ public struct ChaosRun: Sendable {
         var configuration = ClusterConfiguration(
             nodes: options.nodes == nil ? scenario.topology.nodes : 0, stores: options.store == nil ? 1 : 0,
             directory: directory + "/cluster")
-        if options.store == nil { configuration.replicas = scenario.topology.replicas }
+        if options.store == nil {
+            (configuration.replicas, configuration.shards) = (scenario.topology.replicas, scenario.topology.shards)
+        }
         let tools = try await prepare(&configuration, in: directory)
         do {
             let outcome = try await stand(directory, configuration, tools)

@@ -47,8 +47,10 @@ public struct FaultSpec: Sendable, Hashable {
         case lag
         /// The store's primary loses its replicas and Sentinels, but keeps its clients.
         case cutOff = "cut-off"
-        /// A Sentinel is told to replace the store's primary, which lives on.
+        /// A Sentinel or a replica is told to replace the store's primary, which lives on.
         case failover
+        /// The store's partition moves to another shard, and rests halfway.
+        case reshard
 
         /// Whether the fault affects only a store with replicas.
         public var isOfReplicas: Bool { self == .lag || self == .cutOff || self == .failover }

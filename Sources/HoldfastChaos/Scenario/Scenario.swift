@@ -9,6 +9,8 @@ public struct Scenario: Sendable, Hashable {
         public var workers = 4
         /// The number of replicas of the store: 0, or 2 to 8 with three Sentinels.
         public var replicas: Int = 0
+        /// The number of shards if the store is a Redis Cluster, 3 to 9; else 0. Each shard has ``replicas``.
+        public var shards: Int = 0
 
         public init() {}
     }

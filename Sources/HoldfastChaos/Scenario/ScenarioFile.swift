@@ -63,6 +63,7 @@ extension Scenario {
             self.topology.workers = try topology.number("workers", in: 1...32) ?? self.topology.workers
             self.topology.replicas = try topology.number("replicas", in: 0...8) ?? 0
             if self.topology.replicas == 1 { throw topology.complaint("replicas", "0, or 2 to 8") }
+            self.topology.shards = try topology.number("shards", in: 3...9) ?? 0
             try topology.finish()
         }
         for var record in try fields.records("faults") {
@@ -152,7 +153,7 @@ extension FaultSpec {
     }
 
     private func check(_ fields: FieldReader, _ topology: Scenario.Topology) throws(ChaosError) {
-        if target == .store || kind.isOfReplicas { return try checkStore(fields, topology) }
+        if target == .store || kind == .reshard || kind.isOfReplicas { return try checkStore(fields, topology) }
         if kind.isOfNetwork, target == .worker {
             throw fields.complaint("on", "\(kind.rawValue) strikes links: node, minority, majority, ring or a node")
         }
@@ -183,8 +184,15 @@ extension FaultSpec {
 
     private func checkStore(_ fields: FieldReader, _ topology: Scenario.Topology) throws(ChaosError) {
         guard target == .store else { throw fields.complaint("on", "\(kind.rawValue) strikes the store") }
-        guard kind == .kill || kind == .pause || kind.isOfReplicas else {
-            throw fields.complaint("fault", "the store's faults are kill, pause, lag, cut-off and failover")
+        guard kind == .kill || kind == .pause || kind == .reshard || kind.isOfReplicas else {
+            throw fields.complaint("fault", "the store's faults are kill, pause, lag, cut-off, failover and reshard")
+        }
+        if kind == .reshard, topology.shards == 0 {
+            throw fields.complaint("fault", "reshard needs a Redis Cluster: write 'shards: 3' into the topology")
+        }
+        if topology.shards > 0, kind == .cutOff || kind != .reshard && topology.replicas == 0 {
+            throw fields.complaint(
+                "fault", "a Redis Cluster has reshard, and with replicas kill, pause, lag and failover")
         }
         if kind.isOfReplicas, topology.replicas == 0 {
             throw fields.complaint("fault", "\(kind.rawValue) needs replicas: write 'replicas: 2' into the topology")

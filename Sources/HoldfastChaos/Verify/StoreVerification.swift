@@ -101,7 +101,7 @@ public struct StoreVerification: Sendable {
         var cursor: String = "0"
         repeat {
             let scan: RedisCommand = RedisCommand(
-                "SCAN", RedisArgument(cursor), "MATCH", "\(keys.prefix):*", "COUNT", 1000)
+                "SCAN", RedisArgument(cursor), "MATCH", "\(keys.on(client).prefix):*", "COUNT", 1000)
             let reply: [RedisReply] = try await client.send(scan.idempotent).array ?? []
             let found: [RedisArgument] = (reply.last?.array ?? []).compactMap(\.bytes).map { RedisArgument($0) }
             if !found.isEmpty { try await client.send(RedisCommand("UNLINK", arguments: found).idempotent) }

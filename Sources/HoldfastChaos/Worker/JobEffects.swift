@@ -2,8 +2,8 @@ import HoldfastRedis
 
 /// Effects of jobs, on record in the order in which they happened: what exactly once is judged by.
 struct JobEffects: Sendable {
-    private static let stream: RedisArgument = "holdfast:chaos:effects"
-    private static let keys: RedisArgument = "holdfast:chaos:effect-keys"
+    private var stream: RedisArgument { RedisArgument(client.configuration.key("holdfast:chaos:effects")) }
+    private var keys: RedisArgument { RedisArgument(client.configuration.key("holdfast:chaos:effect-keys")) }
 
     /// An effect, once for each key.
     ///
@@ -27,18 +27,18 @@ struct JobEffects: Sendable {
     /// Lets the effect of `job` happen unless it has happened under `key`.
     func happen(for job: String, key: String) async throws(RedisError) -> Int64 {
         let reply = try await client.run(
-            Self.happen, keys: [Self.keys, Self.stream], arguments: [RedisArgument(key), RedisArgument(job)],
+            Self.happen, keys: [keys, stream], arguments: [RedisArgument(key), RedisArgument(job)],
             idempotent: true)
         return reply.integer ?? 0
     }
 
     func count() async throws(RedisError) -> Int {
-        Int(try await client.send(RedisCommand("XLEN", Self.stream).idempotent).integer ?? 0)
+        Int(try await client.send(RedisCommand("XLEN", stream).idempotent).integer ?? 0)
     }
 
     /// The effects in order: the entry's id and the job.
     func all() async throws(RedisError) -> [(entry: String, job: String)] {
-        let entries = try await client.send(RedisCommand("XRANGE", Self.stream, "-", "+").idempotent).array ?? []
+        let entries = try await client.send(RedisCommand("XRANGE", stream, "-", "+").idempotent).array ?? []
         return entries.compactMap { entry in
             guard let id = entry.array?.first?.text, let job = entry.array?.last?.array?.last?.text else { return nil }
             return (id, job)

@@ -8,11 +8,9 @@ struct UnfencedRegister: FencedResource {
     private let client: RedisClient
 
     init(_ name: String, on client: RedisClient) {
-        key = Self.key(name)
+        key = RedisArgument(client.configuration.key("holdfast:chaos:unfenced:\(name)"))
         self.client = client
     }
-
-    static func key(_ name: String) -> RedisArgument { "holdfast:chaos:unfenced:\(name)" }
 
     func raise(to token: FencingToken) async throws(ResourceError) -> [UInt8]? {
         try await send(RedisCommand("GET", key).idempotent).bytes

@@ -49,7 +49,8 @@ struct ClusterStatusCommand: AsyncParsableCommand {
     /// Nil if no server of a store runs.
     private func examineStore(of status: ClusterStatus) async throws -> StoreDiagnosis? {
         let stores: [MemberStatus] = status.members.filter { $0.role == .store && $0.state == .running }
-        guard let url = status.storeURLs.first, url == stores.first?.url || !stores.isEmpty && status.hasReplicas else {
+        let isOfMany: Bool = status.hasReplicas || status.shards != nil
+        guard let url = status.storeURLs.first, url == stores.first?.url || !stores.isEmpty && isOfMany else {
             return nil
         }
         return await StoreDiagnosis.examine(try RedisConfiguration(url: url))

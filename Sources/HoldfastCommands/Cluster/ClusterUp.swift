@@ -15,9 +15,12 @@ struct ClusterUp: AsyncParsableCommand {
             With --replicas 2 the store survives the death of any one of its servers: three Sentinels promote a \
             replica, and no write is acknowledged before a replica has it. An existing store can get replicas too.
 
+            With --shards 3 the store is a Redis Cluster. Each shard then gets the replicas, and there are no Sentinels.
+
             Examples:
               holdfast cluster up
               holdfast cluster up --replicas 2
+              holdfast cluster up --shards 3 --replicas 2
               holdfast cluster up --nodes 3 --dir /var/lib/holdfast --json
             """)
 
@@ -29,6 +32,9 @@ struct ClusterUp: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("The number of replicas of the store: 0, or 2 to 8.", valueName: "count"))
     var replicas: Preference<Int> = Preference(default: 0)
+
+    @Option(help: ArgumentHelp("Make the store a Redis Cluster with so many shards: 1 to 9.", valueName: "count"))
+    var shards: Preference<Int> = Preference(default: 0)
 
     @OptionGroup var directory: ClusterDirectoryOption
 
@@ -46,6 +52,7 @@ struct ClusterUp: AsyncParsableCommand {
         var configuration = ClusterConfiguration(
             nodes: nodes.or(existing?.nodes), stores: store.or(existing?.stores), directory: directory.path)
         configuration.replicas = replicas.or(existing?.replicas)
+        configuration.shards = shards.or(existing?.shards)
         configuration.nodeFsync = nodeFsync.or(existing?.nodeFsync)
         configuration.storeFsync = storeFsync.or(existing?.storeFsync)
         let cluster = try await LocalCluster.start(configuration, lifetime: .detached)
@@ -64,7 +71,9 @@ struct ClusterUp: AsyncParsableCommand {
             \(status.members.count.counted("server"))\(running). Use them with --dir \(directory.path.shellWord) or \
             HOLDFAST_DIR. Stop them with 'holdfast cluster down --dir \(directory.path.shellWord)'.
             """)
-        if configuration.replicas > 0 { try Output.standard.line("The store is \(cluster.storeURLs[0].shellWord).") }
+        if configuration.replicas > 0 || configuration.shards > 0 {
+            try Output.standard.line("The store is \(cluster.storeURLs[0].shellWord).")
+        }
         let count = cluster.nodes.count
         if count > 0, count.isMultiple(of: 2) {
             try Output.standard.line(

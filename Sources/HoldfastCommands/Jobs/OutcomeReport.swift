@@ -82,10 +82,10 @@ extension Queue {
         func exists(_ key: String) async throws -> Bool {
             try await client.send(RedisCommand("EXISTS", RedisArgument(key)).idempotent).integer == 1
         }
-        if try await exists(keys.suspended) {
+        if try await exists(keys.on(client).suspended) {
             return "all workers are suspended; 'holdfast queue resume --all' ends that"
         }
-        if try await exists(keys.paused(name)) {
+        if try await exists(keys.on(client).paused(name)) {
             return "the queue \(name.text) is paused; 'holdfast queue resume \(name.text.shellWord)' ends that"
         }
         return try await Queue(name, client: client, keys: keys).hasWorkers()

@@ -19,7 +19,7 @@ struct ConnectionOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The URL of the store: a Redis server, or its Sentinels. Default: HOLDFAST_STORE, else the store of --dir.",
+            "The URL of the store: a server, Sentinels or a cluster. Default: HOLDFAST_STORE, else the store of --dir.",
             valueName: "url"))
     var store: String?
 

@@ -39,7 +39,7 @@ public struct Gateway: Sendable {
         try configuration.validate()
         self.configuration = configuration
         self.store = store
-        self.keys = keys
+        self.keys = keys.on(store)
         self.locks = locks
         self.transport = transport
         self.metrics = metrics

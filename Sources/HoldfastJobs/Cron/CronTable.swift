@@ -13,7 +13,7 @@ public struct CronTable: Sendable {
 
     public init(client: RedisClient, keys: RQKeys = .standard) {
         self.client = client
-        self.keys = keys
+        self.keys = keys.on(client)
     }
 
     /// Adds an entry, or replaces the one with its name. If the schedule has not changed, the due time stays the same,

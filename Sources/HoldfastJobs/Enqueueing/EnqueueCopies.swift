@@ -18,8 +18,9 @@ struct EnqueueCopies {
     let transaction: RedisTransaction
 
     /// - Parameter sections: Jobs with new random ids. The copies are written without checking whether their ids exist.
+    /// - Parameter declared: The keys that each call of a script declares.
     /// - Returns: nil if the jobs cannot be enqueued like this, or if it would not save anything.
-    init?(prefix: String, queue: QueueName, _ sections: [EnqueueSection]) {
+    init?(prefix: String, queue: QueueName, _ sections: [EnqueueSection], declared: [RedisArgument] = []) {
         guard sections.count == 1, let section = sections.first, section.placement.isEmpty,
             section.jobs.count >= Self.fewest,
             max(section.jobs[0].call.count, section.jobs[0].description.utf8.count) <= Self.largest
@@ -32,7 +33,7 @@ struct EnqueueCopies {
         section.append(section.jobs.prefix(1), to: &arguments)
         var transaction = RedisTransaction(
             bytes: section.jobs.reduce(0) { $0 + $1.call.count + $1.description.utf8.count + Self.overhead })
-        transaction.append(JobScripts.enqueue.command(keys: [], arguments: arguments))
+        transaction.append(JobScripts.enqueue.command(keys: declared, arguments: arguments))
         line.append(section.jobs[0].id.text)
         for job in section.jobs.dropFirst() {
             arguments.removeAll()
@@ -49,7 +50,7 @@ struct EnqueueCopies {
             line.append(job.id.text)
         }
         // Sends the script's source: if the server had lost the script, the copies would be in no queue.
-        transaction.append(JobScripts.enqueueCopies.command(keys: [], arguments: line, bySource: true))
+        transaction.append(JobScripts.enqueueCopies.command(keys: declared, arguments: line, bySource: true))
         self.transaction = transaction
     }
 

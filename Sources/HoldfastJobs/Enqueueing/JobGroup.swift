@@ -17,7 +17,7 @@ public struct JobGroup: Sendable {
     public init(_ name: GroupName, client: RedisClient, keys: RQKeys = .standard) {
         self.name = name
         self.client = client
-        self.keys = keys
+        self.keys = keys.on(client)
     }
 
     /// Counts the group's jobs in each state. Takes time linear in their number, with one round trip for 1000 jobs.
@@ -99,7 +99,7 @@ public struct JobGroup: Sendable {
     /// - Throws: ``JobsError`` with `redis`.
     public static func names(_ client: RedisClient, keys: RQKeys = .standard) async throws(JobsError) -> [GroupName] {
         let names = try await JobsError.wrapping { () async throws(RedisError) in
-            try await client.members(of: keys.groups)
+            try await client.members(of: keys.on(client).groups)
         }
         return names.sorted().compactMap { try? GroupName($0) }
     }

@@ -91,7 +91,10 @@ extension Queue {
     /// - Returns: false if nothing was enqueued. If the server refused the copies, it will also refuse the script, and
     ///   that error says why.
     private func copy(_ sections: [EnqueueSection]) async throws(JobsError) -> Bool {
-        guard let copies = EnqueueCopies(prefix: keys.prefix, queue: name, sections) else { return false }
+        let declared: [RedisArgument] = client.configuration.declaring()
+        guard let copies = EnqueueCopies(prefix: keys.prefix, queue: name, sections, declared: declared) else {
+            return false
+        }
         do {
             return EnqueueCopies.succeeded(try await client.send(copies.transaction))
         } catch  where error.code == .server && error.outcome == .answered {

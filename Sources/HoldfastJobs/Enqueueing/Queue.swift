@@ -11,7 +11,7 @@ public struct Queue: Sendable {
     public init(_ name: QueueName, client: RedisClient, keys: RQKeys = .standard) {
         self.name = name
         self.client = client
-        self.keys = keys
+        self.keys = keys.on(client)
     }
 
     /// - Throws: ``JobsError`` with `invalid` if the name is not a valid queue name.

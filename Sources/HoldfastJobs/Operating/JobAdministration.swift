@@ -12,7 +12,7 @@ public struct JobAdministration: Sendable {
 
     public init(_ client: RedisClient, keys: RQKeys = .standard) {
         self.client = client
-        self.keys = keys
+        self.keys = keys.on(client)
     }
 
     /// What happened to the dependents of a job that was canceled or deleted.

@@ -42,6 +42,7 @@ public struct JobsOverview: Sendable, Hashable {
     /// Measures every queue, a hundred at a time. ``queueNames(_:keys:)`` only lists them.
     /// - Throws: ``JobsError`` with `redis`.
     public static func read(_ client: RedisClient, keys: RQKeys = .standard) async throws(JobsError) -> JobsOverview {
+        let keys: RQKeys = keys.on(client)
         do {
             let (queues, isSuspended) = try await measure(
                 try await names(in: keys.queues, after: "\(keys.prefix):queue:", client), client, keys)
@@ -62,7 +63,8 @@ public struct JobsOverview: Sendable, Hashable {
     public static func queueNames(
         _ client: RedisClient, keys: RQKeys = .standard
     ) async throws(JobsError) -> [String] {
-        try await JobsError.wrapping { () async throws(RedisError) in
+        let keys: RQKeys = keys.on(client)
+        return try await JobsError.wrapping { () async throws(RedisError) in
             try await names(in: keys.queues, after: "\(keys.prefix):queue:", client)
         }
     }

@@ -46,7 +46,7 @@ public struct StoreMeters: Sendable {
     /// - Throws: ``JobsError`` with `redis`. Then the gauges keep their values.
     public func refresh(_ client: RedisClient) async throws(JobsError) {
         let (measured, isSuspended) = try await JobsError.wrapping { () async throws(RedisError) in
-            try await JobsOverview.measure(names.map(\.text), client, keys)
+            try await JobsOverview.measure(names.map(\.text), client, keys.on(client))
         }
         for (meters, queue) in zip(queues, measured) {
             let counts = queue.counts
@@ -59,7 +59,7 @@ public struct StoreMeters: Sendable {
             meters.paused.set(queue.isPaused || isSuspended ? 1 : 0)
         }
         let states = try await JobsError.wrapping { () async throws(RedisError) in
-            try await JobsOverview.workerStates(client, keys)
+            try await JobsOverview.workerStates(client, keys.on(client))
         }
         let (busy, idle) = (states["busy"] ?? 0, states["idle"] ?? 0)
         let others = states.values.reduce(0, +) - busy - idle

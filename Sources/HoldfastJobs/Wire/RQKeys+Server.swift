@@ -1,13 +1,16 @@
 package import HoldfastRedis
 
 extension RQKeys {
+    /// The keys as this client's server has them: on a Redis Cluster, in the client's partition.
+    package func on(_ client: RedisClient) -> RQKeys { RQKeys(unchecked: client.configuration.key(prefix)) }
+
     /// Refuses a node of a Redis Cluster, which may accept jobs that no worker can take. With a hash tag in the prefix
     /// all keys have one slot, so the node with that slot can serve them.
     /// - Throws: `RedisError` with `handshakeRefused`, or why there is no connection.
     package func checkServer(of client: RedisClient) async throws(RedisError) {
-        if try await client.ready().keepsTogether(prefix) { return }
+        if try await client.ready().keepsTogether(on(client).prefix) { return }
         throw RedisError(
-            .handshakeRefused, .notSent, "jobs do not work on a Redis Cluster: use a server with cluster mode disabled",
+            .handshakeRefused, .notSent, "it is a node of a Redis Cluster: use redis+cluster://host:port",
             server: client.server)
     }
 }

@@ -1,7 +1,7 @@
 /// The names of RQ's keys, and of the few that Holdfast adds.
 ///
-/// All of them must be on one Redis node. The scripts build key names from ids that they find in lists, which Redis
-/// Cluster does not allow. RQ's own format cannot be spread over a cluster either, unless the prefix is a hash tag.
+/// All of them must be on one Redis node, because the scripts build key names from ids that they find in lists. With a
+/// client of a Redis Cluster, queues and workers put the hash tag of its partition before the prefix.
 public struct RQKeys: Sendable, Hashable {
     /// `rq`, unless Python's side uses another prefix (RQ 3.0: environment variable `RQ_KEY_PREFIX`).
     public let prefix: String
@@ -18,7 +18,7 @@ public struct RQKeys: Sendable, Hashable {
         self.prefix = prefix
     }
 
-    private init(unchecked prefix: String) { self.prefix = prefix }
+    init(unchecked prefix: String) { self.prefix = prefix }
 
     public var queues: String { "\(prefix):queues" }
     public var workers: String { "\(prefix):workers" }

@@ -58,7 +58,8 @@ extension Worker {
     ) async -> [Result<RedisReply, RedisError>] {
         var outcomes: [Result<RedisReply, RedisError>]
         do {
-            outcomes = try await client.pipeline(calls.map { $0.script.command(keys: [], arguments: $0.arguments) })
+            outcomes = try await client.pipeline(
+                calls.map { $0.script.command(keys: client.configuration.declaring(), arguments: $0.arguments) })
         } catch {
             return calls.map { _ in .failure(error) }
         }

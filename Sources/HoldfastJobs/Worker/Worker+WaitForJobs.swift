@@ -49,7 +49,7 @@ extension Worker {
         let request = takeRequest(count, delay: timeout)
         let (move, answer) = try await connection.send(
             .blmove(queue.key, queue.key, from: .left, to: .left, timeout: timeout),
-            then: JobScripts.take.command(keys: [], arguments: request.arguments))
+            then: JobScripts.take.command(keys: client.configuration.declaring(), arguments: request.arguments))
         // Earlier signals are out of date. Only a take from now on may make this task wait at the queue again.
         queue.wasEmpty.reset()
         do {

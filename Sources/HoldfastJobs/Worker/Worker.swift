@@ -64,6 +64,7 @@ public final class Worker: Sendable {
         followUpQueues = queues.map(\.callbacks).filter { !queues.contains($0) } + deliveries
         self.configuration = configuration
         self.client = client
+        let keys: RQKeys = keys.on(client)
         self.keys = keys
         self.handlers = handlers
         var logger = logger

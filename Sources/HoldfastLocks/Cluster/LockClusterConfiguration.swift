@@ -87,6 +87,9 @@ public struct LockClusterConfiguration: Sendable, Hashable {
         guard nodes.allSatisfy({ $0.sentinels == nil && $0.replicas == 0 }) else {
             throw .invalid("Sentinels and replicas are for the store: a lock node is one server that never fails over")
         }
+        guard nodes.allSatisfy({ $0.partition == nil }) else {
+            throw .invalid("a Redis Cluster can be the store, but a lock node is one server that never fails over")
+        }
         try Self.check(label: label)
     }
 

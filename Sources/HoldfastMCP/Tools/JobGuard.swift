@@ -64,7 +64,7 @@ public struct JobGuard: Sendable {
         if isDerived(id: id) { return true }
         guard let entry = id.wholeMatch(of: /(.+)-\d{10}/)?.output.1 else { return false }
         let command: RedisCommand = RedisCommand(
-            "HEXISTS", RedisArgument("\(keys.prefix):hf:cron"), RedisArgument(String(entry)))
+            "HEXISTS", RedisArgument("\(keys.on(store).prefix):hf:cron"), RedisArgument(String(entry)))
         return try await store.send(command.idempotent).integer == 1
     }
 }

@@ -24,8 +24,11 @@ struct CommitBarrier {
         case wait(writeRefusal: String?)
     }
 
-    static let write: [UInt8] = RESPEncoder.encode("EXPIRE", [RedisArgument(key), lifetime])
-    private static let key: String = "holdfast:barrier"
+    static func write(_ configuration: RedisConfiguration) -> [UInt8] {
+        RESPEncoder.encode("EXPIRE", [RedisArgument(configuration.key(key)), lifetime])
+    }
+
+    static let key: String = "holdfast:barrier"
     /// A year, in seconds. The key must still exist when the memory is full and it cannot be created.
     private static let lifetime: RedisArgument = "31536000"
 
@@ -34,6 +37,7 @@ struct CommitBarrier {
     private let replicas: Int
     private let timeout: Duration
     private let server: String
+    private let partition: RedisPartition?
     private var phase: Phase = .idle
     private var replies: [StoredReply] = []
 
@@ -44,8 +48,9 @@ struct CommitBarrier {
         // For WAIT, zero means no limit.
         timeout = max(.milliseconds(1), configuration.replicaTimeout)
         server = configuration.address.description
+        partition = configuration.partition
         commands =
-            RESPEncoder.encode("SETNX", [RedisArgument(Self.key), ""]) + Self.write
+            RESPEncoder.encode("SETNX", [RedisArgument(configuration.key(Self.key)), ""]) + Self.write(configuration)
             + RESPEncoder.encode("WAIT", [RedisArgument(replicas), RedisArgument(timeout.milliseconds)])
     }
 
@@ -87,6 +92,8 @@ struct CommitBarrier {
     }
 
     private func refused(_ text: String) -> RedisError {
-        RedisError(.server, .outcomeUnknown, "\(text) (so the replicas could not be asked to confirm)", server: server)
+        let code: RedisError.Code = partition?.isTurnedAway(text) == true ? .unreachable : .server
+        return RedisError(
+            code, .outcomeUnknown, "\(text) (so the replicas could not be asked to confirm)", server: server)
     }
 }

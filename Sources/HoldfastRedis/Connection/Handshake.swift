@@ -53,7 +53,7 @@ struct Handshake {
         }
         if configuration.replicas > 0 {
             steps += [.barrier, .barrier]
-            commands += [RESPEncoder.encode("WAIT", [0, 1]), CommitBarrier.write]
+            commands += [RESPEncoder.encode("WAIT", [0, 1]), CommitBarrier.write(configuration)]
         }
         steps.append(.info)
         commands.append(RESPEncoder.encode("INFO", ["server"]))

@@ -4,7 +4,8 @@ import Synchronization
 /// Keeps one connection to one server: connects, shakes hands, and after a loss tries again for ever with jittered
 /// back-off, until it is closed. Driven by the strand's callbacks; needs no task of its own.
 ///
-/// With Sentinels, the server is the one that they name, and the link leaves it as soon as they stop naming it.
+/// With Sentinels or a cluster, the server is the one that they name, and the link leaves it as soon as they stop
+/// naming it.
 final class Link: @unchecked Sendable {
     // @unchecked: everything marked "strand" is touched on the strand only; the rest is immutable or locked.
 
@@ -44,7 +45,7 @@ final class Link: @unchecked Sendable {
     let transport: any ByteTransport
     let runtime: any Runtime
     let scripts: [RedisScript]
-    let sentinels: SentinelWatch?
+    let watch: PrimaryWatch?
     private let shared = Mutex(Shared())
     private let onEvent: @Sendable (ConnectionEvent) -> Void
     /// Runs on the strand before anyone else may use a new connection.
@@ -64,10 +65,10 @@ final class Link: @unchecked Sendable {
     /// Who waits for the end of the last connection.
     private var closing: [Promise<Void>] = []
 
-    /// - Parameter sentinels: The watch of another link with the same configuration, to share it.
+    /// - Parameter watch: The watch of another link with the same configuration, to share it.
     init(
         _ configuration: RedisConfiguration, transport: any ByteTransport, runtime: any Runtime,
-        strand: (any Strand)? = nil, sentinels: SentinelWatch? = nil, scripts: [RedisScript],
+        strand: (any Strand)? = nil, watch: PrimaryWatch? = nil, scripts: [RedisScript],
         onEvent: @escaping @Sendable (ConnectionEvent) -> Void,
         prepare: @escaping @Sendable (Pipeline) -> Void = { _ in }
     ) {
@@ -75,7 +76,7 @@ final class Link: @unchecked Sendable {
         self.transport = transport
         self.runtime = runtime
         self.scripts = scripts
-        self.sentinels = sentinels ?? SentinelWatch(configuration, transport: transport, runtime: runtime)
+        self.watch = watch ?? PrimaryWatch(configuration, transport: transport, runtime: runtime)
         self.onEvent = onEvent
         self.prepare = prepare
         self.strand = strand ?? transport.makeStrand()
@@ -85,7 +86,7 @@ final class Link: @unchecked Sendable {
     var server: String { configuration.location }
 
     func start() {
-        sentinels?.add(ObjectIdentifier(self)) { [weak self, strand] in
+        watch?.add(ObjectIdentifier(self)) { [weak self, strand] in
             strand.execute { [weak self] in self?.primaryChanged() }
         }
         strand.execute { self.connect() }
@@ -100,7 +101,7 @@ final class Link: @unchecked Sendable {
 
     // Nobody holds the link any more, so nobody would ever end its connection.
     deinit {
-        sentinels?.remove(ObjectIdentifier(self))?.cancel()
+        watch?.remove(ObjectIdentifier(self))?.cancel()
         timer?.cancel()
         guard let pipeline = attempt else { return }
         let error = RedisError(.closed, .notSent, "the client is gone", server: server)
@@ -167,9 +168,9 @@ final class Link: @unchecked Sendable {
 
     // MARK: - On the strand
 
-    /// Ends another connection to the primary too when the Sentinels stop naming its server.
+    /// Ends another connection to the primary too when the watch stops naming its server.
     func accompany(_ pipeline: Pipeline) {
-        guard sentinels != nil else { return }
+        guard watch != nil else { return }
         companions = companions.filter { $0.pipeline != nil } + [Companion(pipeline: pipeline)]
         leaveIfReplaced(pipeline)
     }
@@ -183,16 +184,21 @@ final class Link: @unchecked Sendable {
     }
 
     private func leaveIfReplaced(_ pipeline: Pipeline) {
-        guard let primary = sentinels?.primary, primary != .success(pipeline.address) else { return }
-        pipeline.end(
-            RedisError(.disconnected, .notSent, "the Sentinels are replacing this primary", server: pipeline.server))
+        guard let primary = watch?.primary, primary != .success(pipeline.address) else { return }
+        let message: String =
+            configuration.partition == nil ? "the Sentinels are replacing this primary" : "another node has taken over"
+        let error: RedisError = RedisError(.disconnected, .notSent, message, server: pipeline.server)
+        guard configuration.partition != nil, pipeline === attempt, readySince != nil else {
+            return pipeline.end(error)
+        }
+        // A node that has handed its slot on still answers, so the commands under way need not end as unknown.
+        pipeline.retire(error, grace: .seconds(1))
     }
 
     private func connect() {
         guard attempt == nil, case .connecting = shared.withLock({ $0.phase }) else { return }
         let configuration: RedisConfiguration
-        do { configuration = self.configuration(for: try sentinels?.primary.get() ?? self.configuration.address) } catch
-        {
+        do { configuration = self.configuration(for: try watch?.primary.get() ?? self.configuration.address) } catch {
             // The watch reports when there is a primary.
             return shared.withLock { $0.lastFailure = error }
         }
@@ -200,6 +206,7 @@ final class Link: @unchecked Sendable {
             configuration, strand: strand, runtime: runtime,
             onOpen: { [weak self] in self?.shakeHands() },
             onEnd: { [weak self] error in self?.lost(error) })
+        pipeline.onTurnedAway = { [watch] in watch?.doubts.signal() }
         attempt = pipeline
         timer = strand.schedule(after: configuration.connectTimeout) { [weak pipeline] in pipeline?.giveUpConnecting() }
         transport.open(
@@ -244,7 +251,7 @@ final class Link: @unchecked Sendable {
         if let readySince, readySince.duration(to: runtime.now) >= configuration.maximumBackoff { backoff.reset() }
         let wasReady = readySince != nil
         var error: RedisError = error
-        if !wasReady, error.code == .disconnected, !configuration.secure, sentinels == nil,
+        if !wasReady, error.code == .disconnected, !configuration.secure, watch == nil,
             case .tcp = configuration.address
         {
             error = RedisError(
@@ -258,6 +265,7 @@ final class Link: @unchecked Sendable {
             return false
         }
         if isClosed { return reportClosed() }
+        watch?.doubts.signal()
         let pause = backoff.next(runtime)
         onEvent(wasReady ? .disconnected(error) : .attemptFailed(error, pause: pause))
         timer = strand.schedule(after: pause) { [weak self] in self?.connect() }
@@ -277,7 +285,7 @@ final class Link: @unchecked Sendable {
         strand.execute { self.drain(within: grace, done) }
         // Cancellation must not leave the connection behind: the strand finishes the closing by itself.
         try? await done.wait(onCancel: closedError)
-        await sentinels?.remove(ObjectIdentifier(self))?.end()
+        await watch?.remove(ObjectIdentifier(self))?.end()
     }
 
     /// Hands what is queued to the socket, also while the link is being closed. On the strand only.

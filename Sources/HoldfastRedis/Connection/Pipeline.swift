@@ -14,6 +14,7 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
     private let runtime: any Runtime
     let address: RedisAddress
     let server: String
+    private let partition: RedisPartition?
 
     // strand
     private var stream: (any ByteStream)?
@@ -35,6 +36,8 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
     var onPush: ((ReplyCursor) -> Void)?
     /// Called whenever the last unanswered command got its answer.
     var onIdle: (() -> Void)?
+    /// Called when the node of a cluster says that the partition is not, or not wholly, there.
+    var onTurnedAway: (() -> Void)?
 
     // counters, written on the strand, read by tests and benchmarks
     let commandsWritten = Atomic<Int>(0)
@@ -52,6 +55,7 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
         self.runtime = runtime
         address = configuration.address
         server = configuration.address.description
+        partition = configuration.partition
         decoder = ReplyDecoder(maximumReplyBytes: configuration.maximumReplyBytes)
         maximumBackoff = configuration.maximumBackoff
         watchdog = Watchdog(
@@ -135,7 +139,13 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
             return
         }
         let message = "another server may have taken its place, because it answered: \(answer.prefix(120))"
-        let error = RedisError(.disconnected, .notSent, message, server: server)
+        retire(RedisError(.disconnected, .notSent, message, server: server))
+    }
+
+    /// Takes no further commands, and ends when the last answer is there or after `grace`.
+    func retire(_ error: RedisError, grace: Duration? = nil) {
+        guard !ended, retirement == nil else { return }
+        if let grace { _ = strand.schedule(after: grace) { [weak self] in self?.end(error) } }
         retirement = error
         let onEnd = self.onEnd
         (self.onEnd, onOpen) = (nil, nil)
@@ -217,7 +227,7 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
                         if cursor.kind == .error, suspicion == nil, RedisError.isOfAnotherServer(cursor.text) {
                             suspicion = cursor.text
                         }
-                        waiter.receive(.reply(cursor), server: server)
+                        waiter.receive(outcome(of: cursor), server: server)
                     } else if surplus == nil {
                         surplus = cursor.materialized().description
                     }
@@ -245,9 +255,17 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
             reply.withCursor { cursor in
                 // An error promises nothing that could be lost, and says more than the barrier's failure.
                 let failure: RedisError? = cursor.kind == .error ? nil : release.failure
-                waiter.receive(failure.map { .failed($0) } ?? .reply(cursor), server: server)
+                waiter.receive(failure.map { .failed($0) } ?? outcome(of: cursor), server: server)
             }
         }
+    }
+
+    /// A command that a cluster has turned away counts as not sent, so that everybody may repeat it.
+    private func outcome(of reply: ReplyCursor) -> ReplyOutcome {
+        guard reply.kind == .error, partition?.isTurnedAway(reply.text) == true else { return .reply(reply) }
+        onTurnedAway?()
+        let message: String = "the partition is moving or failing over (\(reply.text))"
+        return .failed(RedisError(.unreachable, .notSent, message, server: server))
     }
 
     func writabilityChanged() { drain() }

@@ -1,7 +1,8 @@
 public import HoldfastRuntime
 
 extension StoreDiagnosis {
-    /// Asks the store and its Sentinels about themselves. It changes nothing, and also works if servers are down.
+    /// Asks the store and its Sentinels or its cluster about themselves. It changes nothing, and also works if servers
+    /// are down.
     public static func examine(
         _ store: RedisConfiguration, transport: any ByteTransport = NIOTransport(), runtime: any Runtime = LiveRuntime()
     ) async -> StoreDiagnosis {
@@ -16,6 +17,17 @@ extension StoreDiagnosis {
                     })
             }
             address = diagnosis.judge(Array(zip(store.ofSentinels.map(\.address), reports)))
+        }
+        if let partition = store.partition {
+            var owner: PartitionOwner = PartitionOwner(partition)
+            for node in partition.nodes {
+                owner.record(await ask(store.direct(to: node), transport, runtime, ClusterNode.list(askingOn:)))
+            }
+            do { address = try owner.primary.get() } catch {
+                diagnosis.failure = error.message
+                diagnosis.add(error: "no node names the primary (\(error.message))", "start them, or check the URL")
+                return diagnosis
+            }
         }
         guard let address else {
             diagnosis.failure = "no Sentinel names the primary"

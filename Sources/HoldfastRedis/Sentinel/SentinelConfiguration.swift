@@ -31,13 +31,13 @@ extension RedisConfiguration {
         self.sentinels = sentinels
     }
 
-    /// The server or its Sentinels, for messages.
-    package var location: String { sentinels?.description ?? address.description }
+    /// The server, its Sentinels or its cluster, for messages.
+    package var location: String { sentinels?.description ?? partition?.description ?? address.description }
 
-    /// The same settings for one server, without Sentinels and without the commit barrier.
+    /// The same settings for one server, which is not followed through failovers and has no commit barrier.
     package func direct(to address: RedisAddress) -> RedisConfiguration {
         var direct: RedisConfiguration = self
-        (direct.address, direct.sentinels, direct.replicas) = (address, nil, 0)
+        (direct.address, direct.sentinels, direct.partition, direct.replicas) = (address, nil, nil, 0)
         return direct
     }
 

@@ -146,7 +146,9 @@ public struct Ledger: Sendable {
 
     // MARK: -
 
-    private func key(_ part: String) -> RedisArgument { "holdfast:ledger:\(name):\(part)" }
+    private func key(_ part: String) -> RedisArgument {
+        RedisArgument(client.configuration.key("holdfast:ledger:\(name):\(part)"))
+    }
 
     private func send(_ command: RedisCommand) async throws(ResourceError) -> RedisReply {
         do throws(RedisError) { return try await client.send(command) } catch { throw .unavailable(StoreError(error)) }

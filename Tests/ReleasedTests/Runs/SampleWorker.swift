@@ -51,12 +51,14 @@ struct SampleWorker: Sendable {
 
     /// The calls that a run has made, sorted: the tool, and the idempotency key without the run's id.
     func calls(of run: String) async throws -> [String] {
-        let reply = try await sample.store.send(RedisCommand("LRANGE", RedisArgument("calls:\(run)"), 0, -1))
+        let reply = try await sample.store.send(
+            RedisCommand("LRANGE", RedisArgument(sample.store.configuration.key("calls:\(run)")), 0, -1))
         return (reply.array ?? []).compactMap(\.text).map { $0.replacing(" \(run):", with: " ") }.sorted()
     }
 
     private func note(_ call: String, for run: String) async throws {
-        _ = try await sample.store.send(RedisCommand("RPUSH", RedisArgument("calls:\(run)"), RedisArgument(call)))
+        _ = try await sample.store.send(
+            RedisCommand("RPUSH", RedisArgument(sample.store.configuration.key("calls:\(run)")), RedisArgument(call)))
     }
 
     /// Has an effect, and then meets the trouble that `input` names.

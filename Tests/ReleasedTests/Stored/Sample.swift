@@ -29,11 +29,12 @@ struct Sample: Sendable {
     let directory: String
     let locks: LockCluster
     let store: RedisClient
+    let storeURL: String
     var memo: Memo
     /// Has the same time of day as the servers.
     let clock: ShiftedRuntime
 
-    var storeOption: [String] { ["--store", "redis://\(store.server)"] }
+    var storeOption: [String] { ["--store", storeURL] }
 
     var nodesOption: [String] {
         ["--nodes", locks.configuration.nodes.map { "redis://\($0.address)" }.joined(separator: ",")]
@@ -58,8 +59,10 @@ struct Sample: Sendable {
 
     /// Starts the servers of one again.
     /// - Parameter body: Can let so many seconds pass on the clocks of the servers and of the sample.
+    /// - Parameter isMoved: Whether to move the store's data to a Redis Cluster first, and to use that.
     static func open<Value>(
-        in directory: String, _ body: (Sample, _ pass: (Int64) throws -> Void) async throws -> Value
+        in directory: String, isMoved: Bool = false,
+        _ body: (Sample, _ pass: (Int64) throws -> Void) async throws -> Value
     ) async throws -> Value {
         let memo = try JSONDecoder().decode(Memo.self, from: Data(contentsOf: memo(in: directory)))
         let clock = try await SteppedClock(in: directory)
@@ -72,8 +75,10 @@ struct Sample: Sendable {
         }
         let cluster = try await LocalCluster.start(configuration)
         let runtime = ShiftedRuntime(ahead: -age)
+        let shards = isMoved ? try await move(cluster, in: directory, clock.environment) : nil
         return try await with(
-            cluster, memo, runtime, in: directory, finally: { await cluster.stop(grace: .seconds(2)) }
+            cluster, store: shards?.storeURLs[0], memo, runtime, in: directory,
+            finally: { for servers in [cluster, shards] { await servers?.stop(grace: .seconds(2)) } }
         ) {
             try await body($0) { seconds in
                 try clock.set(ahead: seconds - age)
@@ -90,10 +95,25 @@ struct Sample: Sendable {
         ClusterConfiguration(nodes: nodes, stores: 1, directory: "\(directory)/cluster")
     }
 
+    private static func move(_ old: LocalCluster, in directory: String, _ clock: [String: String]) async throws
+        -> LocalCluster
+    {
+        var configuration = ClusterConfiguration(nodes: 0, directory: "\(directory)/shards")
+        (configuration.shards, configuration.environment) = (1, ["store-1": clock])
+        let new = try await LocalCluster.start(configuration)
+        // The workers of the sample were killed. The tests' own workers keep their calls in the store.
+        let migrate = ["cluster", "migrate", "--store", old.storeURLs[0], "--to", new.storeURLs[0], "--force"]
+        try await BuiltModules.output(of: migrate + ["--prefix", "calls:"])
+        // A second copy would undo what has happened on the cluster since.
+        try await BuiltModules.output(of: migrate, status: 1)
+        await old.stores[0].stop()
+        return new
+    }
+
     private static func memo(in directory: String) -> URL { URL(filePath: "\(directory)/memo.json") }
 
     private static func with<Value>(
-        _ cluster: LocalCluster, _ memo: Memo, _ clock: ShiftedRuntime, in directory: String,
+        _ cluster: LocalCluster, store: String? = nil, _ memo: Memo, _ clock: ShiftedRuntime, in directory: String,
         finally stop: () async throws -> Void, _ body: (Sample) async throws -> Value
     ) async throws -> Value {
         let result: Result<Value, any Error>
@@ -104,11 +124,13 @@ struct Sample: Sendable {
             configuration.nodeTimeout = .seconds(1)
             _ = try await LockCluster.initialize(configuration, maximumTTL: .seconds(86_400))
             let locks = try await LockCluster.connect(configuration)
+            let url = store ?? cluster.storeURLs[0]
             let store = RedisClient(
-                try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all + AgentRuns.scripts,
+                try RedisConfiguration(url: url), scripts: JobScripts.all + AgentRuns.scripts,
                 runtime: clock)
             do {
-                let sample = Sample(directory: directory, locks: locks, store: store, memo: memo, clock: clock)
+                let sample = Sample(
+                    directory: directory, locks: locks, store: store, storeURL: url, memo: memo, clock: clock)
                 result = .success(try await body(sample))
             } catch {
                 result = .failure(error)

@@ -84,7 +84,8 @@ extension AgentRuns {
             case .called(let place, _):
                 let name: String = ToolContext(runID: run, step: place.step, index: place.index).workName
                 // A call has at most as many generations as attempts.
-                notes.append(RedisArgument(ToolContext.taskNote(ToolContext.taskID(name, attempts[place] ?? 0))))
+                let note: String = ToolContext.taskNote(ToolContext.taskID(name, attempts[place] ?? 0))
+                notes.append(RedisArgument(client.configuration.key(note)))
                 attempts[place, default: 0] += 1
                 names.insert(name)
             case .asked, .finished: names.insert("\(RunNames.stem(of: run))-w\(entry.number)")

@@ -1,0 +1,52 @@
+import ArgumentParser
+import HoldfastJobs
+import HoldfastRedis
+
+struct ClusterMigrate: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "migrate", abstract: "Copy a stopped installation from a single store to a Redis Cluster.",
+        discussion: """
+            Stop all workers, gateways, schedulers and producers first. The command copies jobs, runs, facts and fenced \
+            values with their expiry times, and changes nothing on the source. Then start everything with the \
+            cluster's URL. If the command is interrupted, run it again.
+
+            The cluster needs the same or a later version of Redis or Valkey, and an empty partition.
+
+            Examples:
+              holdfast cluster migrate --store redis://old --to 'redis+cluster://a,b,c?replicas=1'
+              holdfast cluster migrate --to redis+cluster://a,b,c/shop --prefix pages: --json
+            """)
+
+    @Option(help: ArgumentHelp("The URL of the cluster: redis+cluster://….", valueName: "url"))
+    var to: String
+
+    @Option(help: ArgumentHelp("Also copy the keys that begin so. Repeat it for several.", valueName: "text"))
+    var prefix: [String] = []
+
+    @Flag(help: "Copy although workers are registered, as they are for a while after a kill.")
+    var force: Bool = false
+
+    @OptionGroup var connection: ConnectionOptions
+    @OptionGroup var output: OutputOptions
+
+    func run() async throws {
+        let cluster: RedisConfiguration = try RedisConfiguration(url: to)
+        let view: LiveView? = output.json || output.quiet ? nil : LiveView()
+        let count: Int = try await connection.withJobsClient { source in
+            let target: RedisClient = RedisClient(cluster, transport: try connection.transport(to: [cluster]))
+            var migration: StoreMigration = StoreMigration(from: source, to: target, keys: try .configured())
+            migration.prefixes += prefix
+            let result: Result<Int, any Error>
+            do {
+                result = .success(
+                    try await migration.run(ignoringWorkers: force) { try? view?.show(["\($0.counted("key")) copied"]) }
+                )
+            } catch { result = .failure(error) }
+            await target.close()
+            try view?.clear()
+            return try result.get()
+        }
+        if output.json { return try Output.standard.json(["copied": count]) }
+        try output.remark("Copied \(count.counted("key")). Start everything with the cluster's URL as its store.")
+    }
+}

@@ -1,0 +1,70 @@
+import HoldfastRuntime
+import Synchronization
+
+/// Finds out which server is the primary, for as long as its task runs.
+protocol PrimarySource: Sendable {
+    /// The answer before anybody was asked.
+    var unknown: Result<RedisAddress, RedisError> { get }
+
+    func run(reportingTo watch: PrimaryWatch) async
+}
+
+/// Knows the primary that Sentinels or a cluster name, and tells its followers when that changes. All connections of a
+/// client share one watch, which runs while it has followers.
+final class PrimaryWatch: Sendable {
+    private struct State {
+        var primary: Result<RedisAddress, RedisError>
+        var hasNamedPrimary: Bool = false
+        var followers: [ObjectIdentifier: @Sendable () -> Void] = [:]
+        var task: OwnedTask?
+    }
+
+    /// Signalled by a connection that was lost or turned away, so that the source can ask sooner.
+    let doubts: WakeUp = WakeUp()
+    private let source: any PrimarySource
+    private let state: Mutex<State>
+    private let runtime: any Runtime
+
+    /// Nil if the configuration names its server itself.
+    init?(_ configuration: RedisConfiguration, transport: any ByteTransport, runtime: any Runtime) {
+        let sentinels: (any PrimarySource)? = SentinelWatch(configuration, transport: transport, runtime: runtime)
+        guard let source = sentinels ?? PartitionWatch(configuration, transport: transport, runtime: runtime) else {
+            return nil
+        }
+        self.source = source
+        self.runtime = runtime
+        state = Mutex(State(primary: source.unknown))
+    }
+
+    /// The primary, or why none may be used now.
+    var primary: Result<RedisAddress, RedisError> { state.withLock { $0.primary } }
+
+    var hasNamedPrimary: Bool { state.withLock { $0.hasNamedPrimary } }
+
+    /// - Parameter onChange: Called on any thread after ``primary`` has changed.
+    func add(_ follower: ObjectIdentifier, onChange: @escaping @Sendable () -> Void) {
+        state.withLock { state in
+            state.followers[follower] = onChange
+            if state.task == nil { state.task = runtime.own { await self.source.run(reportingTo: self) } }
+        }
+    }
+
+    /// - Returns: The watch's task if this was the last follower. The caller ends it, or drops it.
+    func remove(_ follower: ObjectIdentifier) -> OwnedTask? {
+        state.withLock { state in
+            state.followers[follower] = nil
+            return state.followers.isEmpty ? state.task.take() : nil
+        }
+    }
+
+    /// - Parameter verdict: Runs under the watch's lock, so that concurrent reports keep their order. It also says
+    ///   whether a primary was ever named.
+    func report(_ verdict: () -> (primary: Result<RedisAddress, RedisError>, isNamed: Bool)) {
+        let followers: [@Sendable () -> Void] = state.withLock { state in
+            let before: Result<RedisAddress, RedisError> = state.primary
+            (state.primary, state.hasNamedPrimary) = verdict()
+            return state.primary == before ? [] : Array(state.followers.values)
+        }
+        for follower in followers { follower() }
+    }
+}
