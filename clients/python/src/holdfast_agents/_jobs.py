@@ -94,15 +94,19 @@ class Jobs:
     def connection(self) -> redis.Redis:
         """The store, for `job.connection`. Holdfast's own options in the URL mean nothing to redis-py."""
         url = urlsplit(self._store.replace("valkey", "redis", 1) if self._store.startswith("valkey") else self._store)
-        if not url.scheme.endswith("+sentinel"):
+        if not url.scheme.endswith(("+sentinel", "+cluster")):
             return redis.Redis.from_url(f"{url.scheme}://{url.netloc}{url.path}")
         hosts = [urlsplit(f"//{host}") for host in url.netloc.rpartition("@")[2].split(",")]
         name, _, database = url.path.strip("/").partition("/")
         user = {"username": unquote(url.username or "") or None, "password": unquote(url.password or "") or None}
+        is_secure = url.scheme.startswith("rediss")
+        if url.scheme.endswith("+cluster"):
+            library: Any = importlib.import_module("redis.cluster")
+            nodes = [library.ClusterNode(host.hostname, host.port or 6379) for host in hosts]
+            cluster: redis.Redis = library.RedisCluster(startup_nodes=nodes, ssl=is_secure, **user)
+            return cluster
         sentinels: Any = redis.Sentinel([(host.hostname, host.port or 26379) for host in hosts])  # type: ignore[no-untyped-call]
-        primary: redis.Redis = sentinels.master_for(
-            unquote(name), db=int(database or 0), ssl=url.scheme.startswith("rediss"), **user
-        )
+        primary: redis.Redis = sentinels.master_for(unquote(name), db=int(database or 0), ssl=is_secure, **user)
         return primary
 
     def serializer(self, data: bytes) -> Any:
