@@ -418,7 +418,7 @@ let package = Package(
             [
                 "HoldfastDocuments", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs",
                 "HoldfastMain", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LocalHTTPServer", "TestWorld",
-                "DocumentQuestions", "RedisFixture", "ServerFixture", sqlite,
+                "DocumentQuestions", "RedisFixture", "HoldfastTesting", sqlite,
             ]),
         tests("DocumentQuestionsTests", ["DocumentQuestions", "HoldfastHTTP", "HoldfastProcess"]),
         tests("HoldfastMetricsTests", ["HoldfastMetrics", "HoldfastHTTP", metrics]),

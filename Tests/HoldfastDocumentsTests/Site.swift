@@ -2,22 +2,22 @@ import Foundation
 import HoldfastAgents
 import HoldfastProcess
 import HoldfastRedis
-import ServerFixture
+import HoldfastTesting
 import TestWorld
 import Testing
 
 /// Servers, and folders that stand for machines which share only those.
 struct Site {
     let directory: String
-    let servers: Servers
+    let servers: TestCluster
 
     var runs: AgentRuns { AgentRuns(servers.store) }
     var store: RedisClient { servers.store }
-    var storeURL: String { servers.arguments[0] }
+    var storeURL: String { servers.storeURL }
 
     static func with(_ body: (Site) async throws -> Void) async throws {
         try await withTemporaryDirectory { directory in
-            try await Servers.with { try await body(Site(directory: directory, servers: $0)) }
+            try await TestCluster.with { try await body(Site(directory: directory, servers: $0)) }
         }
     }
 
@@ -48,7 +48,7 @@ struct Site {
     func attempt(_ line: String, on machine: String = "a") async throws -> Invocation {
         try await Invocation.run(
             line.split(separator: " ").map(String.init), in: "\(directory)/\(machine)",
-            variables: ["HOLDFAST_STORE": servers.arguments[0], "HOLDFAST_NODES": servers.arguments[1]])
+            variables: ["HOLDFAST_STORE": servers.storeURL, "HOLDFAST_NODES": servers.nodeURLs.joined(separator: ",")])
     }
 
     /// Runs a worker on a machine until it has nothing to do.

@@ -38,19 +38,20 @@ struct StoreMemory: Encodable {
         ["hf:index", "hf:expiring", "hf:facts:copied"]
         + ["completed", "failed", "stopped", "cancelled"].flatMap { ["hf:runs:\($0)", "hf:index:\($0):all"] }
 
-    /// Measures one page of keys. A script runs on the server that has the prefix, also in a cluster.
+    /// Measures one page of keys. In a cluster, keys outside the partition count as empty.
     ///
-    /// - KEYS: any key with the prefix.
+    /// - KEYS: any key with the prefix; in a cluster, the client adds another one.
     /// - ARGV: the cursor of SCAN; then keys to measure beside the page.
     /// - Returns: the next cursor; the number of all keys; the memory section of INFO, or ''; each key of the page with
     ///   its bytes; the same for the given keys that exist.
     private static let script: RedisScript = RedisScript(
         name: "store.memory",
         """
+        local tag = KEYS[2] and KEYS[2]:match('^{.-}:') or ''
         local function measured(keys, from)
           local sizes = {}
           for at = from, #keys do
-            local bytes = redis.pcall('MEMORY', 'USAGE', keys[at])
+            local bytes = keys[at]:sub(1, #tag) ~= tag and 0 or redis.pcall('MEMORY', 'USAGE', keys[at])
             if type(bytes) == 'number' then sizes[#sizes + 1] = { keys[at], bytes } end
           end
           return sizes
@@ -63,6 +64,7 @@ struct StoreMemory: Encodable {
 
     /// - Parameter isExact: Measures all keys. Otherwise the first ``sample`` in the random order of SCAN.
     init(_ client: RedisClient, keys: RQKeys, isExact: Bool) async throws(RedisError) {
+        let keys: RQKeys = keys.on(client)
         let large: [String] = Self.largeKeys.map { "\(keys.prefix):\($0)" }
         var (sampled, whole): ([String: Use], [String: Use]) = ([:], [:])
         var (cursor, seen, total): (String, Int, Int) = ("0", 0, 0)
@@ -104,7 +106,9 @@ struct StoreMemory: Encodable {
     }
 
     private static func kind(of key: String, prefix: String) -> String {
-        guard key.hasPrefix(prefix) else { return key.hasPrefix("holdfast:") ? "values and ledgers" : "other keys" }
+        guard key.hasPrefix(prefix) else {
+            return key.contains(/^(\{.+?\}:)?holdfast:/) ? "values and ledgers" : "other keys"
+        }
         let rest: Substring = key.dropFirst(prefix.count)
         return kinds.first { $0.beginnings.contains(where: rest.hasPrefix) }?.name ?? "jobs and queues"
     }

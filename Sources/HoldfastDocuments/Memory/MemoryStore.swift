@@ -19,7 +19,7 @@ public final class MemoryStore: Sendable {
     /// The facts in the store. Agent files and the gateway use the same ones.
     /// - Parameter embeddings: Lets searches find facts of a similar meaning too.
     public convenience init(_ client: RedisClient, keys: RQKeys = .standard, embeddings: (any EmbeddingModel)? = nil) {
-        self.init(StoredFacts(client: client, keys: keys), embeddings, client.runtime)
+        self.init(StoredFacts(client: client, keys: keys.on(client)), embeddings, client.runtime)
     }
 
     /// Opens the file `memory` in a directory, for a program without a store. If it is missing, it is made. Any number
