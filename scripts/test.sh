@@ -51,15 +51,16 @@ start() {
 
 # Most tests wait for servers, leases and timers, so three lanes at a time need little longer than one. The last lane
 # runs what no other lane takes, so that no test is forgotten.
-lanes=('HoldfastCommandsTests|HoldfastChaosTests|HoldfastDocumentsTests'
+lanes=('HoldfastCommandsTests|HoldfastChaosTests|HoldfastDocumentsTests|HoldfastRedisTests|HoldfastWorkflowsTests'
     'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|HoldfastAgentFilesTests|ReleasedTests')
 # The two lanes of slow suites: those that run loads under faults, and those that run other projects' programs.
 loads='HoldfastCommandsTests\.Verify[A-Za-z]*Tests|HoldfastChaosTests\.(ChaosCommand|Demo)Tests'
 loads+='|HoldfastLocksTests\.SoakTests|HoldfastCommandsTests\.TutorialTests'
-loads+='|[A-Za-z]*Tests\.Slow[A-Za-z]*Tests'
+loads+='|HoldfastCrashTestingTests\.Slow[A-Za-z]*Tests'
 peers='HoldfastJobsTests\.(Dashboard|Interop|Producer|RQToday)Tests|HoldfastMCPTests\.PythonPeerTests'
 peers+='|HoldfastAgentFilesTests\.CeleryThrough[A-Za-z]*Tests|HoldfastMCPTests\.ShopExampleTests'
 peers+='|HoldfastGatewayTests\.OpenAPITests/theGatewayDoesWhatTheDocumentSays'
+peers+='|Holdfast(Chaos|Commands|Documents)Tests\.Slow[A-Za-z]*Tests'
 slow="^($loads|$peers)"
 
 status=0
