@@ -28,7 +28,7 @@ def measure(documents: list[str], library: list[str], folder: Path) -> tuple[flo
             return [Path(passage["document"]).stem for passage in json.loads(answers.readline())]
 
         cranfield.recall(folder, search)
-        figures = cranfield.recall(folder, search)
+        figures: tuple[float, float] = cranfield.recall(folder, search)
         questions.close()
     return figures
 
