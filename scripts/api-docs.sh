@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
 built="$("$swift" build --show-bin-path)"
-tools="$(dirname "$(realpath "$(command -v "$swift")")")"
+tools="$("$swift" -print-target-info | sed -nE 's/.*"runtimeResourcePath": "(.*)".*/\1/p')/../../bin"
 site=.build/api-docs
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT

@@ -76,13 +76,14 @@ case "$battery" in
     slow)
         start lane 0 --filter "^($loads)"
         start lane 1 --filter "^($peers)"
+        start scripts/api-docs.sh --check >"$output/api" 2>&1
         start scripts/python-tests.sh >"$output/python" 2>&1
         start scripts/other-servers.sh short >"$output/servers" 2>&1
         ;;
     chosen) lane 0 "$@" || status=$? ;;
 esac
 for job in "${jobs[@]}"; do wait "$job" || status=$?; done
-[[ "$battery" != slow ]] || cat "$output/servers" "$output/python"
+[[ "$battery" != slow ]] || cat "$output/api" "$output/servers" "$output/python"
 
 # What failed, once more: where it happened is thousands of lines above.
 awk '

@@ -7,7 +7,7 @@ import HoldfastRuntime
 /// Runs a program for each job of a function, so that you can write job handlers in any language.
 ///
 /// - Standard input: `{"args": […], "kwargs": {…}}`, followed by the end of the input. The program may ignore it.
-/// - Standard output: the result as JSON, at most ``JobPayload/maximumBytes``. No output means null.
+/// - Standard output: the result as JSON, at most `JobPayload.maximumBytes`. No output means null.
 /// - Exit status: 0 for success, ``ProgramStatus/never``, ``ProgramStatus/later``, and any other value for a failure.
 ///   The last part of standard error is recorded as the reason.
 /// - Environment: the worker's variables, and `HOLDFAST_JOB_ID`, `_FUNCTION`, `_QUEUE`, `_EXECUTION`, `_ATTEMPT` (1 for
@@ -26,7 +26,7 @@ public struct ProgramHandler: Sendable {
 
     /// - Parameter commandLine: Words separated by white space. Quotes and backslashes work as in a shell. Variables,
     ///   pipes and wildcards are not supported.
-    /// - Throws: ``JobsError`` with `invalid` for an empty line or an open quote; `ProcessError` when the program does
+    /// - Throws: `JobsError` with `invalid` for an empty line or an open quote; `ProcessError` when the program does
     ///   not exist.
     public init(_ commandLine: String) throws {
         words = try CommandWords.split(commandLine)

@@ -17,7 +17,7 @@ extension RedisConfiguration {
     ///
     /// All forms accept the query items `db` and `client_name`. For lock nodes they also accept `eviction=never` and
     /// `failover=never`: see ``neverEvicts`` and ``neverFailsOver``. Options of redis-py's URLs are accepted if they
-    /// have a meaning here: see ``take(option:_:)``.
+    /// have a meaning here: see `take(option:_:)`.
     ///
     /// - Throws: ``RedisError`` with `invalidConfiguration`. The message names the wrong part and never contains the
     ///   password.

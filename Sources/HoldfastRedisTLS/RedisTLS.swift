@@ -45,7 +45,7 @@ public struct RedisTLS: Sendable, Hashable {
     }
 
     /// Reads the files once, for any number of connections.
-    /// - Throws: ``RedisError`` with `invalidConfiguration`. The message names the file.
+    /// - Throws: `RedisError` with `invalidConfiguration`. The message names the file.
     public func makeProvider() throws(RedisError) -> NIOTransport.TLSProvider {
         let context = try makeContext()
         let override = serverName
@@ -117,6 +117,6 @@ public struct RedisTLS: Sendable, Hashable {
 
 extension NIOTransport {
     /// Creates a transport that uses TLS for `rediss://` addresses.
-    /// - Throws: ``RedisError`` when a file of `tls` cannot be used.
+    /// - Throws: `RedisError` when a file of `tls` cannot be used.
     public init(_ tls: RedisTLS) throws(RedisError) { self.init(tls: try tls.makeProvider()) }
 }

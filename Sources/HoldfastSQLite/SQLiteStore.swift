@@ -17,7 +17,7 @@ public final class SQLiteStore: Sendable {
     /// Opens the file. If it is missing or blank, it becomes a new store.
     /// - Parameter patience: How long to wait while other connections write, in this call and all later ones: 10 ms to
     ///   10 minutes.
-    /// - Throws: ``ResourceError/unavailable(_:)``: `foreign` for another program's file, `newer` for the file of a
+    /// - Throws: `ResourceError.unavailable(_:)`: `foreign` for another program's file, `newer` for the file of a
     ///   later version, `damaged`, `denied`, `busy`, `full`, and `unreachable` if the directory does not exist.
     public static func open(
         _ path: String, patience: Duration = .seconds(10), runtime: any Runtime = LiveRuntime()

@@ -22,8 +22,8 @@ public import ServiceLifecycle
 /// The group shuts its services down in reverse order, one after the other. So list clients before the services that
 /// use them: then they close last.
 ///
-/// A graceful shutdown is a ``Worker/shutdown()``: the worker stops taking jobs and gives the running ones
-/// ``WorkerConfiguration/grace`` to finish. After that it cancels them and gives them back to their queues. If the
+/// A graceful shutdown is a `Worker.shutdown()`: the worker stops taking jobs and gives the running ones
+/// `WorkerConfiguration.grace` to finish. After that it cancels them and gives them back to their queues. If the
 /// group is cancelled, the worker gives its jobs back at once.
 public struct WorkerService: Service {
     private let worker: Worker

@@ -3,13 +3,13 @@ public import HoldfastJobs
 
 extension AgentRuns {
     /// Registers the handlers that execute runs of these workflows, and of agents. The workers with these handlers must
-    /// serve ``HoldfastAgents/AgentRuns/queue``.
+    /// serve `HoldfastAgents.AgentRuns.queue`.
     ///
     /// - Parameters:
     ///   - agent: Finds the agent for a run that is of none of these workflows.
     ///   - observe: Called at every step of every run, with the id of the run. It must not block.
     /// - Precondition: The names of the workflows differ. Call this once for `handlers`, and not
-    ///   ``HoldfastAgents/AgentRuns/serve(in:observe:agent:)``.
+    ///   `HoldfastAgents.AgentRuns.serve(in:observe:agent:)`.
     public func serve<each Input, each Output>(
         in handlers: inout HandlerRegistry, workflows: repeat Workflow<each Input, each Output>,
         agent: @escaping Directory = { _ in nil },
@@ -33,7 +33,7 @@ extension AgentRuns {
     ///   - id: 1 to 200 bytes. Nil chooses a random id.
     ///   - thread: A name. Only one run of a thread is active at a time.
     ///   - policy: What happens if the thread has an active run.
-    /// - Throws: ``HoldfastAgents/RunError``, and what the encoder of `input` throws.
+    /// - Throws: `HoldfastAgents.RunError`, and what the encoder of `input` throws.
     @discardableResult
     public func start<Input, Output>(
         _ workflow: Workflow<Input, Output>, _ input: Input, id: String? = nil, thread: String? = nil,
@@ -47,8 +47,8 @@ extension AgentRuns {
     /// started the run before, continues that run.
     ///
     /// The run survives the end of this process. Then the next call continues it, or a worker that serves
-    /// ``HoldfastAgents/AgentRuns/queue``.
-    /// - Throws: ``HoldfastAgents/RunError``, also `wrongState` while another process executes the run;
+    /// `HoldfastAgents.AgentRuns.queue`.
+    /// - Throws: `HoldfastAgents.RunError`, also `wrongState` while another process executes the run;
     ///   `CancellationError`.
     public func run<Input, Output>(
         _ workflow: Workflow<Input, Output>, _ input: Input, id: String? = nil, by: String = "",
@@ -69,7 +69,7 @@ extension AgentRuns {
     /// Waits for the result of a run.
     ///
     /// - Returns: nil if the run is not over after `patience`.
-    /// - Throws: ``WorkflowFailure`` if the run did not complete; ``HoldfastAgents/RunError``; `CancellationError`.
+    /// - Throws: ``WorkflowFailure`` if the run did not complete; `HoldfastAgents.RunError`; `CancellationError`.
     public func result<Input, Output>(
         of run: String, _ workflow: Workflow<Input, Output>, patience: Duration
     ) async throws -> Output? {

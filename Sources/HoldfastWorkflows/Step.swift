@@ -4,7 +4,7 @@ public import HoldfastAgents
 public struct StepLimits: Sendable {
     /// The step is cancelled after this time. The time that it waits for a job, a run or a date does not count.
     public var time: Duration
-    /// What happens when the step throws an error. It is not tried again after ``HoldfastAgents/ToolError/refused``, or
+    /// What happens when the step throws an error. It is not tried again after `HoldfastAgents.ToolError.refused`, or
     /// if its effect forbids that.
     public var retry: HoldfastAgents.RetryPolicy
 
@@ -21,7 +21,7 @@ public struct Step<Value: Codable & Sendable>: Sendable {
     /// - Parameters:
     ///   - effect: What happens if the step is executed twice. It decides what follows if the worker dies in the middle
     ///     of the step. By default a person is asked.
-    ///   - body: May throw ``HoldfastAgents/ToolWait`` if the result comes later.
+    ///   - body: May throw `HoldfastAgents.ToolWait` if the result comes later.
     public init(
         _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), limits: StepLimits = StepLimits(),
         _ body: @escaping @Sendable (ToolContext) async throws -> Value

@@ -20,9 +20,9 @@ public struct WorkflowRun: Sendable {
     ///   - name: The name in the journal. Runs that wait need it after a change of the code.
     ///   - effect: What happens if the step is executed twice. It decides what follows if the worker dies in the middle
     ///     of the step. By default a person is asked.
-    ///   - body: Gets the step's idempotency key. May throw ``HoldfastAgents/ToolWait`` if the result comes later, and
-    ///     ``HoldfastAgents/ToolError/refused`` if the step had no effect and must not be tried again.
-    /// - Throws: ``StepFailure``, ``WorkflowPause``, and ``HoldfastAgents/RunError`` if the workflow has changed.
+    ///   - body: Gets the step's idempotency key. May throw `HoldfastAgents.ToolWait` if the result comes later, and
+    ///     `HoldfastAgents.ToolError.refused` if the step had no effect and must not be tried again.
+    /// - Throws: ``StepFailure``, ``WorkflowPause``, and `HoldfastAgents.RunError` if the workflow has changed.
     @discardableResult
     public func step<Value: Codable & Sendable>(
         _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), limits: StepLimits = StepLimits(),
@@ -100,10 +100,8 @@ public struct WorkflowRun: Sendable {
         return try await perform(steps.map(\.order)).map { try $0.get() }.map { try $0.decoded() }
     }
 
-    /// Calls a tool once. This is also how a workflow starts jobs, with ``HoldfastAgents/AnyTool/job(name:description:
-    /// parameters:function:queue:options:)``, and agents or other workflows, with
-    /// ``HoldfastAgents/AnyTool/agent(name:description:agent:runs:takesOver:)``. It waits for their results without a
-    /// worker.
+    /// Calls a tool once. This is also how a workflow starts jobs, with `AnyTool.job`, and agents or other workflows,
+    /// with `AnyTool.agent`. It waits for their results without a worker.
     public func call(_ tool: some Tool, _ arguments: JSONValue = .object([:])) async throws -> JSONValue {
         let tool = AnyTool(tool)
         return try await perform(StepOrder(tool, try tool.parameters.checked(arguments)))

@@ -1,7 +1,7 @@
 import Foundation
 import HoldfastRuntime
 
-/// Documents that can be searched together. Open it with ``DocumentLibrary/collection(_:)``.
+/// Documents that can be searched together. Open it with `DocumentLibrary.collection(_:)`.
 ///
 /// Any number of tasks and processes can add, search and remove at the same time. If the library is a directory, they
 /// must be on the machine that has it.

@@ -13,7 +13,7 @@ extension MemoryStore {
 }
 
 extension AgentRuns {
-    /// Erases an owner's runs like ``HoldfastAgents/AgentRuns/erase(_:patience:by:)``, and then the facts that they
+    /// Erases an owner's runs like `AgentRuns.erase(_:patience:by:)`, and then the facts that they
     /// have written: in the store, and in the files of libraries.
     ///
     /// - Parameters:

@@ -24,7 +24,7 @@ public struct Gateway: Sendable {
 
     /// - Parameters:
     ///   - store: Create this client with `JobScripts.all` and `AgentRuns.scripts`.
-    ///   - locks: Nil serves no locks. Let it ask all nodes (``LockClusterConfiguration/asks``): a renewal over HTTP
+    ///   - locks: Nil serves no locks. Let it ask all nodes (`LockClusterConfiguration.asks`): a renewal over HTTP
     ///     needs a majority of the nodes that granted the lock.
     ///   - transport: How to reach the lock nodes.
     ///   - metrics: The text of `/metrics`, in Prometheus' format.

@@ -75,7 +75,7 @@ public struct CronSchedule: Sendable, Hashable, CustomStringConvertible {
         }
     }
 
-    /// The first due time after `time`; nil if there is none within ``CronExpression/horizonYears``.
+    /// The first due time after `time`; nil if there is none within `CronExpression.horizonYears`.
     public func next(after time: WallTime) -> WallTime? {
         let second = time.microseconds.quotientAndRemainderFlooring(by: 1_000_000).0
         switch rule {

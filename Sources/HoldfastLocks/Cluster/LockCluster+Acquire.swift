@@ -5,7 +5,7 @@ extension LockCluster {
     /// Makes one attempt, with the node to ask first and the caller's ticket, if there are any.
     typealias Attempt = @Sendable (_ home: Int?, _ ticket: LockTicket?) async -> Result<Lease, LockError>
 
-    /// Acquires a lock. The caller renews and releases the lease; ``withLock(_:ttl:wait:holdAtMost:reentrant:_:)`` does
+    /// Acquires a lock. The caller renews and releases the lease; `withLock(_:ttl:wait:holdAtMost:reentrant:_:)` does
     /// both by itself.
     ///
     /// Cancellation ends the attempt at once. What nodes granted meanwhile is released.
@@ -29,8 +29,8 @@ extension LockCluster {
     }
 
     /// Acquires a lock together with other readers, while no writer holds it or has waited longer. A writer is a
-    /// caller of ``acquire(_:ttl:wait:)``. The caller renews and releases the lease;
-    /// ``withSharedLock(_:ttl:wait:holdAtMost:reentrant:_:)`` does both by itself.
+    /// caller of `acquire(_:ttl:wait:)`. The caller renews and releases the lease;
+    /// `withSharedLock(_:ttl:wait:holdAtMost:reentrant:_:)` does both by itself.
     public func acquireShared(
         _ name: LockName, ttl: Duration = .seconds(10), wait: LockWait = .none
     ) async throws(LockError) -> SharedLease {

@@ -22,8 +22,8 @@ extension LockCluster {
         try await hold(LockRequest(name, ttl: ttl, mayBePassed: true), wait, holdAtMost, reentrant, body)
     }
 
-    /// Like ``withLock(_:ttl:wait:holdAtMost:reentrant:_:)``, for several names at once; see
-    /// ``acquire(all:ttl:wait:)``.
+    /// Like `withLock(_:ttl:wait:holdAtMost:reentrant:_:)`, for several names at once; see
+    /// `acquire(all:ttl:wait:)`.
     public func withLocks<Result: Sendable>(
         _ names: [LockName], ttl: Duration = .seconds(10), wait: LockWait = .none, holdAtMost: Duration? = nil,
         reentrant: Bool = false, _ body: @escaping @Sendable (Lease) async throws -> Result
@@ -40,8 +40,8 @@ extension LockCluster {
         try await hold(LockRequest(all: names, ttl: ttl, waiter: waiter), wait, nil, false, body)
     }
 
-    /// Like ``withLock(_:ttl:wait:holdAtMost:reentrant:_:)``, together with other readers; see
-    /// ``acquireShared(_:ttl:wait:)``. A reader cannot become a writer while it reads.
+    /// Like `withLock(_:ttl:wait:holdAtMost:reentrant:_:)`, together with other readers; see
+    /// `acquireShared(_:ttl:wait:)`. A reader cannot become a writer while it reads.
     public func withSharedLock<Result: Sendable>(
         _ name: LockName, ttl: Duration = .seconds(10), wait: LockWait = .none, holdAtMost: Duration? = nil,
         reentrant: Bool = false, _ body: @escaping @Sendable (SharedLease) async throws -> Result

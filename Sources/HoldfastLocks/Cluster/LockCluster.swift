@@ -122,7 +122,7 @@ public final class LockCluster: Sendable {
         }
     }
 
-    /// The executor of the connections' event loop, for tight loops of our own; see ``Strand/executor``.
+    /// The executor of the connections' event loop, for tight loops of our own; see `Strand.executor`.
     public var executor: any TaskExecutor { strand.executor }
 
     /// What all nodes agree on; nil until a majority was seen.

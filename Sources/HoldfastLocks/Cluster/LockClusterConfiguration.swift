@@ -32,7 +32,7 @@ public struct LockClusterConfiguration: Sendable, Hashable {
         /// A majority of the nodes, the same for all clients of a name. The other nodes are asked only when one of the
         /// majority refuses, does not answer, or is slower than usual. With five nodes this saves clients and nodes two
         /// fifths of the work, but the slowest node of the majority decides how long an attempt takes. A lease that is
-        /// renewed is soon known to all nodes; a lease of ``LockCluster/acquire(_:ttl:wait:)`` stays with the majority.
+        /// renewed is soon known to all nodes; a lease of `LockCluster.acquire(_:ttl:wait:)` stays with the majority.
         case majority
         /// All nodes; the fastest majority decides. Use it when the nodes are at different distances, or when a rare
         /// long wait matters more than the nodes' load.

@@ -12,7 +12,7 @@ public final class Lease: Sendable {
     public let token: FencingToken
     /// The value that identifies this lease at the nodes: 128 random bits in hexadecimal, drawn for this lease only,
     /// then a space and the client's label. Leases that tasks of one process pass on to each other, which only
-    /// ``LockCluster/withLock(_:ttl:wait:holdAtMost:reentrant:_:)`` does, have the same value.
+    /// `LockCluster.withLock(_:ttl:wait:holdAtMost:reentrant:_:)` does, have the same value.
     public let owner: String
     /// The time to live that each renewal asks for.
     public var ttl: Duration { request.ttl }

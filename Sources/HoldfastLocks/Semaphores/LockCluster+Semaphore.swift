@@ -38,7 +38,7 @@ extension LockCluster {
     }
 
     /// Runs `body` while holding a slot of a semaphore. Otherwise like
-    /// ``withLock(_:ttl:wait:holdAtMost:reentrant:_:)``.
+    /// `withLock(_:ttl:wait:holdAtMost:reentrant:_:)`.
     public func withSlot<Result: Sendable>(
         of semaphore: LockName, slots: Int, ttl: Duration = .seconds(10), wait: LockWait = .none,
         holdAtMost: Duration? = nil, _ body: @escaping @Sendable (Lease) async throws -> Result

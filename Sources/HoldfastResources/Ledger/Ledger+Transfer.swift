@@ -16,7 +16,7 @@ extension Ledger {
     ///   - who: The name of the caller, recorded in the journal.
     ///   - ttl: The TTL of each lock. The locks are renewed while the transfer runs.
     ///   - wait: How long to try to get each lock.
-    /// - Throws: ``ResourceError`` from the ledger, ``LockError`` from the locks.
+    /// - Throws: ``ResourceError`` from the ledger, `LockError` from the locks.
     public func transfer(
         _ transfer: Transfer, key: IdempotencyKey, under locks: LockCluster, who: String,
         ttl: Duration = .seconds(10), wait: LockWait = .upTo(.seconds(30))

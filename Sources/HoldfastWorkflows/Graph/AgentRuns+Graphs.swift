@@ -3,7 +3,7 @@ public import HoldfastAgents
 extension AgentRuns {
     /// The states of a run, the first one included, oldest first.
     ///
-    /// - Throws: ``HoldfastAgents/RunError``, also `damaged` if the graph's updates have changed.
+    /// - Throws: `HoldfastAgents.RunError`, also `damaged` if the graph's updates have changed.
     public func history<State>(of run: String, _ graph: Graph<State>) async throws -> [GraphMoment<State>] {
         let (request, steps) = try await steps(of: run)
         var cursor = GraphCursor(graph.shape)
@@ -22,7 +22,7 @@ extension AgentRuns {
     /// - Parameters:
     ///   - step: ``GraphMoment/step`` of the state from which the new run continues, from 1.
     ///   - updates: Changes of that state, which the edges after this step already see.
-    /// - Throws: ``HoldfastAgents/RunError``: `notFound`; `invalid` when the run has fewer steps.
+    /// - Throws: `HoldfastAgents.RunError`: `notFound`; `invalid` when the run has fewer steps.
     public func fork<State>(
         _ run: String, _ graph: Graph<State>, at step: Int, updating updates: [State.Update]
     ) async throws -> Fork {

@@ -4,7 +4,7 @@ extension AgentRuns {
     /// Stores the nodes and edges of a graph, so that the dashboard draws them for its runs. Call it when a worker
     /// starts. It replaces what was published under the graph's name.
     ///
-    /// - Throws: ``HoldfastAgents/RunError``
+    /// - Throws: `HoldfastAgents.RunError`
     public func publish<State>(_ graph: Graph<State>) async throws {
         let shape: GraphShape = graph.shape
         var edges: [GraphOutline.Edge] = []

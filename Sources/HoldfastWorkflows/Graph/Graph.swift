@@ -38,7 +38,7 @@ public struct Graph<State: GraphState>: Sendable {
     /// - Parameters:
     ///   - effect: What happens if the node is executed twice. It decides what follows if the worker dies in the middle
     ///     of the node. By default a person is asked.
-    ///   - body: Returns changes of the state. May throw ``HoldfastAgents/ToolWait`` to wait for a date without a
+    ///   - body: Returns changes of the state. May throw `HoldfastAgents.ToolWait` to wait for a date without a
     ///     worker.
     public mutating func node(
         _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), limits: StepLimits = StepLimits(),
@@ -49,9 +49,8 @@ public struct Graph<State: GraphState>: Sendable {
         }
     }
 
-    /// Adds a node that calls a tool. With ``HoldfastAgents/AnyTool/job(name:description:parameters:function:queue:
-    /// options:)`` or ``HoldfastAgents/AnyTool/agent(name:description:agent:runs:takesOver:)`` it waits for a job, an
-    /// agent or another workflow without a worker.
+    /// Adds a node that calls a tool. With `AnyTool.job` or `AnyTool.agent` it waits for a job, an agent or another
+    /// workflow without a worker.
     ///
     /// - Parameters:
     ///   - arguments: Makes the arguments of the call from the state.
