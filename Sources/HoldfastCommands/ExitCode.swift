@@ -33,5 +33,5 @@ struct ExitCode: RawRepresentable, Sendable, Hashable {
     /// As shells say it: there is no such command.
     static let commandNotFound = ExitCode(rawValue: 127)
     /// Ended by SIGINT or SIGTERM.
-    static let interrupted = ExitCode(rawValue: Interruption.exitStatus)
+    static let interrupted = ExitCode(rawValue: 130)
 }

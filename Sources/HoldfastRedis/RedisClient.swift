@@ -2,8 +2,8 @@ public import HoldfastRuntime
 import Synchronization
 
 /// A client of one Redis server. Any number of tasks share its single pipelined connection, which reconnects
-/// automatically. With ``RedisConfiguration/sentinels`` or a ``RedisConfiguration/partition`` the server is whichever is
-/// the primary, and with ``RedisConfiguration/replicas`` replies wait until replicas have what they say.
+/// automatically. With ``RedisConfiguration/sentinels`` or a ``RedisConfiguration/partition`` the server is whichever
+/// is the primary, and with ``RedisConfiguration/replicas`` replies wait until replicas have what they say.
 ///
 /// Commands of concurrent tasks are sent in batches, and replies arrive in order. Cancelling a task ends only its wait:
 /// the server may still execute the command, and the connection stays open.

@@ -6,8 +6,8 @@ struct ClusterMigrate: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "migrate", abstract: "Copy a stopped installation from a single store to a Redis Cluster.",
         discussion: """
-            Stop all workers, gateways, schedulers and producers first. The command copies jobs, runs, facts and fenced \
-            values with their expiry times, and changes nothing on the source. Then start everything with the \
+            Stop all workers, gateways, schedulers and producers first. The command copies jobs, runs, facts and \
+            fenced values with their expiry times, and changes nothing on the source. Then start everything with the \
             cluster's URL. If the command is interrupted, run it again.
 
             The cluster needs the same or a later version of Redis or Valkey, and an empty partition.

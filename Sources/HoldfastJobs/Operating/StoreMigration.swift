@@ -23,8 +23,8 @@ public struct StoreMigration: Sendable {
     /// - Parameter ignoringWorkers: Also copies if workers are registered, as they are for a while after a kill.
     /// - Parameter progress: Gets the number of keys that were copied so far.
     /// - Returns: The number of keys.
-    /// - Throws: ``JobsError``: `invalid` for the wrong kind of server; `wrongState` if workers still use the source, or
-    ///   the partition has other data; `redis`.
+    /// - Throws: ``JobsError``: `invalid` for the wrong kind of server; `wrongState` if workers still use the source,
+    ///   or the partition has other data; `redis`.
     public func run(ignoringWorkers: Bool = false, progress: (Int) -> Void = { _ in }) async throws(JobsError) -> Int {
         guard source.configuration.partition == nil, target.configuration.partition != nil else {
             throw JobsError(.invalid, "the source must be a single store, and the target redis+cluster://…")
