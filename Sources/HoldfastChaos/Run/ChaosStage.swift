@@ -1,3 +1,4 @@
+import Foundation
 import HoldfastCluster
 import HoldfastHistory
 import HoldfastProcess
@@ -82,6 +83,7 @@ final class ChaosStage: Sendable {
     }
 
     private func work(_ fleet: Fleet, _ injector: Injector) async throws -> End {
+        try await waitForStart(of: fleet)
         phase.withLock { $0 = .running }
         async let faults: Void = injector.run()
         try await driver.produce(until: runtime.now.advanced(by: .seconds(scenario.budget.seconds)))
@@ -94,6 +96,18 @@ final class ChaosStage: Sendable {
         if scenario.guarantees.contains(.liveness) { try await recover() }
         let isDrained = try await drain()
         return End(isDrained: isDrained, stuck: await fleet.stop(grace: .seconds(12)))
+    }
+
+    /// On a busy machine the first faults would be over before any worker runs. A worker first creates its history.
+    private func waitForStart(of fleet: Fleet) async throws {
+        let deadline: Instant = runtime.now.advanced(by: .seconds(20))
+        while runtime.now < deadline {
+            let started: Int = fleet.members.count {
+                FileManager.default.fileExists(atPath: "\(directory)/history/\($0.name).jsonl")
+            }
+            if started >= scenario.topology.workers { return }
+            try await runtime.sleep(for: .milliseconds(20))
+        }
     }
 
     /// Leaves the workers the time in which locks must be granted again, and not much more.
