@@ -58,7 +58,7 @@ struct VerifyCommandTests {
                 for url in cluster.nodeURLs {
                     let keys = try await ask(url, RedisCommand("KEYS", "*")).array ?? []
                     let others = keys.compactMap(\.text).filter {
-                        $0 != "holdfast:node" && !$0.contains(":holdfast-verify/")
+                        !["holdfast:node", "holdfast:node:lines"].contains($0) && !$0.contains(":holdfast-verify/")
                     }
                     #expect(others.isEmpty, "\(others)")
                 }
