@@ -32,20 +32,9 @@ def holdfast(program: str, folder: Path, copies: int, embeddings: str | None) ->
         listed = subprocess.check_output([program, "documents", "status", "--json", *library])
         parts = int(json.loads(listed)[0]["parts"])
         command = [program, "documents", "search", "cranfield", "-", "--limit", str(min(100, 8 * copies)), *library]
-        with subprocess.Popen(
-            [*command, "--json"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
-        ) as process:
-            assert process.stdin and process.stdout
-            questions, answers = process.stdin, process.stdout
-
-            def search(question: str) -> list[str]:
-                questions.write(question + "\n")
-                questions.flush()
-                return [Path(passage["document"]).stem for passage in json.loads(answers.readline())]
-
+        with cranfield.searching([*command, "--json"]) as (search, process):
             recall, query_ms = cranfield.recall(folder, search)
-            memory = cranfield.memory_mb(process.pid)
-            questions.close()
+            memory = cranfield.memory_mb(process)
         return {
             "recall": recall,
             "query_ms": query_ms,

@@ -1,9 +1,12 @@
 """The Cranfield collection: abstracts on aerodynamics, questions, and which abstracts answer them."""
 
 import gzip
+import json
 import re
+import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TypedDict
 
@@ -61,6 +64,22 @@ def recall(folder: Path, search: Callable[[str], list[str]]) -> tuple[float, flo
         first = list(dict.fromkeys(name.split("-")[0] for name in found))[:5]
         shares.append(len(relevant & set(first)) / len(relevant))
     return sum(shares) / len(shares), sorted(seconds)[len(seconds) // 2] * 1000
+
+
+@contextmanager
+def searching(command: list[str]) -> Iterator[tuple[Callable[[str], list[str]], int]]:
+    """Start `holdfast documents search … - --json`, and give a function that asks it, and its process id."""
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+        assert process.stdin and process.stdout
+        requests, answers = process.stdin, process.stdout
+
+        def search(question: str) -> list[str]:
+            requests.write(question + "\n")
+            requests.flush()
+            return [Path(passage["document"]).stem for passage in json.loads(answers.readline())]
+
+        yield search, process.pid
+        requests.close()
 
 
 def memory_mb(process: int | str = "self") -> float:

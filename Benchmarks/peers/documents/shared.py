@@ -18,18 +18,9 @@ COLLECTION = "cranfield-benchmark"
 def measure(documents: list[str], library: list[str], folder: Path) -> tuple[float, float]:
     """The recall at 5 and the median milliseconds of a question, in the second of two rounds."""
     command = [*documents, "search", COLLECTION, "-", "--limit", "8", "--json", *library]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
-        assert process.stdin and process.stdout
-        questions, answers = process.stdin, process.stdout
-
-        def search(question: str) -> list[str]:
-            questions.write(question + "\n")
-            questions.flush()
-            return [Path(passage["document"]).stem for passage in json.loads(answers.readline())]
-
+    with cranfield.searching(command) as (search, _):
         cranfield.recall(folder, search)
         figures: tuple[float, float] = cranfield.recall(folder, search)
-        questions.close()
     return figures
 
 
