@@ -131,7 +131,7 @@ package struct JobStream: Sendable {
         }
     }
 
-    /// What has happened to each job. A job can run before its producer learns that the store accepted it.
+    /// The state of each job. A job can run before its producer learns that the store accepted it.
     private final class Tally: Sendable {
         enum Stage: UInt8 { case due, accepted, ran }
 

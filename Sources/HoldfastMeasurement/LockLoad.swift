@@ -71,7 +71,7 @@ public struct LockLoad: Sendable, Codable {
         var isFast: Bool
     }
 
-    /// What a client does while it holds its lock.
+    /// The work of a client while it holds its lock.
     package func keepLock(isFast: Bool = false, _ runtime: any Runtime) async throws -> Tenure {
         let began: Instant = runtime.now
         guard hold > .zero else { return Tenure(began: began, released: began, isFast: isFast) }

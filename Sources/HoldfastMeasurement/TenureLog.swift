@@ -1,6 +1,6 @@
 package import HoldfastRuntime
 
-/// Who held one lock, and when. All processes of a machine read the same clock, so their logs can be merged.
+/// The tenures of one lock. All processes of a machine read the same clock, so their logs can be merged.
 package struct TenureLog: Sendable, Codable {
     private struct Entry: Sendable, Codable {
         var client: Int

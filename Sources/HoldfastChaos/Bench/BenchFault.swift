@@ -13,7 +13,7 @@ package struct BenchFault: Sendable {
         case failover
     }
 
-    /// What was done, and when: in seconds from the start of the load.
+    /// The actions and their times, in seconds from the start of the load.
     package struct Record: Sendable, Encodable {
         package var what: String
         package var began: Double

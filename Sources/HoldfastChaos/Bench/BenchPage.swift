@@ -7,9 +7,9 @@ package struct BenchPage: Sendable {
     package struct Subject: Sendable {
         /// Such as "Locks".
         var title: String
-        /// What the throughput counts, such as "cycles".
+        /// The unit of the throughput, such as "cycles".
         package var unit: String
-        /// What the latencies are the time of, as a sentence.
+        /// A sentence that explains the latencies.
         var latency: String
 
         package init(title: String, unit: String, latency: String) {

@@ -3,7 +3,7 @@ import HoldfastMeasurement
 import HoldfastRedis
 import HoldfastRuntime
 
-/// What all benchmarks share: they measure each of their loads in each round, and then report.
+/// The course of every benchmark: it measures each of its loads in each round, and then reports.
 struct BenchSession {
     /// The server whose plain writes the ratios refer to, and the key that is written.
     struct Reference {

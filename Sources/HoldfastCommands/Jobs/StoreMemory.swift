@@ -2,7 +2,7 @@ import Foundation
 import HoldfastJobs
 import HoldfastRedis
 
-/// What uses the memory of a store, for `holdfast info`.
+/// The memory of a store by kind of data, for `holdfast info`.
 struct StoreMemory: Encodable {
     struct Use: Encodable {
         var kind: String

@@ -71,7 +71,7 @@ final class EditionDraft {
     }
 }
 
-/// What a list shows of a complete edition.
+/// The summary of a complete edition, for lists.
 struct EditionSummary: Sendable {
     let title: String?
     let remark: String?

@@ -172,7 +172,7 @@ enum FactScripts {
 
     /// Finds the facts that have the most and the rarest of some stems.
     ///
-    /// It reads at most 1000 facts for each stem, the rarest stem first. Of a more frequent stem it also checks the
+    /// It reads at most 1000 facts for each stem, the rarest stem first. For a more frequent stem it also checks the
     /// first 1000 facts that rarer ones have found.
     ///
     /// - KEYS, ARGV: as above; the most facts; then the stems.

@@ -1,4 +1,4 @@
-/// A client that waits for a lock. Of the tasks of one process that wait for the same lock, the nodes know the first.
+/// A client that waits for a lock. If several tasks of one process wait for it, the nodes know only the first.
 public struct WaitingClient: Sendable, Hashable {
     /// The lock, or the semaphore. A client that waits for several names has an entry for each.
     public var name: LockName

@@ -30,12 +30,12 @@ package final class LockKeys: Sendable {
     /// Appends ``owner(_:)`` to `keys`.
     func appendOwner(of name: LockName, to keys: inout RedisArguments) { keys.append(ownerHead, name.text) }
 
-    /// What follows a lock's key in the two keys of its line. Scripts derive these keys, so that requests without
+    /// The suffixes of a lock's key in the two keys of its line. Scripts derive these keys, so that requests without
     /// competition need not carry them. No name contains a tab.
     static let lineSuffix: String = "\tline"
     static let endsSuffix: String = "\tends"
 
-    /// What stands for a semaphore where a line needs a lock's key. There is no such key.
+    /// The name that stands for a semaphore where a line needs a lock's key. There is no such key.
     func slots(of semaphore: LockName) -> RedisArgument { RedisArgument(ownerPrefix + semaphore.text + "\tslots") }
 
     /// The key under which the rank of a waiter is kept; see ``LockRequest/waiter``.

@@ -6,7 +6,7 @@ package struct ClusterNode: Sendable, Hashable {
     package let primary: String?
     /// Whether the node that reports has not heard from it for too long.
     package let isFailing: Bool
-    /// Of two primaries that claim a slot, the one with the higher epoch has it.
+    /// If two primaries claim a slot, the one with the higher epoch has it.
     package let epoch: Int
     private let slots: [ClosedRange<Int>]
 
