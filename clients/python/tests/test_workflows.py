@@ -1,5 +1,6 @@
 import asyncio
 import datetime
+import json
 import threading
 from dataclasses import dataclass
 
@@ -195,6 +196,36 @@ def test_a_tool_brings_its_approval_and_its_lock(client, name):
     with pytest.raises(hf.StepFailed, match="too much") as failed:
         hf.run_sync("refund", lambda run: run.step(refund, name, "5000"), id=f"{name}-2")
     assert failed.value.denied
+
+
+def test_a_step_is_the_same_however_its_arguments_are_given(client, name):
+    class Till:
+        def pay(self, order, cents=5):
+            return cents
+
+    def code(run):
+        for args, kwargs in [(("a", 1), {}), (("a",), {"cents": 1}), ((), {"cents": 1, "order": "a"}), (("a",), {})]:
+            run.step(Till().pay, *args, **kwargs)
+        run.step(Till.pay, None, "a", 1)
+        for kwargs in ({"order": "b"}, {"euros": 1}):
+            with pytest.raises(hf.Invalid, match="do not fit the step pay"):
+                run.step(Till().pay, "a", **kwargs)
+
+    hf.run_sync("till", code, id=name)
+    planned = [entry["data"]["steps"][0] for entry in client.journal(name) if entry["kind"] == "planned"]
+    full = {"order": "a", "cents": 1}
+    assert [json.loads(step["arguments"]) for step in planned] == [*[full] * 3, {"order": "a"}, full | {"self": None}]
+
+
+def test_steps_that_do_not_fit_into_one_message_are_sent_in_several(client, monkeypatch):
+    monkeypatch.setattr("holdfast_agents._execution.LONGEST_MESSAGE", 250_000)
+
+    async def code(run):
+        with pytest.raises(hf.NotStorable, match="32 MiB"):
+            await run.step(len, "x" * (32 << 20))
+        return await asyncio.gather(*(run.step(str.upper, letter * 100_000) for letter in "abc"))
+
+    assert asyncio.run(hf.run_async("large", code)) == [letter * 100_000 for letter in "ABC"]
 
 
 def test_a_rule_that_would_protect_nothing_is_refused(client):

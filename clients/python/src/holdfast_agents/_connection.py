@@ -21,17 +21,20 @@ from .errors import Disconnected, NotStorable, ProgramNotFound, VersionMismatch,
 
 Message = dict[str, Any]
 
-_LONGEST_MESSAGE = 32 << 20
-_encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+# The child takes 32 MiB. The rest is room for the fields around a list of steps.
+LONGEST_MESSAGE = (32 << 20) - 1024
+# `to_json` has refused values that contain themselves.
+_encoder = json.JSONEncoder(ensure_ascii=False, check_circular=False, allow_nan=False, separators=(",", ":"))
+_decoder = json.JSONDecoder()
 
 
-def encode(message: Message) -> bytes:
+def encode(message: Message, end: bytes = b"\n") -> bytes:
     try:
-        line = _encoder.encode(message).encode() + b"\n"
-    except ValueError as error:
-        raise NotStorable(f"a value cannot be written as JSON: {error}") from None
-    if len(line) > _LONGEST_MESSAGE:
-        raise NotStorable(f"a value has more than {_LONGEST_MESSAGE} bytes: store it elsewhere, and pass its name")
+        line = _encoder.encode(message).encode() + end
+    except (TypeError, ValueError) as error:
+        raise NotStorable(f"a value or an option cannot be written as JSON: {error}") from None
+    if len(line) > LONGEST_MESSAGE:
+        raise NotStorable("a value does not fit into a message of 32 MiB: store it elsewhere, and pass its name")
     return line
 
 
@@ -93,23 +96,24 @@ class Request:
         self._watchers.pop(number, None)
 
     def stop(self) -> None:
-        self.connection.send({"op": "stop", "id": self.id})
+        self.connection.write(b'{"op":"stop","id":%d}\n' % self.id)
 
     def cancel(self) -> None:
-        self.connection.send({"op": "cancel", "id": self.id})
+        self.connection.write(b'{"op":"cancel","id":%d}\n' % self.id)
 
     def deliver(self, message: Message, loop: Loop | None) -> None:
         """`loop` is the one whose callback this is."""
         event = message.get("event")
-        if event in ("abort", "lost"):
-            self._aborted.add(message.get("call") or message.get("execution") or 0)
         if event is None:
             self._reply = message
+        elif event in ("abort", "lost"):
+            self._aborted.add(message.get("call") or message.get("execution") or 0)
         if event != "abort":
             self._messages.put(message)
-        for number, callback in self._watchers.copy().items():
-            if self.is_aborted(number):
-                callback()
+        if self._watchers:
+            for number, callback in self._watchers.copy().items():
+                if self.is_aborted(number):
+                    callback()
         waiter = self._waiter
         if waiter is not None and waiter.get_loop() is loop:
             _wake(waiter)
@@ -174,9 +178,13 @@ class Connection:
         try:
             self.send({"op": op, "id": request.id, **fields})
         except BaseException:
-            self._requests.pop(request.id, None)
+            self.discard(request)
             raise
         return request
+
+    def discard(self, request: Request) -> None:
+        """Forget a request whose message was not sent."""
+        self._requests.pop(request.id, None)
 
     async def call(self, blocks: bool, op: str, /, **fields: Any) -> Any:
         request = self.request(op, **fields)
@@ -188,12 +196,14 @@ class Connection:
         return result(reply)
 
     def send(self, message: Message) -> None:
-        """Send a message. If the child has ended, the open requests learn that from the reader."""
-        rest = memoryview(encode(message))
+        self.write(encode(message))
+
+    def write(self, line: bytes | memoryview) -> None:
+        """Send an encoded message. If the child has ended, the open requests learn that from the reader."""
         with self._writing:
             try:
-                while rest and self._output >= 0:
-                    rest = rest[os.write(self._output, rest) :]
+                while self._output >= 0 and (written := os.write(self._output, line)) < len(line):
+                    line = memoryview(line)[written:]
             except BrokenPipeError:
                 pass
             except BaseException:
@@ -234,7 +244,7 @@ class Connection:
             self._fail_requests()
 
     def _receive(self, line: bytes, loop: Loop | None) -> None:
-        self._deliver(json.loads(line.decode()), loop)
+        self._deliver(_decoder.raw_decode(line.decode())[0], loop)
 
     def _deliver(self, message: Message, loop: Loop | None = None) -> None:
         id = message["id"]

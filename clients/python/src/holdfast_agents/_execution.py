@@ -10,7 +10,7 @@ from typing import Any
 
 from . import calls
 from ._blocking import CancelScope, finish
-from ._connection import Message, Request, encode
+from ._connection import LONGEST_MESSAGE, Message, Request, encode
 from ._values import to_json
 from .calls import Call
 from .errors import Disconnected, StepFailed, Suspended, from_reply, to_answer
@@ -26,7 +26,7 @@ class Execution:
         self.number: int = event["execution"]
         self.crash: BaseException | None = None
         self._has_left = False
-        self._unsent: collections.deque[list[Message]] = collections.deque()
+        self._unsent: collections.deque[bytes] = collections.deque()
         self._undos: dict[int, tuple[Step, Any]] = {}
 
     @property
@@ -54,9 +54,9 @@ class Execution:
             return asyncio.run(self.perform(steps, blocks=False))
         described = [step._describe() for step in steps]
         requests = self._ask(described, blocks)
-        for step, fields, request in zip(steps, described, requests, strict=True):
-            if (undo := step._undo()) is not None:
-                self._undos[request.id] = (undo, fields["arguments"])
+        for index, fields in enumerate(described):
+            if "undo" in fields:
+                self._undos[requests[index].id] = (steps[index]._undo(), fields["arguments"])
         if len(steps) == 1:
             return [await self._complete(steps[0], described[0], requests[0], blocks)]
         work = (self._complete(*parts, blocks) for parts in zip(steps, described, requests, strict=True))
@@ -92,9 +92,18 @@ class Execution:
     def _ask(self, steps: list[Message], blocks: bool) -> list[Request]:
         if self.is_suspended:
             raise self.suspend()
-        encode({"steps": steps})  # Raises here, and not where the steps are sent.
-        requests = [self.owner.connection.open() for _ in steps]
-        self._unsent.append([step | {"id": request.id} for step, request in zip(steps, requests, strict=True)])
+        connection = self.owner.connection
+        requests: list[Request] = []
+        lines: list[bytes] = []
+        try:
+            for step in steps:
+                requests.append(connection.open())
+                lines.append(encode(step | {"id": requests[-1].id}, end=b""))
+        except BaseException:
+            for request in requests:
+                connection.discard(request)
+            raise
+        self._unsent.extend(lines)
         if blocks:
             self._flush()
         else:
@@ -103,14 +112,23 @@ class Execution:
         return requests
 
     def _flush(self) -> None:
-        steps: list[Message] = []
-        while True:
+        steps: list[bytes] = []
+        size = 0
+        while self._unsent:
             try:
-                steps += self._unsent.popleft()
-            except IndexError:
+                step = self._unsent.popleft()
+            except IndexError:  # Another thread has taken it.
                 break
+            if steps and size + len(step) > LONGEST_MESSAGE:
+                self._send(steps)
+                steps, size = [], 0
+            steps.append(step)
+            size += len(step) + 1
         if steps:
-            self.owner.connection.send({"op": "steps", "execution": self.number, "steps": steps})
+            self._send(steps)
+
+    def _send(self, steps: list[bytes]) -> None:
+        self.owner.connection.write(b'{"op":"steps","execution":%d,"steps":[%b]}\n' % (self.number, b",".join(steps)))
 
     async def _complete(self, step: Step, fields: Message, request: Request, blocks: bool) -> Any:
         call: Call | None = None

@@ -33,6 +33,7 @@ class Reader:
         # The leader is the one thread that waits at the pipe. The bell wakes it when another has read for it.
         self._leaders = 0
         self._bell = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_NONBLOCK)
+        self._poller = self._new_poller()
         self._followers: set[object] = set()
         self._has_followers = threading.Event()
         self._loops: weakref.WeakSet[Loop] = weakref.WeakSet()
@@ -65,9 +66,8 @@ class Reader:
             return
         try:
             self._leaders += 1
-            poller = select.poll()
-            poller.register(self._input, select.POLLIN)
-            poller.register(self._bell, select.POLLIN)
+            # A signal handler cannot use the poller that it has interrupted.
+            poller = self._poller if self._leaders == 1 else self._new_poller()
             while is_waiting() and not self._has_ended:
                 self._is_attended = True
                 for ready, _ in poller.poll():
@@ -106,6 +106,12 @@ class Reader:
         self._has_ended, self._leaders = True, 0
         self._reading, self._has_followers = threading.RLock(), threading.Event()
 
+    def _new_poller(self) -> select.poll:
+        poller = select.poll()
+        poller.register(self._input, select.POLLIN)
+        poller.register(self._bell, select.POLLIN)
+        return poller
+
     def _read_in(self, loop: Loop) -> None:
         if not self._read(rings=True, loop=loop):
             loop.remove_reader(self._input)
@@ -131,12 +137,13 @@ class Reader:
             try:
                 chunk = os.read(self._input, 1 << 16)
                 self._has_ended = not chunk
-                self._pieces.append(chunk)
-                if b"\n" in chunk:
-                    *lines, rest = b"".join(self._pieces).split(b"\n")
-                    self._pieces = [rest]
-                    for line in lines:
-                        self._deliver(line, loop)
+                *lines, rest = chunk.split(b"\n")
+                if lines and self._pieces:
+                    lines[0], self._pieces = b"".join([*self._pieces, lines[0]]), []
+                if rest:
+                    self._pieces.append(rest)
+                for line in lines:
+                    self._deliver(line, loop)
                 if rings:
                     self._ring()
             except BlockingIOError:

@@ -23,6 +23,7 @@ from .errors import NotStorable
 T = TypeVar("T")
 
 _DEEPEST = 200
+PLAIN = frozenset({type(None), bool, int, float, str, list, dict})
 TIMES = (datetime.datetime, datetime.date, datetime.time)
 UNIONS = (Union, types.UnionType)
 LISTS = (list, set, frozenset, tuple, Sequence)
@@ -35,10 +36,21 @@ class Mismatch(ValueError):
 
 def to_json(value: Any, what: str, *, lenient: bool = False, depth: int = 0) -> Any:
     """Return the value as JSON. With `lenient`, a value without such a form becomes the name of its type."""
-    if value is None or value is True or value is False:
+    kind = type(value)
+    if value is None or kind is bool or kind is str and value.isascii() or kind is int and -(2**63) <= value < 2**63:
         return value
     if depth > _DEEPEST:
         raise NotStorable(f"{what[:80]}… contains itself, or has more than {_DEEPEST} levels")
+    if kind is not dict:
+        return _converted(value, what, lenient, depth)
+    for key in value:
+        if type(key) is not str or not key.isascii():
+            return _converted(value, what, lenient, depth)
+    return {key: to_json(item, f"{what}[{key!r}]", lenient=lenient, depth=depth + 1) for key, item in value.items()}
+
+
+def _converted(value: Any, what: str, lenient: bool, depth: int) -> Any:
+    """The rest of `to_json`, for values that take more than a look at their type."""
 
     def part(item: Any, place: str = "") -> Any:
         return to_json(item, what + place, lenient=lenient, depth=depth + 1)
@@ -76,6 +88,8 @@ def to_json(value: Any, what: str, *, lenient: bool = False, depth: int = 0) -> 
 
 def from_json(hint: Any, value: Any, what: str) -> Any:
     """Build a value of the hinted type. Raises `Mismatch`. An unknown hint leaves the value alone."""
+    if hint is Any or hint is type(value):
+        return value
     origin, parts = typing.get_origin(hint) or hint, typing.get_args(hint)
     if needs_pydantic(hint):
         try:
@@ -134,21 +148,36 @@ def from_text(text: str, hint: Any = Any) -> Any:
 
 
 def _remembered(read: Callable[[Any], T]) -> Callable[[Any], T]:
-    """Read a property of each plain function once. Reading it takes longer than the rest of a step."""
-    known: weakref.WeakKeyDictionary[Any, T] = weakref.WeakKeyDictionary()
+    """Read a property of each function and method once. Reading it takes longer than the rest of a step."""
+    functions: weakref.WeakKeyDictionary[Any, T] = weakref.WeakKeyDictionary()
+    methods: weakref.WeakKeyDictionary[Any, T] = weakref.WeakKeyDictionary()
 
     def get(function: Any) -> T:
-        if not isinstance(function, types.FunctionType):
+        known, key = (methods, function.__func__) if type(function) is types.MethodType else (functions, function)
+        if type(key) is not types.FunctionType:
             return read(function)
-        if function not in known:
-            known[function] = read(function)
-        return known[function]
+        try:
+            return known[key]
+        except KeyError:
+            pass
+        return known.setdefault(key, read(function))
 
     return get
 
 
 signature_of: Callable[[Any], inspect.Signature] = _remembered(inspect.signature)
 _hints: Callable[[Any], dict[str, Any]] = _remembered(functools.partial(typing.get_type_hints, include_extras=True))
+
+
+@_remembered
+def parameter_names(function: Any) -> dict[str, None] | None:
+    """The names in their order, if each parameter can be given both by its position and by its name."""
+    try:
+        parameters = signature_of(function).parameters
+    except ValueError:  # Some functions in C have no signature.
+        return None
+    is_plain = all(parameter.kind is parameter.POSITIONAL_OR_KEYWORD for parameter in parameters.values())
+    return dict.fromkeys(parameters) if is_plain else None
 
 
 def hints(function: Any) -> Mapping[str, Any]:

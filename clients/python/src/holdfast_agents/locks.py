@@ -75,7 +75,7 @@ class lock:
     without a limit.
     """
 
-    def __init__(self, *names: str, ttl: float = 10.0, wait: float | None = 60.0, client: Client | None = None) -> None:
+    def __init__(self, *names: str, ttl: float = 10, wait: float | None = 60, client: Client | None = None) -> None:
         if not names:
             raise Invalid("a lock needs a name")
         self._names, self._ttl, self._wait, self._client = names, ttl, wait, client

@@ -58,8 +58,8 @@ class Run(_View):
 
         The keywords of `Step.options` are options of the step. All others go to the function.
         """
-        options = {name: keywords.pop(name) for name in OPTIONS if name in keywords}
-        return await self.perform(Step(function, *args, **keywords).options(**options))
+        options = [(name, keywords.pop(name)) for name in tuple(keywords) if name in OPTIONS]
+        return await self.perform(Step(function, *args, **keywords)._set(options))
 
     async def perform(self, step: Step) -> Any:
         """Like `step`."""

@@ -5,15 +5,15 @@ from __future__ import annotations
 import asyncio
 import copy
 import inspect
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 from ._blocking import awaited
-from ._values import hints, restored, signature_of, to_json
+from ._values import PLAIN, hints, parameter_names, restored, signature_of, to_json
 from .errors import Invalid
 from .tools import Approve, Effect, Tool, check_rules, lock_names
 
-_TIMEOUT = 600.0
+_TIMEOUT = 600
 OPTIONS = ("name", "key", "effect", "arguments", "approve", "lock", "timeout", "attempts", "undo", "returns")
 
 
@@ -50,43 +50,53 @@ class Step:
     ) -> Step:
         """Return the step with these options. docs/reference/python.md describes them."""
         given = (name, key, effect, arguments, approve, lock, timeout, attempts, undo, returns)
-        step = copy.copy(self)
-        step._options = self._options | {
-            option: value for option, value in zip(OPTIONS, given, strict=True) if value is not None
-        }
-        return step
+        return copy.copy(self)._set(zip(OPTIONS, given, strict=True))
 
     @property
     def name(self) -> str:
         return str(self._options["name"])
 
-    def _undo(self) -> Step | None:
+    @property
+    def _is_guarded(self) -> bool:
+        """Whether it has a lock, or may need an approval."""
+        return bool(lock_names(self._options.get("lock", ()))) or self._options.get("approve", False) is not False
+
+    def _set(self, options: Iterable[tuple[str, Any]]) -> Step:
+        self._options = self._options | {option: value for option, value in options if value is not None}
+        return self
+
+    def _undo(self) -> Step:
         """The step that undoes this one. It gets the same arguments."""
-        if (function := self._options.get("undo")) is None:
-            return None
-        step = Step(function, *self._args, **self._kwargs)
+        step = Step(self._options["undo"], *self._args, **self._kwargs)
         return step.options(name=f"undo {self.name}", arguments=self._options.get("arguments"))
 
     def _describe(self) -> dict[str, Any]:
-        options = self._options
+        options, name = self._options, self.name
         locks, approve = lock_names(options.get("lock", ())), options.get("approve", False)
         # A new parameter with a default must not change the steps of runs that wait, unless a rule may need it.
-        bound = self._bound(with_defaults=bool(locks or approve))
-        given = options.get("arguments", {"args": self._args, **self._kwargs} if bound is None else bound.arguments)
-        arguments = to_json(given, f"the arguments of {self.name}", lenient=True)
-        check_rules(self.name, locks, approve, arguments if isinstance(arguments, dict) else {})
-        undo = self._undo()
-        return {
-            "name": self.name,
-            "key": options.get("key"),
-            "arguments": arguments,
-            "effect": options.get("effect"),
-            "approve": to_json(approve, "approve"),
-            "locks": locks,
-            "timeout": options.get("timeout") or _TIMEOUT,
-            "attempts": options.get("attempts"),
-            "undo": undo and undo._describe(),
-        }
+        named = self._named(with_defaults=bool(locks or approve))
+        arguments = to_json(options.get("arguments", named), f"the arguments of {name}", lenient=True)
+        fields = {"name": name, "arguments": arguments, "timeout": options.get("timeout") or _TIMEOUT}
+        for option in ("key", "effect", "attempts"):
+            if option in options:
+                fields[option] = options[option]
+        if self._is_guarded:
+            check_rules(name, locks, approve, arguments if isinstance(arguments, dict) else {})
+            fields |= {"locks": locks, "approve": to_json(approve, "approve")}
+        if "undo" in options:
+            fields["undo"] = self._undo()._describe()
+        return fields
+
+    def _named(self, with_defaults: bool) -> dict[str, Any]:
+        """The arguments by the names of their parameters."""
+        names = parameter_names(self._function)
+        # Most calls give each parameter once. `Signature.bind` would take longer than sending the step.
+        if names is not None and len(self._args) + len(self._kwargs) == len(names):
+            named = dict(zip(names, self._args, strict=False), **self._kwargs)
+            if named.keys() == names.keys():
+                return named
+        bound = self._bound(with_defaults)
+        return {"args": self._args, **self._kwargs} if bound is None else bound.arguments
 
     def _bound(self, with_defaults: bool = False) -> inspect.BoundArguments | None:
         try:
@@ -118,7 +128,7 @@ class Step:
             value = self._function(*self._args, **self._kwargs)
         else:
             value = await asyncio.to_thread(self._function, *self._args, **self._kwargs)
-        if inspect.isawaitable(value):
+        if type(value) not in PLAIN and inspect.isawaitable(value):
             return asyncio.run(awaited(value)) if blocks else await value
         return value
 
