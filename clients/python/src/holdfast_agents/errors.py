@@ -101,7 +101,10 @@ class RunWaiting(Error):
         if not self.questions:
             return f"the run {self.run} waits: call it again with the same id"
         first = self.questions[0]
-        about = f"{first.tool} may have taken effect" if first.reason == "unknown" else f"{first.tool} needs permission"
+        about = f"{first.tool} needs permission"
+        if first.reason == "unknown":
+            cause = first.message.partition("\n")[0]
+            about = f"{first.tool} may have taken effect ({cause})"
         return (
             f"the run {self.run} waits for a person: {about}. Answer in the dashboard or with 'holdfast agent approve "
             f"{shlex.quote(first.id)}', and call it again with the same id"
