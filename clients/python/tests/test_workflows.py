@@ -164,7 +164,7 @@ def test_a_result_that_cannot_be_stored_is_named_and_the_effect_is_not_repeated(
 
     with pytest.raises(hf.RunWaiting) as waiting:
         hf.run_sync("pay", lambda run: run.step(pay), id=name)
-    assert "the result of pay['receipt'][0] is of the type object" in waiting.value.questions[0].message
+    assert "the result of pay['receipt'][0] is of the type object" in str(waiting.value)
     client.settle(waiting.value.questions[0], 1)
     assert hf.run_sync("pay", lambda run: run.step(pay), id=name) == len(calls) == 1
     for value in (float("nan"), 2**64, "\ud83d", b"bytes"):
@@ -196,6 +196,22 @@ def test_a_tool_brings_its_approval_and_its_lock(client, name):
     with pytest.raises(hf.StepFailed, match="too much") as failed:
         hf.run_sync("refund", lambda run: run.step(refund, name, "5000"), id=f"{name}-2")
     assert failed.value.denied
+
+
+@pytest.mark.parametrize("rule", [{"approve": True}, {"approve": {}}, {"lock": "till"}])
+def test_a_step_inside_a_step_cannot_skip_its_approval_or_lock(client, rule):
+    calls = []
+
+    def code(run):
+        def outer():
+            run.step(calls.append, "plain")
+            run.step(calls.append, "guarded", **rule)
+
+        run.step(outer)
+
+    with pytest.raises(hf.RunWaiting, match="append would skip its approval or lock inside the step outer"):
+        hf.run_sync("nested", code)
+    assert calls == ["plain"]
 
 
 def test_a_step_is_the_same_however_its_arguments_are_given(client, name):

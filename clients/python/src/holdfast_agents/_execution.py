@@ -13,7 +13,7 @@ from ._blocking import CancelScope, finish
 from ._connection import LONGEST_MESSAGE, Message, Request, encode
 from ._values import to_json
 from .calls import Call
-from .errors import Disconnected, StepFailed, Suspended, from_reply, to_answer
+from .errors import Disconnected, Invalid, StepFailed, Suspended, from_reply, to_answer
 from .steps import Step
 
 # If a whole run is being cancelled, its attempts must stay unanswered, as after a crash. This is the time for that.
@@ -49,6 +49,12 @@ class Execution:
         """Execute steps together. Raises the first failure when all have ended."""
         if (outer := calls.current.get()) is not None and outer.run == self.event["run"]:
             # The outer step is recorded as a whole, and its position cannot end before these have.
+            for step in steps:
+                if step._is_guarded:
+                    raise Invalid(
+                        f"{step.name} would skip its approval or lock inside the step {outer.name}: call it between "
+                        "steps"
+                    )
             return [await step._call(blocks) for step in steps]
         if blocks and len(steps) > 1:
             return asyncio.run(self.perform(steps, blocks=False))
