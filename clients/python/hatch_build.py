@@ -2,6 +2,7 @@
 
 import os
 import platform
+from pathlib import Path
 from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
@@ -13,3 +14,8 @@ class ProgramHook(BuildHookInterface[Any]):
             build_data["shared_scripts"][program] = "holdfast"
             build_data["tag"] = f"py3-none-linux_{platform.machine()}"
             build_data["pure_python"] = False
+            # An installed program has its licence, and those of the packages that are linked into it, beside it.
+            documents = Path(program).parent.parent / "share/doc/holdfast"
+            for name in ("LICENSE", "third-party-licences"):
+                if (documents / name).exists():
+                    build_data["extra_metadata"][str(documents / name)] = name

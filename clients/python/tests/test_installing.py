@@ -22,8 +22,11 @@ def run(*command, **options):
 @pytest.mark.parametrize("source", ["wheel", "git"])
 def test_the_readme_works_after_pip_install(tmp_path, source):
     # Compressing the program of a debug build would take longer than all other tests.
-    program = tmp_path / "tools/holdfast"
-    program.parent.mkdir()
+    program = tmp_path / "tools/bin/holdfast"
+    licences = tmp_path / "tools/share/doc/holdfast/third-party-licences"
+    for path in (program, licences):
+        path.parent.mkdir(parents=True)
+    licences.write_text("Notices")
     program.write_text(f'#!/bin/sh\nexec "{os.path.abspath(find_program())}" "$@"\n')
     program.chmod(0o755)
     plain = {name: value for name, value in os.environ.items() if not name.startswith(("HOLDFAST_DIR", "PYTHONPATH"))}
@@ -44,6 +47,7 @@ def test_the_readme_works_after_pip_install(tmp_path, source):
     run(sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv")
     run(*pip, "--python", python, "install", "--no-index", "--no-compile", wheel, env=plain)
     assert (tmp_path / "venv/bin/holdfast").exists() == (source == "wheel") == ("linux" in wheel.name)
+    assert any((tmp_path / "venv").rglob(licences.name)) == (source == "wheel")
 
     example, output = re.findall(r"```(?:python|text)\n(.*?)```", (PACKAGE / "README.md").read_text(), re.DOTALL)
     assert run(python, "-c", example, cwd=tmp_path, env=plain) == output
