@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Measures locks, fairness, jobs and agents beside their peers, and rewrites the charts and tables of
+# Measures locks, fairness, jobs, agents and Python beside their peers, and rewrites the charts and tables of
 # docs/benchmarks.md, for `make bench-report`. PROGRAMS is the folder of the optimised holdfast and holdfast-bench.
 #   report.sh setup      only installs the peers
 #   report.sh PROGRAMS [--seconds S] [--rounds N] [--steps N] [--only SUBJECT …] [--docs FOLDER]
 set -euo pipefail
 here="$(cd "$(dirname "$0")" && pwd)"
-for peers in run jobs services agents; do "$here/peers/$peers.sh" setup; done
+for peers in run jobs services agents python; do "$here/peers/$peers.sh" setup; done
 [[ "${1:-}" != setup ]] || exit 0
 # Python must keep what it has compiled, or every start of a peer takes seconds longer.
 export PYTHONPYCACHEPREFIX="$here/../.build/pycache" PYTHONDONTWRITEBYTECODE=

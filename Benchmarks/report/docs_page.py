@@ -106,6 +106,22 @@ def agents(rows: list[Row]) -> Section:
     return Section(Chart("A step of a durable agent", note, bars(rows, "p50_us"), milliseconds), table(rows, columns))
 
 
+def python(rows: list[Row]) -> Section:
+    works = {"tools": "a turn with a tool call", "jobs": "a job", "steps": "a durable step", "locks": "a lock cycle"}
+    lines = ["| work | contestant | time | speed |", "|---|---|--:|--:|"]
+    speeds: dict[str, float] = {}
+    for work, title in works.items():
+        group = [row for row in rows if row["work"] == work]
+        for row in group:
+            time, speed = milliseconds(row["figures"]["each_us"]), row["figures"]["speed"]
+            shown = f"{speed:.{2 if speed >= 0.1 else 3}f}"
+            lines.append(f"| {title if row is group[0] else ''} | {row['name']} | {time} | {shown} |")
+        if work != "tools":
+            speeds[f"Holdfast, {title}, beside {group[0]['name']}"] = group[1]["figures"]["speed"]
+    note = "speed as a multiple of the peer's; more is better"
+    return Section(Chart("Holdfast from Python", note, speeds, "{:.1f} times".format), "\n".join(lines))
+
+
 def replace(docs: Path, name: str, text: str) -> None:
     page = docs / "benchmarks.md"
     markers = re.compile(rf"(<!-- measured: {name} -->\n).*?(<!-- end -->)", re.DOTALL)

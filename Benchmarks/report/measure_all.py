@@ -49,11 +49,16 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
         command = [PEERS / "agents.sh", holdfast, "--steps", options.steps, "--rounds", options.rounds]
         return docs_page.agents(medians("agents", "agents", *command))
 
+    def python() -> Any:
+        command = [PEERS / "python.sh", holdfast, *length, "--steps", options.steps]
+        return docs_page.python(medians("python", "python", *command))
+
     return {
         "locks": (locks, f"{seconds:g} s"),
         "fairness": (fairness, f"{3 * seconds:g} s"),
         "jobs": (jobs, f"about {seconds:g} s"),
         "agents": (agents, f"{options.steps} steps"),
+        "python": (python, f"50 turns, 2,000 jobs, {2 * options.steps} steps or {seconds:g} s of locks"),
     }
 
 
@@ -74,7 +79,7 @@ def main() -> int:
     parser.add_argument("--seconds", type=float, default=1, help="of each contestant in each round")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--steps", type=int, default=200, help="of each agent")
-    parser.add_argument("--only", nargs="+", choices=["locks", "fairness", "jobs", "agents"])
+    parser.add_argument("--only", nargs="+", choices=["locks", "fairness", "jobs", "agents", "python"])
     parser.add_argument("--docs", type=Path, default=ROOT / "docs", help="a copy of docs to rewrite instead")
     options = parser.parse_args()
     for program in ("holdfast", "holdfast-bench"):

@@ -23,7 +23,7 @@ from rq import Queue
 HERE = Path(__file__).parent
 BUILD = HERE.parents[2] / ".build"
 PROGRAM = os.environ["HOLDFAST_PROGRAM"]
-TURNS, STEPS, JOBS, SECONDS = 50, 400, 2000, 2
+TURNS, JOBS = 50, 2000
 
 
 @dataclass
@@ -41,6 +41,12 @@ def output(*command: str | Path, **variables: str) -> str:
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, env=os.environ | variables).stdout
 
 
+def versioned(name: str, environment: str) -> str:
+    """The name of a peer, with the version that its environment has."""
+    code = f"from importlib.metadata import version; print(version({name!r}))"
+    return f"{name} {output(BUILD / environment / 'bin/python', '-c', code).strip()}"
+
+
 def median_gap(times: list[float]) -> float:
     return 1e6 * statistics.median(after - before for before, after in itertools.pairwise(times))
 
@@ -56,7 +62,7 @@ def servers(fsync: str) -> Iterator[Cluster]:
             output(PROGRAM, "cluster", "down", "--dir", directory)
 
 
-def tools(cluster: Cluster) -> Contestants:
+def tools(cluster: Cluster, options: argparse.Namespace) -> Contestants:
     """A whole turn of an agent. The difference from the turn with a Swift function is the cost of calling Python."""
 
     def swift() -> float:
@@ -78,13 +84,13 @@ def tools(cluster: Cluster) -> Contestants:
 
     program = {"command": [sys.executable, str(HERE / "trivial.py")], "name": "now", "description": "Tells the time."}
     return {
-        "a Swift function": swift,
-        "a warm Python tool": lambda: turn({"python": "trivial"}, TURNS),
-        "a Python program for each call": lambda: turn(program | {"effect": "idempotent"}, 10),
+        "Holdfast, a Swift function": swift,
+        "Holdfast, a warm Python tool": lambda: turn({"python": "trivial"}, TURNS),
+        "Holdfast, a new Python for each call": lambda: turn(program | {"effect": "idempotent"}, 10),
     }
 
 
-def jobs(cluster: Cluster) -> Contestants:
+def jobs(cluster: Cluster, options: argparse.Namespace) -> Contestants:
     """From the first job of a full queue to the last, in one process."""
     queue = Queue("bench", connection=Redis.from_url(cluster.store), serializer="json")
 
@@ -97,16 +103,17 @@ def jobs(cluster: Cluster) -> Contestants:
     rq = (Path(sys.executable).with_name("rq"), "worker", "-u", cluster.store, "-S", "json")
     ours = (PROGRAM, "worker", "--store", cluster.store, "--python", "trivial", "--concurrency", "1")
     return {
-        "RQ's SimpleWorker": lambda: drain(*rq, "-w", "rq.worker.SimpleWorker"),
-        "holdfast worker --python": lambda: drain(*ours),
+        f"{versioned('rq', 'peers-python')}, SimpleWorker": lambda: drain(*rq, "-w", "rq.worker.SimpleWorker"),
+        "Holdfast": lambda: drain(*ours),
     }
 
 
-def steps(cluster: Cluster) -> Contestants:
+def steps(cluster: Cluster, options: argparse.Namespace) -> Contestants:
     """A step that does nothing, in a workflow in which a model and a tool take turns. All writes are synced."""
 
     def dbos() -> float:
-        report = output(BUILD / "peers-agents/bin/python", HERE.parent / "agents/dbos_steps.py", "--steps", str(STEPS))
+        command = (BUILD / "peers-agents/bin/python", HERE.parent / "agents/dbos_steps.py")
+        report = output(*command, "--steps", str(options.steps))
         return float(json.loads(report)["p50_us"]) / 2
 
     def ours(effect: hf.Effect, nodes: list[str] | None = None) -> float:
@@ -121,7 +128,7 @@ def steps(cluster: Cluster) -> Contestants:
 
         def code(run: hf.SyncRun) -> None:
             step = 0
-            while run.step(model, step, STEPS, effect=effect) == "call":
+            while run.step(model, step, options.steps, effect=effect) == "call":
                 run.step(tool, effect="idempotent")
                 step += 1
 
@@ -130,25 +137,27 @@ def steps(cluster: Cluster) -> Contestants:
         return median_gap(times) / 2
 
     return {
-        "DBOS, SQLite": dbos,
-        "holdfast, each step has an effect": lambda: ours("idempotent"),
-        "holdfast, the model is pure": lambda: ours("pure"),
-        "holdfast, pure, marks on five nodes": lambda: ours("pure", cluster.nodes),
+        f"{versioned('DBOS', 'peers-agents')}, SQLite": dbos,
+        "Holdfast": lambda: ours("idempotent"),
+        "Holdfast, witness": lambda: ours("idempotent", cluster.nodes),
+        "Holdfast, half pure": lambda: ours("pure"),
+        "Holdfast, half pure, witness": lambda: ours("pure", cluster.nodes),
     }
 
 
-def locks(cluster: Cluster) -> Contestants:
+def locks(cluster: Cluster, options: argparse.Namespace) -> Contestants:
     """One client takes and releases a lock on five nodes."""
 
     def aioredlock() -> float:
         ports = ",".join(node.rpartition(":")[2].partition("/")[0] for node in cluster.nodes)
         command = (BUILD / "peers-aio/bin/python", HERE.parent / "aio_redlock.py")
-        return 1e6 / float(json.loads(output(*command, "--ports", ports, "--seconds", str(SECONDS)))["cycles_per_s"])
+        report = output(*command, "--ports", ports, "--seconds", str(options.seconds))
+        return 1e6 / float(json.loads(report)["cycles_per_s"])
 
     async def ours(blocks: bool) -> float:
         with hf.Client(nodes=cluster.nodes) as client:
             times: list[float] = []
-            while len(times) < 2 or times[-1] - times[0] < SECONDS:
+            while len(times) < 2 or times[-1] - times[0] < options.seconds:
                 if blocks:
                     with hf.lock("bench", client=client):
                         pass
@@ -159,9 +168,9 @@ def locks(cluster: Cluster) -> Contestants:
         return 1e6 * (times[-1] - times[0]) / (len(times) - 1)
 
     return {
-        "aioredlock": aioredlock,
-        "holdfast, async with": lambda: asyncio.run(ours(False)),
-        "holdfast, with": lambda: asyncio.run(ours(True)),
+        versioned("aioredlock", "peers-aio"): aioredlock,
+        "Holdfast, async with": lambda: asyncio.run(ours(False)),
+        "Holdfast, with": lambda: asyncio.run(ours(True)),
     }
 
 
@@ -172,19 +181,26 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("works", nargs="*", metavar="WORK", help=f"some of {', '.join(WORKS)}; default: all")
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=float, default=2, help="of each contestant for locks in each round")
+    parser.add_argument("--steps", type=int, default=400, help="of the model in each workflow")
+    parser.add_argument("--json", type=Path, help="also write the medians to this file")
     arguments = parser.parse_args()
     if unknown := set(arguments.works) - set(WORKS):
         parser.error(f"there is no work {unknown.pop()}")
+    rows: list[dict[str, Any]] = []
     for name in arguments.works or WORKS:
         make, fsync = WORKS[name]
         with servers(fsync) as cluster:
-            contestants = make(cluster)
+            contestants = make(cluster, arguments)
             rounds = [[measure() for measure in contestants.values()] for _ in range(arguments.rounds)]
         medians = [statistics.median(figures) for figures in zip(*rounds, strict=True)]
         print(f"\n{f'{name}, fsync {fsync}':<38}{'us each':>9}{'a second':>10}{'speed':>8}{'us more':>9}")
         for contestant, span in zip(contestants, medians, strict=True):
             figures = f"{span:>9.0f}{1e6 / span:>10.0f}{medians[0] / span:>7.2f}x{span - medians[0]:>9.0f}"
             print(f"{contestant:<38}{figures}", flush=True)
+            rows.append({"name": contestant, "work": name, "figures": {"each_us": span, "speed": medians[0] / span}})
+    if arguments.json:
+        arguments.json.write_text(json.dumps({"python": rows}))
 
 
 if __name__ == "__main__":
