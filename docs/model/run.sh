@@ -12,7 +12,7 @@ cd "$(dirname "$0")"
 jobs="${JOBS:-2}"
 
 # name | short or long | what must come out: "holds", or the property that must be violated | definitions
-# Variants whose names begin with "line", "names", "readers" or "witness" are of that file, the others of holdfast.pml.
+# A variant whose name begins like a model's file, such as "line", is of that file; the others are of holdfast.pml.
 variants="
 readers-3            | long  | holds      | -DA=3 -DOPERATIONS
 protocol             | short | holds      | -DA=2 -DWRITES -DORDER
@@ -114,6 +114,15 @@ line-drop-at-grant   | long  | fifo       | -DA=3 -DDROP_AT_GRANT
 line-no-end          | long  | progress   | -DA=2 -DLEAVES -DNO_END
 line-stay-cut        | long  | progress   | -DA=2 -DDOWN -DCUT -DSTAY_CUT
 line-no-step-back    | long  | progress   | -DA=3 -DNESTED -DNO_STEP_BACK
+handover             | short | holds      | -DA=3 -DDIES
+handover-again       | long  | holds      | -DA=3 -DAGAIN
+handover-restart     | long  | holds      | -DA=3 -DRESTART
+handover-any-owner   | long  | exclusive  | -DA=3 -DAGAIN -DANY_OWNER
+handover-any-token   | long  | unique     | -DA=3 -DANY_TOKEN
+handover-any-run     | long  | exclusive  | -DA=3 -DRESTART -DANY_RUN
+handover-from-news   | long  | exclusive  | -DA=3 -DFROM_NEWS
+handover-extend-one  | long  | exclusive  | -DA=3 -DEXTEND_ONE
+handover-whole-ttl   | long  | bounded    | -DA=3 -DDIES -DWHOLE_TTL
 witness              | short | holds      | -DA=2 -DSTORE_FORGETS=1
 witness-twice        | long  | holds      | -DA=2 -DSTORE_FORGETS=2
 witness-3            | long  | holds      | -DA=3 -DCALLS=1 -DSTORE_FORGETS=1
@@ -149,6 +158,7 @@ trim() { sed -E 's/^ +//; s/ +$//' <<<"$1"; }
 
 model() { # name of a variant
     case "$1" in
+    handover*) echo handover.pml ;;
     line*) echo line.pml ;;
     names*) echo names.pml ;;
     readers*) echo readers.pml ;;
