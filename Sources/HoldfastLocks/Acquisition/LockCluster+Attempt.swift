@@ -15,7 +15,7 @@ extension LockCluster {
 
     private func tryOnce(_ request: LockRequest, _ home: Int?, _ ticket: LockTicket?) async throws(LockError) -> Lease {
         let start = runtime.now
-        let owner = runtime.randomHex(bytes: 16) + (request.label.map { " " + $0 } ?? ownerSuffix)
+        let owner = newOwner(for: request)
         let requests = OwnerRequests(request, owner: owner, keys: keys)
         let grant = requests.grant(ticket: ticket)
         let reserve = reserve(for: request, home: home, at: start)
@@ -68,6 +68,10 @@ extension LockCluster {
             }
             throw Self.judge(outcomes, request.text, quorum)
         }
+    }
+
+    func newOwner(for request: LockRequest) -> String {
+        runtime.randomHex(bytes: 16) + (request.label.map { " " + $0 } ?? ownerSuffix)
     }
 
     /// The nodes that are not asked at first.

@@ -12,8 +12,8 @@ final class LockRequest: Sendable {
     let text: String
     /// The label in the owner value; nil for the client's own label.
     let label: String?
-    /// Whether the tasks of this process may pass the lock on to each other; see ``LocalLockQueue``. Only the cluster
-    /// itself may then renew and release the lease.
+    /// Whether the tasks of this process may pass the lock on to each other (see ``LocalLockQueue``), and the nodes may
+    /// hand it over (see ``StandingRequest``). Only the cluster itself may then renew and release the lease.
     let mayBePassed: Bool
     /// The name of a caller that may give up and ask again, also in another process. The nodes keep its rank for a
     /// while, so it then comes before all that began to wait after it.

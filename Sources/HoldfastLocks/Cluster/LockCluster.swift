@@ -106,13 +106,12 @@ public final class LockCluster: Sendable {
             nodes, record: keys.node, shortestHedgeDelay: configuration.shortestHedgeDelay, strand: strand,
             runtime: runtime, meters: meters)
         firstRenewals = RoundDeadlines(strand: strand, runtime: runtime)
-        let releases = ReleaseChannels {
-            configuration.nodes.map { RedisSubscriber($0, transport: transport, runtime: runtime) }
-        }
+        let releases = ReleaseChannels(
+            configuration.nodes, transport: SharedStrandTransport(base: transport, strand: strand), runtime: runtime)
         self.releases = releases
         let turns = TurnChannel(name: keys.turns(of: runtime.randomHex(bytes: 12)))
         self.turns = turns
-        turnListener = runtime.own { await turns.run(releases) }
+        turnListener = runtime.own { await turns.run(releases, on: strand) }
         let admitter = NodeAdmitter(nodes, keys: keys, runtime: runtime, logger: logger)
         self.admitter = admitter
         admission = runtime.own {

@@ -43,10 +43,15 @@ public final class Lease: Sendable {
     /// The nodes where a reader's grant may have arrived late, or may still arrive; see ``Acquisition/doubtful(for:)``.
     /// They become fewer as answers come in.
     let doubtful: @Sendable () -> NodeSet
+    /// When the client learned that the nodes had granted its ``StandingRequest``; nil for other leases.
+    let handedOver: Instant?
+    /// The time from which limits on holding the lock count. A standing request began while its client still waited.
+    var heldSince: Instant { handedOver ?? began }
 
     init(
         _ requests: OwnerRequests, token: FencingToken, owner: String, began: Instant, rounds: Int, holders: NodeSet,
-        storing: NodeSet, validity: Validity, runtime: any Runtime, doubtful: @escaping @Sendable () -> NodeSet = { [] }
+        storing: NodeSet, validity: Validity, runtime: any Runtime, handedOver: Instant? = nil,
+        doubtful: @escaping @Sendable () -> NodeSet = { [] }
     ) {
         self.requests = requests
         self.token = token
@@ -57,6 +62,7 @@ public final class Lease: Sendable {
         self.rounds = rounds
         self.runtime = runtime
         self.doubtful = doubtful
+        self.handedOver = handedOver
         state = Mutex(State(validity: validity, holders: holders))
     }
 
@@ -71,10 +77,14 @@ public final class Lease: Sendable {
         rounds = 0
         runtime = last.runtime
         doubtful = { [] }
+        handedOver = nil
         state = Mutex(last.state.withLock { State(validity: $0.validity, holders: $0.holders) })
     }
 
     /// No other holder's lease can begin before this time, if clocks run at the same speed within one percent.
+    ///
+    /// A lease that `withLock` had to wait for may begin with two seconds or less. It has its whole TTL a round trip
+    /// later.
     public var validUntil: Instant { state.withLock { $0.validity.until } }
 
     /// Whether the lease is valid now. If the process is paused after it read `true`, the lease may have ended when it
@@ -112,6 +122,16 @@ public final class Lease: Sendable {
         state.withLock { state in
             if validity.until > state.validity.until { state.validity = validity }
             state.renewals += 1
+        }
+    }
+
+    /// Does nothing if the lease has expired, because its holder may have seen that.
+    func extendProvisional(to validity: Validity) {
+        state.withLock { state in
+            guard state.validity.remaining(at: runtime.now) > .zero, validity.until > state.validity.until else {
+                return
+            }
+            state.validity = validity
         }
     }
 

@@ -19,10 +19,11 @@ struct LeaseRenewer: Sendable {
     init(_ cluster: LockCluster, _ lease: Lease, holdAtMost: Duration?) {
         self.cluster = cluster
         self.lease = lease
-        limit = holdAtMost.map { lease.began.advanced(by: $0) }
+        limit = holdAtMost.map { lease.heldSince.advanced(by: $0) }
         margin = min(lease.ttl / 20, .milliseconds(100))
-        let usual = lease.validUntil.advanced(by: .zero - lease.ttl * 2 / 3)
         let spreads = cluster.runtime.now.advanced(by: Self.spreadsAfter)
+        // The extension of a provisional lease is under way. An early renewal makes up for it if it fails.
+        let usual = lease.handedOver == nil ? lease.validUntil.advanced(by: .zero - lease.ttl * 2 / 3) : spreads
         // While only a majority holds the lease, the loss of one node would leave the next renewal without a majority.
         firstRenewal = lease.holders == cluster.quorum.all ? usual : min(usual, spreads)
         due = min(usual, spreads, limit ?? spreads)

@@ -4,7 +4,7 @@ import HoldfastRedis
 /// whose keys begin with L: one by rank, the other by the time in ms, on the node's clock, at which each ticket ends.
 ///
 /// A line is advice: it only makes a node refuse a grant, which a node may do at any time. So its changes are left out
-/// of the append-only file, and cost no sync. Scripts that change locks only read lines.
+/// of the append-only file, and cost no sync. Scripts that grant or free locks only read lines.
 extension LockScripts {
     static let line = [draw, queue, leave]
 
@@ -32,8 +32,8 @@ extension LockScripts {
     /// Stores or renews a ticket, drops tickets that have ended, and tells whether the node would grant the locks.
     ///
     /// KEYS: L of each line, node.
-    /// ARGV: ticket, rank, the ticket's lifetime in ms, the key under which to keep the rank or '', for how many ms,
-    /// run id.
+    /// ARGV: ticket, rank, the ticket's lifetime in ms, the key under which to keep the rank or '', for how many ms;
+    /// for a ``StandingRequest`` its owner value, C and TTL in ms; run id.
     /// Returns: 0 it would; {0, ms left or -1} a writer holds a lock; {-3, ms left} readers do; {-4, ms left} an
     /// earlier ticket is in the way; {-5, ms left or -1} one of these, and the ticket keeps others from another of its
     /// names that is free; {-1, 0} this incarnation may not vote.
@@ -58,6 +58,7 @@ extension LockScripts {
             redis.call('PEXPIRE', line, ARGV[3])
             redis.call('PEXPIRE', ends, ARGV[3])
         end
+        \(storeStandingRequest)
         redis.set_repl(redis.REPL_ALL)
         local refusal, isInTheWay
         for place = 1, #KEYS - 1 do
@@ -79,7 +80,7 @@ extension LockScripts {
         return refusal or 0
         """)
 
-    /// Takes a ticket out of its lines.
+    /// Takes a ticket out of its lines, with its standing request.
     ///
     /// KEYS: L of each line.
     /// ARGV: ticket, 1 to wake the clients whose turn comes by this, else 0.
@@ -89,6 +90,7 @@ extension LockScripts {
         name: "leave",
         """
         redis.set_repl(redis.REPL_NONE)
+        redis.call('DEL', \(standingKey("ARGV[1]")))
         local wasFirst = {}
         for place, lock in ipairs(KEYS) do
             local own, isReader = ARGV[1], true
@@ -100,7 +102,7 @@ extension LockScripts {
         redis.set_repl(redis.REPL_ALL)
         for place, lock in ipairs(KEYS) do
             if ARGV[2] == '1' and wasFirst[place] and redis.call('TYPE', lock).ok ~= 'string' then
-                \(wakeFirst)
+                \(wakeFirst(handsOver: false))
             end
         end
         return 0
@@ -151,7 +153,10 @@ extension LockScripts {
     }
 
     /// Lua: wakes the first client in the line of `lock`, or all readers before the first writer.
-    private static let wakeFirst: String = """
+    /// - Parameter handsOver: Whether a writer with a standing request gets the lock. Only a node that has just freed
+    ///   the lock does that. Other nodes would count ahead of the holder, and could then no longer store its lease.
+    private static func wakeFirst(handsOver: Bool) -> String {
+        """
         \(now)
         local hasWoken = false
         for at = 0, math.huge do
@@ -159,12 +164,17 @@ extension LockScripts {
             if not ticket then break end
             if (redis.call('ZSCORE', lock .. \(endsSuffix), ticket) or 0) - now > 0 then
                 local isReader = \(isReader("ticket"))
-                if isReader or not hasWoken then redis.pcall('PUBLISH', string.match(ticket, '^.([^\\t]*)'), ticket) end
+                local message = ticket
+                if isReader or not hasWoken then
+                    \(handsOver ? handOver : "")
+                    redis.pcall('PUBLISH', string.match(ticket, '^.([^\\t]*)'), message)
+                end
                 if not isReader then break end
                 hasWoken = true
             end
         end
         """
+    }
 
     /// Lua: announces the release of `lock` on a channel, an expression, and wakes the first in its line. The message
     /// is empty if there is no line. A fault of the line does not fail the release.
@@ -174,7 +184,7 @@ extension LockScripts {
         local message = ''
         if \(mayHaveLine) and redis.pcall('EXISTS', lock .. \(lineSuffix)) == 1 then
             message = pcall(function()
-                \(wakeFirst)
+                \(wakeFirst(handsOver: true))
             end) and 'line' or ''
         end
         redis.pcall('PUBLISH', \(channel), message)

@@ -17,7 +17,7 @@ package import HoldfastRedis
 /// The usual answer is a single integer, which stands for {1, integer}. Creating an array costs the node as much as a
 /// small command.
 package enum LockScripts {
-    static let all = exclusive + shared + line + [vacant] + admission
+    static let all = exclusive + shared + line + [vacant, keep, withdraw] + admission
     static let exclusive = [grant, confirm, extend, release, together]
 
     /// Grants free locks to one owner, and raises their counters above the node's floor.
@@ -163,7 +163,8 @@ package enum LockScripts {
         return 0
         """)
 
-    /// Deletes the locks that this owner still has, announces it, and wakes the first in line.
+    /// Deletes the locks that this owner still has, announces it, and wakes the first in line or hands the
+    /// lock over to it.
     ///
     /// KEYS: L of each name.
     /// ARGV: owner value, channel of each name, for a slot the L of its semaphore's line.

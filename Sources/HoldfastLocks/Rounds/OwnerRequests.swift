@@ -51,7 +51,7 @@ final class OwnerRequests: Sendable {
         return call(isShared ? LockScripts.extendShared : LockScripts.extend, allKeys, arguments, needsVote: true)
     }
 
-    /// Renews one lock for a client that this process does not know.
+    /// Renews one lock at the nodes that hold it, and restores it nowhere.
     func keep(_ token: FencingToken) -> RoundRequest {
         call(LockScripts.keep, allKeys, renewal(of: token), needsVote: true)
     }
@@ -63,6 +63,15 @@ final class OwnerRequests: Sendable {
         appendSemaphore(to: &arguments)
         return call(
             isShared ? LockScripts.releaseShared : LockScripts.release, ownerKeys, arguments, needsVote: false)
+    }
+
+    /// Takes back the standing request of this owner.
+    func withdraw(_ ticket: LockTicket) -> RoundRequest {
+        var arguments = RedisArguments()
+        arguments.append(owner)
+        keys.appendAnnouncement(of: request.names[0], to: &arguments)
+        arguments.append(ticket.text)
+        return call(LockScripts.withdraw, ownerKeys, arguments, needsVote: false)
     }
 
     private func renewal(of token: FencingToken) -> RedisArguments {

@@ -11,9 +11,14 @@ protocol ReplyReceiver: AnyObject, Sendable {
 
 /// For requests whose replies nobody needs.
 final class IgnoredReplies: ReplyReceiver {
+    private let mayRepeat: Bool
+
+    /// - Parameter mayRepeat: False for a request that must not arrive behind later ones.
+    init(mayRepeat: Bool = true) { self.mayRepeat = mayRepeat }
+
     func receive(_ reply: NodeReply, phase: Int, from node: Int) {}
 
-    func stillWants(_ request: RoundRequest) -> Bool { true }
+    func stillWants(_ request: RoundRequest) -> Bool { mayRepeat }
 
     func wasSent(_ request: RoundRequest, lateTo node: Int) {}
 }

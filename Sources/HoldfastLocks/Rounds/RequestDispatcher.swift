@@ -11,6 +11,8 @@ final class RequestDispatcher: Sendable {
     private struct Queue {
         var steps: [RequestBatch.Step] = []
         var isScheduled = false
+        /// See ``RequestDispatcher/sendSoon(_:for:to:)``.
+        var deferred: [RequestBatch.Step] = []
     }
 
     let nodes: [LockNode]
@@ -31,7 +33,7 @@ final class RequestDispatcher: Sendable {
     }
 
     /// How many requests have not been handed to the connections.
-    var waiting: Int { queue.withLock { $0.steps.count } }
+    var waiting: Int { queue.withLock { $0.steps.count + $0.deferred.count } }
 
     /// Never suspends. If a request cannot be sent to a node, the receiver gets an error instead of that node's reply,
     /// on the strand or on the thread of a sender.
@@ -44,6 +46,16 @@ final class RequestDispatcher: Sendable {
             return !queue.isScheduled
         }
         if isFirst { strand.execute { self.depart(holding: true) } }
+    }
+
+    /// Sends a request within a millisecond, and before every later one. So a new holder's housekeeping does not
+    /// compete with its start, and shares a sync with the release if the holder is done by then.
+    func sendSoon(_ request: RoundRequest, for receiver: any ReplyReceiver, to targets: NodeSet) {
+        let isFirst = queue.withLock { queue in
+            queue.deferred.append(RequestBatch.Step(receiver, request, to: targets))
+            return queue.deferred.count == 1
+        }
+        if isFirst { _ = strand.schedule(after: .milliseconds(1)) { self.depart(holding: true) } }
     }
 
     /// Hands all waiting requests to the connections, and returns when that is done.
@@ -60,13 +72,16 @@ final class RequestDispatcher: Sendable {
     private func depart(holding: Bool, with last: RequestBatch.Step? = nil) {
         var refused: [RequestBatch.Refusal] = []
         let isEmpty = departure.withLock { scratch in
-            let steps = queue.withLock { queue in
+            let (deferred, steps) = queue.withLock { queue in
                 if holding { queue.isScheduled = false }
-                return exchange(&queue.steps, with: [])
+                return (exchange(&queue.deferred, with: []), exchange(&queue.steps, with: []))
+            }
+            for step in deferred {
+                RequestBatch([step], self).submit(to: step.targets, holding: holding, &scratch, &refused)
             }
             submit(steps, holding: holding, &scratch, &refused)
             if let last { RequestBatch([last], self).submit(to: last.targets, holding: false, &scratch, &refused) }
-            return steps.isEmpty
+            return steps.isEmpty && deferred.isEmpty
         }
         if holding, !isEmpty {
             for node in nodes { node.client.flush() }

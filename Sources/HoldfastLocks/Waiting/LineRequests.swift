@@ -6,6 +6,7 @@ struct LineRequests: Sendable {
     private let ticket: LockTicket
     private let lock: Int
     private let lines: RedisArguments
+    private let counter: RedisArgument
     /// Empty if the rank is not kept.
     private let rankKey: String
 
@@ -13,6 +14,7 @@ struct LineRequests: Sendable {
         self.ticket = ticket
         lock = request.names[0].hashValue
         lines = RedisArguments(request.semaphore.map { [keys.slots(of: $0)] } ?? request.names.map(keys.owner))
+        counter = keys.counter(request.names[0])
         rankKey = request.waiter.map(keys.rank) ?? ""
     }
 
@@ -21,11 +23,14 @@ struct LineRequests: Sendable {
         call(LockScripts.draw, [RedisArgument(recalls ? rankKey : "")], needsVote: true)
     }
 
-    func queue(rank: Int64, lifetime: Duration) -> RoundRequest {
-        let arguments: [RedisArgument] = [
+    func queue(rank: Int64, lifetime: Duration, standing: StandingRequest?) -> RoundRequest {
+        var arguments: [RedisArgument] = [
             RedisArgument(ticket.text), RedisArgument(rank), RedisArgument(lifetime.milliseconds),
             RedisArgument(rankKey), RedisArgument(LockTicket.rankLifetime.milliseconds),
         ]
+        if let standing {
+            arguments += [RedisArgument(standing.owner), counter, RedisArgument(standing.ttl.milliseconds)]
+        }
         return call(LockScripts.queue, arguments, needsVote: true)
     }
 

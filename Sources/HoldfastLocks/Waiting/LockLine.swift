@@ -65,7 +65,7 @@ struct LockLine {
         guard lease.request.mayBePassed, !tickets.isEmpty else { return false }
         holder = lease
         // So each holder has nearly the whole TTL left.
-        passesUntil = lease.began.advanced(by: min(Self.longest, lease.ttl / 10))
+        passesUntil = lease.heldSince.advanced(by: min(Self.longest, lease.ttl / 10))
         return true
     }
 

@@ -42,15 +42,23 @@ struct LockWaiter: Sendable {
             hasSeveralNames: request.names.count > 1, cluster.configuration)
         var step = waiting.first
         var isQueued = false
+        var standing: StandingRequest?
+        func withdraw() {
+            if let standing = standing.take() { cluster.withdraw(standing, with: ticket, for: request) }
+        }
         steps: while !Task.isCancelled, !cluster.isClosed {
             switch step {
             case .draw(let recalls): step = waiting.drew(await ask(requests.draw(recalls: recalls)))
             case .queue(let rank):
                 isQueued = true
-                signal.reset()
-                let verdict = await ask(requests.queue(rank: rank, lifetime: cluster.configuration.ticketLifetime))
+                withdraw()
+                standing = cluster.standingRequest(for: request)
+                signal.reset(owner: standing?.owner)
+                let lifetime = cluster.configuration.ticketLifetime
+                let verdict = await ask(requests.queue(rank: rank, lifetime: lifetime, standing: standing))
                 step = waiting.queued(verdict, at: runtime.now)
             case .attempt:
+                withdraw()
                 signal.reset()
                 switch await attempt(nil, ticket) {
                 case .success(let lease):
@@ -65,9 +73,16 @@ struct LockWaiter: Sendable {
                 if listeners.isEmpty, began.duration(to: runtime.now) >= LockTicket.renewal {
                     listenToReleases(&listeners)
                 }
-                let isCalled = await signal.wait(atMost: pause, cluster.strand)
-                step = waiting.woke(isCalled: isCalled, at: runtime.now)
+                let reports = await signal.wait(atMost: pause, cluster.strand)
+                if let standing, let handOver = reports.handOver,
+                    let lease = cluster.accept(handOver, of: standing, with: ticket, for: request)
+                {
+                    cluster.rounds.dispatcher.sendSoon(requests.leave(wakesNext: false), for: IgnoredReplies(), to: all)
+                    return .success(lease)
+                }
+                step = waiting.woke(isCalled: reports.isCalled, at: runtime.now)
             case .leave(let pause):
+                withdraw()
                 if isQueued { cluster.submit(requests.leave(wakesNext: true), to: all) }
                 isQueued = false
                 guard let pause = limited(runtime.jitter(upTo: pause)) else { break steps }
@@ -75,6 +90,7 @@ struct LockWaiter: Sendable {
                 step = waiting.afterLeaving
             }
         }
+        withdraw()
         if isQueued { await cluster.submitAndWait(requests.leave(wakesNext: true), to: all) }
         return .failure(Task.isCancelled ? .cancelled(name: request.text) : waiting.failure)
     }

@@ -11,9 +11,16 @@ final class ReleaseChannels: Sendable {
     }
 
     private let state = Mutex(State.unused)
-    private let make: @Sendable () -> [RedisSubscriber]
+    private let nodes: [RedisConfiguration]
+    private let transport: any ByteTransport
+    private let runtime: any Runtime
+    private let runIDs: Mutex<[Int: String]> = Mutex([:])
 
-    init(_ make: @escaping @Sendable () -> [RedisSubscriber]) { self.make = make }
+    init(_ nodes: [RedisConfiguration], transport: any ByteTransport, runtime: any Runtime) {
+        self.nodes = nodes
+        self.transport = transport
+        self.runtime = runtime
+    }
 
     /// One for each node; none when the channels are closed.
     var subscribers: [RedisSubscriber] {
@@ -22,11 +29,23 @@ final class ReleaseChannels: Sendable {
             case .open(let subscribers): return subscribers
             case .closed: return []
             case .unused:
-                let subscribers = make()
+                let subscribers = nodes.indices.map(subscriber)
                 state = .open(subscribers)
                 return subscribers
             }
         }
+    }
+
+    /// The incarnation of a node to which its subscriber is connected; nil without a connection.
+    func runID(of node: Int) -> String? { runIDs.withLock { $0[node] } }
+
+    private func subscriber(to node: Int) -> RedisSubscriber {
+        RedisSubscriber(
+            nodes[node], transport: transport, runtime: runtime,
+            observe: { [weak self] event in
+                let runID: String? = if case .connected(let server) = event { server.runID } else { nil }
+                self?.runIDs.withLock { $0[node] = runID }
+            })
     }
 
     var isClosed: Bool { state.withLock { if case .closed = $0 { true } else { false } } }

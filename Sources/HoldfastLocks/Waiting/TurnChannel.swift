@@ -30,21 +30,28 @@ final class TurnChannel: Sendable {
     func discard(_ ticket: LockTicket) { state.withLock { $0.signals[ticket] = nil } }
 
     /// Listens from the first ticket on, until the task is cancelled.
-    func run(_ channels: ReleaseChannels) async {
+    /// - Parameter strand: That of the subscribers. Reading the messages there saves a thread hop for each.
+    func run(_ channels: ReleaseChannels, on strand: any Strand) async {
         guard await firstTicket.wait() else { return }
         await withTaskGroup(of: Void.self) { group in
             for (node, subscriber) in channels.subscribers.enumerated() {
                 let messages = subscriber.messages(on: name)
-                group.addTask { for await event in messages { self.deliver(event, from: node) } }
+                group.addTask(executorPreference: strand.executor) {
+                    for await event in messages { self.deliver(event, from: node, channels) }
+                }
             }
         }
     }
 
-    private func deliver(_ event: RedisSubscriber.Event, from node: Int) {
+    private func deliver(_ event: RedisSubscriber.Event, from node: Int, _ channels: ReleaseChannels) {
         switch event {
         case .message(let bytes):
-            let ticket = LockTicket(text: String(decoding: bytes, as: UTF8.self))
-            state.withLock { $0.signals[ticket] }?.report(from: node)
+            let grant = NodeGrant(message: bytes)
+            let ticket = grant?.ticket ?? LockTicket(text: String(decoding: bytes, as: UTF8.self))
+            // A node that restarts from a snapshot may still have the request, and a record that lets it vote. It may
+            // have forgotten later grants, so only the incarnation that stored the request counts.
+            let counts = grant?.runID == channels.runID(of: node)
+            state.withLock { $0.signals[ticket] }?.report(counts ? grant : nil, from: node)
         case .subscribed: for signal in state.withLock({ Array($0.signals.values) }) { signal.interrupt() }
         case .interrupted: break
         }

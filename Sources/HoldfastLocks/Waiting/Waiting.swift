@@ -3,7 +3,8 @@ import HoldfastRuntime
 /// The decisions of one waiter, as a value: results go in, the next step comes out. ``LockWaiter`` sends and waits.
 ///
 /// A waiter draws a rank, stores its ticket at all nodes, and renews it. It asks for the lock only when a majority says
-/// that its turn has come, so waiters do not split the nodes' votes among themselves.
+/// that its turn has come, so waiters do not split the nodes' votes among themselves. The wait also ends when the nodes
+/// grant its ``StandingRequest``.
 struct Waiting: Sendable {
     enum Step: Sendable, Equatable {
         /// Ask for a rank. `recalls` says whether a rank from an earlier wait counts.

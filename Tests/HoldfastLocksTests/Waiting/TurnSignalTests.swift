@@ -10,21 +10,21 @@ import Testing
 
     @Test func everyReportWakesAndOnlyAMajorityCalls() async {
         for node in [0, 0, 1] { signal.report(from: node) }
-        #expect(await !signal.wait(atMost: long, strand))
+        #expect(await !signal.wait(atMost: long, strand).isCalled)
         signal.report(from: 4)
-        #expect(await signal.wait(atMost: long, strand))
+        #expect(await signal.wait(atMost: long, strand).isCalled)
     }
 
     @Test func reportsBeforeAResetDoNotCount() async {
         for node in 0..<3 { signal.report(from: node) }
         signal.reset()
-        #expect(await !signal.wait(atMost: .milliseconds(1), strand))
+        #expect(await !signal.wait(atMost: .milliseconds(1), strand).isCalled)
         signal.interrupt()
-        #expect(await !signal.wait(atMost: long, strand))
+        #expect(await !signal.wait(atMost: long, strand).isCalled)
     }
 
     @Test func aCancelledWaiterLeaves() async {
-        let waiter = Task { await signal.wait(atMost: long, strand) }
+        let waiter = Task { await signal.wait(atMost: long, strand).isCalled }
         waiter.cancel()
         #expect(await !waiter.value)
     }
