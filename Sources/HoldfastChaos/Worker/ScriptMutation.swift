@@ -1,3 +1,4 @@
+import Glibc
 import HoldfastRedis
 import NIOCore
 
@@ -27,8 +28,12 @@ struct ScriptMutation: Sendable, Hashable {
             line: "local isSure = isKept and (ARGV[4] == ''", replacement: "local isSure = false and (ARGV[4] == ''")
     ]
 
-    /// `line-off`: no ticket is in the way of a later one, or of an attempt without a ticket.
-    static let lineOff: [ScriptMutation] = [ScriptMutation(line: "earlier = left", replacement: "")]
+    /// `line-off`: no ticket is in the way of a later one, or of an attempt without a ticket, and no release hands
+    /// the lock over.
+    static let lineOff: [ScriptMutation] = [
+        ScriptMutation(line: "earlier = left", replacement: ""),
+        ScriptMutation(line: "if request and left * 2", replacement: "if false and left * 2"),
+    ]
 
     /// `stale-completion`: an outcome is recorded whether or not its execution is still the job's.
     static let staleCompletion = [
@@ -50,7 +55,17 @@ struct ScriptMutation: Sendable, Hashable {
     fileprivate func apply(to bytes: inout [UInt8]) {
         let old = Array(line.utf8)
         let new = Array(replacement.utf8) + Array(repeating: UInt8(ascii: " "), count: line.utf8.count)
-        while let found = bytes.firstRange(of: old) { bytes.replaceSubrange(found, with: new.prefix(old.count)) }
+        // `firstRange(of:)` needs so long for all scripts that connections time out on a busy machine.
+        bytes.withUnsafeMutableBytes { buffer in
+            guard let first = buffer.baseAddress else { return }
+            var place = 0
+            while place + old.count <= buffer.count,
+                let found = memchr(first + place, Int32(old[0]), buffer.count - old.count - place + 1)
+            {
+                if memcmp(found, old, old.count) == 0 { found.copyMemory(from: new, byteCount: old.count) }
+                place = first.distance(to: found) + 1
+            }
+        }
     }
 }
 
