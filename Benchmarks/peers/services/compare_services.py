@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import local_servers
+from hand_over_floor import measure_floor, synced_servers
 from lock_clients import Load, etcd_lock, measure, postgresql_lock, zookeeper_lock
 
 Contestant = Callable[[Load], dict[str, Any]]
@@ -98,18 +99,23 @@ def main() -> None:
     with ExitStack() as stack:
         contestants: dict[str, Contestant] = {"Holdfast": partial(holdfast, arguments.holdfast), **start_peers(stack)}
         found: dict[str, list[dict[str, float]]] = {name: [] for name in contestants}
+        redis_ports = stack.enter_context(synced_servers())
+        floors: list[float] = []
         for number in range(arguments.rounds):
             for name, contestant in contestants.items():
                 print(f"round {number + 1} of {arguments.rounds}: {name}", file=sys.stderr)
                 found[name].append(one_round(contestant, arguments.seconds))
+            floors.append(measure_floor(redis_ports, arguments.seconds, HOLD_SECONDS))
     rows = [
         {"name": name, "figures": {key: statistics.median(one[key] for one in rounds) for key in rounds[0]}}
         for name, rounds in found.items()
     ]
     show("a lock for each process", SPEED, rows)
     show(f"{PROCESSES} processes, one lock, {HOLD_SECONDS * 1000:.0f} ms each", FAIRNESS, rows)
+    floor = statistics.median(floors)
+    print(f"{'floor: a synced write, a message':<36}{floor / 1000:>21.2f} ms")
     if arguments.json:
-        arguments.json.write_text(json.dumps({"services": rows}))
+        arguments.json.write_text(json.dumps({"services": rows, "hand_over_floor_us": floor}))
 
 
 if __name__ == "__main__":
