@@ -17,7 +17,7 @@ import Testing
             #expect(LockScripts.extendShared.source.contains(mutation.line), "\(mutation.line)")
         }
         for mutation in ScriptMutation.lineOff {
-            #expect(LockScripts.grant.source.contains(mutation.line), "\(mutation.line)")
+            #expect(LockScripts.together.source.contains(mutation.line), "\(mutation.line)")
         }
         for mutation in ScriptMutation.staleCompletion {
             #expect(JobScripts.complete.source.contains(mutation.line), "\(mutation.line)")
