@@ -40,9 +40,10 @@ import Testing
                         stage.name, ttl: ttl, wait: .forever, holdAtMost: .seconds(20)
                     ) { [lifetime] lease in
                         #expect(lease.token > held.token)
+                        guard lease.handedOver != nil else { return false }
                         try await eventually { lease.renewals > 0 }
                         #expect(lease.validUntil > lease.heldSince.advanced(by: lifetime))
-                        return lease.handedOver != nil
+                        return true
                     }
                     try await other.expectLine(1, for: stage.name)
                     let rounds = stage.locks.acquisitionRounds
