@@ -59,6 +59,7 @@ struct VerifyCommandTests {
                     let keys = try await ask(url, RedisCommand("KEYS", "*")).array ?? []
                     let others = keys.compactMap(\.text).filter {
                         !["holdfast:node", "holdfast:node:lines"].contains($0) && !$0.contains(":holdfast-verify/")
+                            && !$0.hasPrefix("holdfast:turn:")
                     }
                     #expect(others.isEmpty, "\(others)")
                 }

@@ -5,6 +5,8 @@ extension LockCluster {
     /// lease, because it is provisional at first.
     func standingRequest(for request: LockRequest) -> StandingRequest? {
         guard request.mayBePassed, request.ttl >= StandingRequest.shortestTTL else { return nil }
+        // The nodes check only the provisional TTL. A lease above the maximum would outlast a restarted node's wait.
+        guard let maximum = descriptor?.maximumTTL, request.ttl <= maximum else { return nil }
         return StandingRequest(
             owner: newOwner(for: request), began: runtime.now, ttl: min(request.ttl, configuration.ticketLifetime))
     }

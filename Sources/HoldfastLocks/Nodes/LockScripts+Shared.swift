@@ -113,12 +113,13 @@ extension LockScripts {
         local place = 1
         \(now)
         \(dropReaders)
+        -- Before a hand-over, which puts a writer's string in the place of the readers.
+        \(expireWithTheLast)
         local mark = redis.call('ZSCORE', KEYS[place], 'writer')
         if redis.call('ZCARD', KEYS[place]) == (mark and 1 or 0) then
             local lock = KEYS[place]
             \(announce(on: "ARGV[2]"))
         end
-        \(expireWithTheLast)
         return 1
         """)
 

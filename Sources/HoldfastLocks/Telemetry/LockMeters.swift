@@ -49,7 +49,8 @@ final class LockMeters: Sendable {
         guard isUsed else { return }
         attempts[Attempt(mode: lease.mode, outcome: "acquired")]?.recordNanoseconds(waited.nanoseconds)
         rounds.record(lease.rounds)
-        validity.record(now.duration(to: lease.validUntil).seconds)
+        // A lease that was handed over is provisional for a round trip, which says nothing about slow nodes.
+        if lease.handedOver == nil { validity.record(now.duration(to: lease.validUntil).seconds) }
         held.increment()
     }
 

@@ -80,6 +80,26 @@ import Testing
         }
     }
 
+    @Test func theLastReaderHandsOverWithoutAnError() async throws {
+        try await withStage(nodes: 1) { stage in
+            let reader = try await stage.locks.acquireShared(stage.name, ttl: ttl)
+            await queue(ticket, stage)
+            await stage.locks.release(reader)
+            #expect(try await stage.witness.owner(stage.name, at: 0) == "next")
+            let errors = try await stage.witness.send(0, RedisCommand("INFO", "errorstats")).text
+            #expect(errors?.contains("WRONGTYPE") == false)
+        }
+    }
+
+    @Test func aTTLAboveTheMaximumGetsNoStandingRequest() async throws {
+        try await withStage(nodes: 1) { stage in
+            let maximum = try #require(stage.locks.descriptor).maximumTTL
+            #expect(stage.locks.standingRequest(for: LockRequest(stage.name, ttl: maximum, mayBePassed: true)) != nil)
+            #expect(
+                stage.locks.standingRequest(for: LockRequest(stage.name, ttl: maximum * 2, mayBePassed: true)) == nil)
+        }
+    }
+
     enum Obstacle: CaseIterable { case halfUsedUp, voteLost, withdrawn, freedWithoutARelease }
 
     @Test(arguments: Obstacle.allCases) func aNodeDoesNotGrant(_ obstacle: Obstacle) async throws {
