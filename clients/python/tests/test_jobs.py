@@ -136,6 +136,21 @@ def test_an_application_that_cannot_be_imported_fails_no_job(queue, worker):
     assert (process.returncode, job.get_status()) == (69, "queued")
 
 
+def test_on_a_cluster_rqs_own_calls_fail_instead_of_losing_jobs(worker, name, tmp_path):
+    def holdfast(*words):
+        return subprocess.run([find_program(), *words, "--dir", tmp_path], capture_output=True, text=True)
+
+    store = json.loads(holdfast("cluster", "up", "--nodes", "0", "--shards", "1", "--json").stdout)["stores"][0]
+    try:
+        running = worker("--store", store)
+        failure = holdfast("enqueue", name, "shop.tasks.follow_up", "--id", "first", "--wait").stderr
+        assert "rq cannot use a Redis Cluster" in failure
+        assert "saved" in holdfast("job", "show", "first", "--json").stdout
+        running.kill()
+    finally:
+        holdfast("cluster", "down")
+
+
 def test_a_workflow_waits_for_jobs(worker, name):
     worker()
 

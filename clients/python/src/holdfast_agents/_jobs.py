@@ -13,7 +13,7 @@ import time
 import traceback
 import zlib
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 from urllib.parse import unquote, urlsplit
 
 import redis
@@ -33,6 +33,19 @@ _LARGEST_RESULT = 16 << 20
 
 class _Unsuited(Exception):
     """This worker may not call the function."""
+
+
+class _NoConnection(redis.Redis):
+    """Stands for a Redis Cluster. RQ's keys have no partition, so it would lose jobs and read nothing."""
+
+    def execute_command(self, *args: Any, **options: Any) -> NoReturn:
+        raise RuntimeError(
+            "rq cannot use a Redis Cluster, so job.connection takes no commands: enqueue and read other jobs through "
+            "the gateway, or start them from a workflow"
+        )
+
+    def pipeline(self, *args: Any, **options: Any) -> NoReturn:
+        self.execute_command()
 
 
 class _Job(rq.job.Job):
@@ -82,6 +95,8 @@ class _Job(rq.job.Job):
         if self._is_running:
             # Raises if another worker has the job, whose status this one would overwrite.
             self.save_meta()
+            if isinstance(self.connection, _NoConnection):
+                return
         super().save(*args, **kwargs)
 
 
@@ -94,17 +109,14 @@ class Jobs:
     def connection(self) -> redis.Redis:
         """The store, for `job.connection`. Holdfast's own options in the URL mean nothing to redis-py."""
         url = urlsplit(self._store.replace("valkey", "redis", 1) if self._store.startswith("valkey") else self._store)
-        if not url.scheme.endswith(("+sentinel", "+cluster")):
+        if url.scheme.endswith("+cluster"):
+            return _NoConnection()
+        if not url.scheme.endswith("+sentinel"):
             return redis.Redis.from_url(f"{url.scheme}://{url.netloc}{url.path}")
         hosts = [urlsplit(f"//{host}") for host in url.netloc.rpartition("@")[2].split(",")]
         name, _, database = url.path.strip("/").partition("/")
         user = {"username": unquote(url.username or "") or None, "password": unquote(url.password or "") or None}
         is_secure = url.scheme.startswith("rediss")
-        if url.scheme.endswith("+cluster"):
-            library: Any = importlib.import_module("redis.cluster")
-            nodes = [library.ClusterNode(host.hostname, host.port or 6379) for host in hosts]
-            cluster: redis.Redis = library.RedisCluster(startup_nodes=nodes, ssl=is_secure, **user)
-            return cluster
         sentinels: Any = redis.Sentinel([(host.hostname, host.port or 26379) for host in hosts])  # type: ignore[no-untyped-call]
         primary: redis.Redis = sentinels.master_for(unquote(name), db=int(database or 0), ssl=is_secure, **user)
         return primary

@@ -4,7 +4,7 @@ import os
 import signal
 import time
 
-from rq import Retry, get_current_job
+from rq import Queue, Retry, get_current_job
 from support import Ledger
 
 
@@ -95,3 +95,10 @@ def succeeded(job, connection, result):
 
 def failed(job, connection, kind, error, traceback):
     Ledger().add(f"failed {job.id} {kind.__name__} {error.args[0]}")
+
+
+def follow_up():
+    job = get_current_job()
+    job.meta["step"] = "saved"
+    job.save()
+    Queue("later", connection=job.connection, serializer="json").enqueue("shop.tasks.pid")
