@@ -448,7 +448,7 @@ let package = Package(
                 "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs",
                 "HoldfastLocks",
                 "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastMain",
-                "HoldfastDemo", "RedisFixture", "TestWorld", nioCore, nioPosix,
+                "HoldfastDemo", "RedisFixture", "TestWorld", log, nioCore, nioPosix,
             ]),
         tests(
             "HoldfastCrashTestingTests",
@@ -486,7 +486,7 @@ let package = Package(
         tests(
             "HoldfastHTTPTests",
             ["CCurl", "HoldfastHTTP", "HoldfastRuntime", "LocalHTTPServer", "TestWorld", nioCore, nioPosix]),
-        tests("InsuranceClaimTests", ["HoldfastProcess", "InsuranceClaim"]),
+        tests("InsuranceClaimTests", ["HoldfastCluster", "HoldfastProcess", "InsuranceClaim"]),
         tests(
             "HoldfastWorkflowsTests",
             [

@@ -1,5 +1,5 @@
-about: Durable runs of agents go on while the store, a Redis Cluster, fails over and moves their partition.
-topology: {nodes: 3, workers: 3, shards: 3, replicas: 2}
+about: Durable runs of agents go on while the store, a Redis Cluster, fails over and moves a partition.
+topology: {nodes: 3, workers: 3, shards: 3, partitions: 12, replicas: 2}
 workload: {kind: agents, lock-ttl: 1s, job-lease: 8s, keys: 6, concurrency: 2, backlog: 8}
 faults:
   - {fault: kill, on: store, every: 12s, for: 200ms..1s, restart: [empty, data]}

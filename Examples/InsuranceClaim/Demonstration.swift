@@ -24,6 +24,9 @@ struct Demonstration: AsyncParsableCommand {
     @Flag(help: "Answer the questions like a clerk, instead of waiting for you in the dashboard.")
     var approve = false
 
+    @Option(help: "The URL of an empty store that is running, such as a Redis Cluster. Default: a store of its own.")
+    var store: String?
+
     @OptionGroup var choice: ModelOptions
 
     func validate() throws {
@@ -39,7 +42,7 @@ struct Demonstration: AsyncParsableCommand {
             let locks = try await LockCluster.connect(nodes)
             let key = Data(LiveRuntime().randomHex(bytes: 16).utf8).base64EncodedString()
             let servers = try Servers.parse(
-                ["--store", cluster.storeURLs[0], "--webhook-secret", "whsec_\(key)"]
+                ["--store", store ?? cluster.storeURLs[0], "--webhook-secret", "whsec_\(key)"]
                     + cluster.nodeURLs.flatMap { ["--node", $0] })
             let client = try servers.client()
             let outcome: Result<Void, any Error>

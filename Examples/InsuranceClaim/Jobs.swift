@@ -50,7 +50,7 @@ struct CheckForFraud: Sendable {
                 continue
             }
             // The first claim keeps the invoice, also when this job is repeated.
-            let (key, claim) = ("claims:invoices", RedisArgument(order.claim))
+            let (key, claim) = (client.configuration.key("claims:invoices"), RedisArgument(order.claim))
             try await client.send(RedisCommand("HSETNX", RedisArgument(key), RedisArgument(invoice), claim))
             let owner = try await client.send(
                 RedisCommand("HGET", RedisArgument(key), RedisArgument(invoice)))

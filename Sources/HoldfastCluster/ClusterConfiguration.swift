@@ -1,3 +1,5 @@
+import HoldfastRedis
+
 /// The servers of a local cluster, their settings and the directory of their data.
 public struct ClusterConfiguration: Sendable, Hashable {
     /// The number of independent lock nodes, 0...99. Use an odd number, usually five.
@@ -10,6 +12,8 @@ public struct ClusterConfiguration: Sendable, Hashable {
     /// The number of shards, 1...9, if the single store is a Redis Cluster; else 0. Each shard has a primary and
     /// ``replicas`` replicas, and there are no Sentinels. A failover needs at least three shards.
     public var shards: Int = 0
+    /// The number of partitions in the URL of a store with ``shards``.
+    public var partitions: Int = 1
     /// How long a primary may be silent before a replica replaces it.
     public var failureTimeout: Duration = .seconds(2)
     /// The directory for data, logs and state. It is created if it is missing; only its owner has access.
@@ -43,6 +47,9 @@ public struct ClusterConfiguration: Sendable, Hashable {
         guard replicas == 0 || stores == 1 else { throw .invalidConfiguration("replicas need exactly one store") }
         guard shards == 0 || (1...9).contains(shards) && stores == 1 else {
             throw .invalidConfiguration("a Redis Cluster must have 1 to 9 shards, and be the only store")
+        }
+        guard partitions == 1 || shards > 0 && (1...RedisPartition.maximumCount).contains(partitions) else {
+            throw .invalidConfiguration("only a store with shards has partitions: 1 to \(RedisPartition.maximumCount)")
         }
         guard shards == 0 || shards >= 3 || replicas == 0 else {
             throw .invalidConfiguration("replicas need at least 3 shards, because a majority of shards promotes them")

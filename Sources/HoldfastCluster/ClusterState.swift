@@ -21,6 +21,8 @@ struct ClusterState: Codable, Equatable {
     var members: [Member]
     /// Nil unless the store is a Redis Cluster.
     var shards: Int?
+    /// Nil unless there are several.
+    var partitions: Int?
 
     /// The numbers of servers and their fsync settings.
     func configuration(directory: String) -> ClusterConfiguration {
@@ -29,7 +31,7 @@ struct ClusterState: Codable, Equatable {
         var configuration: ClusterConfiguration = ClusterConfiguration(
             nodes: members.count { $0.role == .lockNode }, stores: servers - replicas, directory: directory)
         (configuration.replicas, configuration.nodeFsync, configuration.storeFsync) = (replicas, nodeFsync, storeFsync)
-        configuration.shards = shards ?? 0
+        (configuration.shards, configuration.partitions) = (shards ?? 0, partitions ?? 1)
         return configuration
     }
 

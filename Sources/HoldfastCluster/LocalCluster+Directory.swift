@@ -15,7 +15,9 @@ extension LocalCluster {
                 name: member.name, role: member.role, url: "redis://127.0.0.1:\(member.port)", port: member.port,
                 pid: alive?.pid, state: alive.map { $0.isStopped ? .paused : .running } ?? .down)
         }
-        return ClusterStatus(directory: directory, lifetime: state.lifetime, members: members, shards: state.shards)
+        return ClusterStatus(
+            directory: directory, lifetime: state.lifetime, members: members, shards: state.shards,
+            partitions: state.partitions)
     }
 
     /// The numbers of servers and their fsync settings with which the cluster in a directory was last started; nil if

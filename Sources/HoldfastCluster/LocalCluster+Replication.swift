@@ -5,7 +5,7 @@ extension LocalCluster {
     public var sentinels: [ClusterMember] { members.filter { $0.role == .sentinel } }
 
     /// The server of the store that takes writes: the one that the Sentinels have chosen last, the one that has the
-    /// standard partition of a Redis Cluster, else the first store.
+    /// first partition of a Redis Cluster, else the first store.
     public var primary: ClusterMember? {
         guard shards == nil else { return recordedOwner().flatMap(member) }
         let port: Int? = SentinelRecord(directory: directory).primary

@@ -1,7 +1,7 @@
 import HoldfastRedis
 
 extension LocalCluster {
-    /// Moves the standard partition of a Redis Cluster to another shard, in the steps of `redis-cli --cluster reshard`.
+    /// Moves the first partition of a Redis Cluster to another shard, in the steps of `redis-cli --cluster reshard`.
     /// - Parameter halfway: Runs when about half of the keys have moved.
     /// - Returns: The new primary.
     /// - Throws: `ClusterError.invalidConfiguration` without a second shard, or a server's `RedisError`.

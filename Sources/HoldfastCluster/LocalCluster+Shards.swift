@@ -6,7 +6,9 @@ extension LocalCluster {
     /// The number of shards; nil unless the store is a Redis Cluster.
     public var shards: Int? { configuration.shards > 0 ? configuration.shards : nil }
 
-    /// The slot of the partition that ``storeURLs`` names.
+    var partitions: Int? { configuration.partitions > 1 ? configuration.partitions : nil }
+
+    /// The slot of the first partition that ``storeURLs`` names.
     static let slot: Int = RedisPartition(nodes: []).slot
 
     /// The servers that replicate ``primary``, or will do so when they run.

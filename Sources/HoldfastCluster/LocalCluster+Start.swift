@@ -155,6 +155,9 @@ extension LocalCluster {
             let what: String = had.shards == 0 ? "no shards" : "\(had.shards) shards with \(had.replicas) replicas each"
             throw .differs(path: directory, what: what)
         }
+        guard had.partitions == configuration.partitions else {
+            throw .differs(path: directory, what: "\(had.partitions) partitions")
+        }
         // A store can get replicas later. Once it has them, any of its servers may be the one with the newest data.
         guard had.replicas == 0 || had.replicas == configuration.replicas else {
             throw .differs(path: directory, what: "\(had.replicas) replicas")

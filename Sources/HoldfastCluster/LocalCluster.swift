@@ -41,7 +41,9 @@ public final class LocalCluster: Sendable {
     public func member(_ name: String) -> ClusterMember? { members.first { $0.name == name } }
 
     public var status: ClusterStatus {
-        ClusterStatus(directory: directory, lifetime: lifetime, members: members.map(\.status), shards: shards)
+        ClusterStatus(
+            directory: directory, lifetime: lifetime, members: members.map(\.status), shards: shards,
+            partitions: partitions)
     }
 
     /// Stops all servers after they have saved their data, and releases the directory. It can be called repeatedly.
@@ -67,7 +69,7 @@ public final class LocalCluster: Sendable {
                     ClusterState.Member(
                         name: member.name, role: member.role, port: state.port, process: state.process?.identity)
                 }
-            }, shards: shards)
+            }, shards: shards, partitions: partitions)
         try recording.withLock { _ throws(ClusterError) in try state.save(to: directory) }
     }
 }

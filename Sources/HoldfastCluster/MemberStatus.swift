@@ -23,6 +23,8 @@ public struct ClusterStatus: Sendable, Hashable, Codable {
     public var members: [MemberStatus]
     /// The number of shards; nil unless the store is a Redis Cluster.
     public var shards: Int?
+    /// The number of partitions; nil unless there are several.
+    public var partitions: Int?
 
     public var isAllRunning: Bool { members.allSatisfy { $0.state == .running } }
 
@@ -35,7 +37,9 @@ public struct ClusterStatus: Sendable, Hashable, Codable {
     /// nodes.
     public var storeURLs: [String] {
         let ports: [Int] = members.filter { $0.role == .store }.map(\.port)
-        if let shards { return [ShardedStore.url(ports: ports, hasReplicas: ports.count > shards)] }
+        if let shards {
+            return [ShardedStore.url(ports: ports, hasReplicas: ports.count > shards, partitions: partitions)]
+        }
         let sentinels: [Int] = members.filter { $0.role == .sentinel }.map(\.port)
         guard sentinels.isEmpty else { return [ReplicatedStore.url(sentinelPorts: sentinels)] }
         return members.filter { $0.role == .store }.map(\.url)

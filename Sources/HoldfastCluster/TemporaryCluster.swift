@@ -6,9 +6,10 @@ public import HoldfastRuntime
 /// - Parameter nodeSettings: Additional settings for every lock node.
 /// - Parameter replicas: See ``ClusterConfiguration/replicas``.
 /// - Parameter shards: See ``ClusterConfiguration/shards``.
+/// - Parameter partitions: See ``ClusterConfiguration/partitions``.
 public func withTemporaryCluster<Value>(
-    nodes: Int = 5, stores: Int = 1, replicas: Int = 0, shards: Int = 0, nodeFsync: AppendFsync = .always,
-    storeFsync: AppendFsync = .everySecond,
+    nodes: Int = 5, stores: Int = 1, replicas: Int = 0, shards: Int = 0, partitions: Int = 1,
+    nodeFsync: AppendFsync = .always, storeFsync: AppendFsync = .everySecond,
     nodeSettings: [ServerSetting] = [], runtime: any Runtime = LiveRuntime(),
     isolation: isolated (any Actor)? = #isolation,
     _ body: (LocalCluster) async throws -> Value
@@ -17,7 +18,7 @@ public func withTemporaryCluster<Value>(
     defer { try? FileManager.default.removeItem(atPath: directory) }
     var configuration = ClusterConfiguration(nodes: nodes, stores: stores, directory: directory)
     configuration.replicas = replicas
-    configuration.shards = shards
+    (configuration.shards, configuration.partitions) = (shards, partitions)
     configuration.nodeFsync = nodeFsync
     configuration.storeFsync = storeFsync
     for member in configuration.members where member.role == .lockNode && !nodeSettings.isEmpty {

@@ -215,21 +215,7 @@ public struct JobLoad: Sendable {
         let spans = Mutex(Latencies())
     }
 
-    static func clear(_ client: RedisClient) async throws {
-        var cursor = "0"
-        repeat {
-            let reply = try await client.send(
-                RedisCommand(
-                    "SCAN", RedisArgument(cursor), "MATCH", RedisArgument("\(keys.on(client).prefix):*"), "COUNT", 1000)
-            )
-            guard let parts = reply.array, parts.count == 2, let next = parts[0].text else { return }
-            let found = (parts[1].array ?? []).compactMap(\.bytes)
-            if !found.isEmpty {
-                try await client.send(RedisCommand("UNLINK", arguments: found.map { RedisArgument($0) }))
-            }
-            cursor = next
-        } while cursor != "0"
-    }
+    static func clear(_ client: RedisClient) async throws { try await client.deleteKeys(prefix: keys.prefix + ":") }
 }
 
 /// Some jobs did not finish.

@@ -14,6 +14,7 @@ public final class RedisClient: Sendable {
     let leases: LeasePool
     /// Whether the server is known to let this client use transactions.
     let mayTransact = Atomic<Bool>(false)
+    let routing: Mutex<Routing> = Mutex(Routing())
 
     /// Creates a client, which begins to connect immediately. To wait for the connection, call ``ready(within:)``.
     /// - Parameters:
@@ -49,6 +50,22 @@ public final class RedisClient: Sendable {
         link.start()
     }
 
+    /// A client of one partition of `whole`. That of the first partition shares its connections.
+    init(_ partition: RedisPartition, of whole: RedisClient) {
+        var configuration: RedisConfiguration = whole.configuration
+        configuration.partition = partition
+        (self.configuration, runtime) = (configuration, whole.runtime)
+        guard partition.index != 0 else {
+            (link, leases) = (whole.link, whole.leases)
+            return
+        }
+        link = Link(
+            configuration, transport: whole.link.transport, runtime: runtime, strand: whole.strand,
+            watch: whole.link.watch, scripts: whole.link.scripts, onEvent: { _ in })
+        leases = LeasePool(link: link)
+        link.start()
+    }
+
     /// The server, as `host:port` or as the path of a socket; or its Sentinels or its cluster, as
     /// `host:port,host:port/name`.
     public var server: String { link.server }
@@ -62,11 +79,16 @@ public final class RedisClient: Sendable {
 
     /// Waits for a connection.
     /// - Throws: The error of the last attempt when there is no connection after `patience`, by default the connect
-    ///   timeout and ``RedisConfiguration/failoverTimeout``.
+    ///   timeout and ``RedisConfiguration/failoverTimeout``. `invalidConfiguration` if the installation on a cluster
+    ///   has another number of partitions.
     @discardableResult
     public func ready(within patience: Duration? = nil) async throws(RedisError) -> ServerInfo {
-        guard let patience else { return try await connectionThroughFailover().info }
-        return try await link.connection(patience: patience).info
+        let connection: Link.ReadyConnection =
+            if let patience { try await link.connection(patience: patience) } else {
+                try await connectionThroughFailover()
+            }
+        try await checkLayout()
+        return connection.info
     }
 
     /// Waits for a connection, and returns a text that changes when its server restarts or another one takes over.
@@ -220,25 +242,38 @@ public final class RedisClient: Sendable {
     ///
     /// A client that is released without this call closes its connections immediately, as with no grace.
     public func close(grace: Duration = .seconds(5)) async {
-        await link.close(grace: grace)
-        leases.close()
+        _ = await ([self] + closeRouting()).concurrentMap { client in
+            await client.link.close(grace: grace)
+            client.leases.close()
+        }
     }
 
     /// Creates a subscriber to the same server, with a connection of its own. The caller must close it.
     public func subscriber() -> RedisSubscriber { subscriber { _, _ in } }
 
-    package func subscriber(onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void) -> RedisSubscriber {
-        let subscriber: RedisSubscriber = RedisSubscriber(beside: link, onRefusal: onRefusal)
+    /// Creates a subscriber for channels that have this client's hash tag and get their messages by ``publishing``.
+    package func shardSubscriber() -> RedisSubscriber {
+        subscriber(isSharded: configuration.partition != nil) { _, _ in }
+    }
+
+    /// The command that publishes to a ``shardSubscriber()``. PUBLISH would send a message to all nodes of a cluster.
+    package var publishing: String { configuration.partition == nil ? "PUBLISH" : "SPUBLISH" }
+
+    package func subscriber(
+        isSharded: Bool = false, onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void
+    ) -> RedisSubscriber {
+        let subscriber: RedisSubscriber = RedisSubscriber(beside: link, isSharded: isSharded, onRefusal: onRefusal)
         link.lead(subscriber.link)
         return subscriber
     }
 
-    /// The numbers of commands and batches written on the current connection. Their ratio shows how well commands are
+    /// The numbers of commands and batches written on the current connections. Their ratio shows how well commands are
     /// batched.
     public var writeCounters: (commands: Int, batches: Int) {
-        guard let pipeline = try? link.current().pipeline else { return (0, 0) }
+        let pipelines: [Pipeline] = partitions.compactMap { try? $0.link.current().pipeline }
         return (
-            pipeline.commandsWritten.load(ordering: .relaxed), pipeline.batchesWritten.load(ordering: .relaxed)
+            pipelines.reduce(0) { $0 + $1.commandsWritten.load(ordering: .relaxed) },
+            pipelines.reduce(0) { $0 + $1.batchesWritten.load(ordering: .relaxed) }
         )
     }
 

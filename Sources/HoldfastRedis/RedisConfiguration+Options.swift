@@ -25,6 +25,12 @@ extension RedisConfiguration {
                 return "replicas=\(value) is no number from 0 to 100"
             }
             replicas = number
+        case "partitions":
+            guard let nodes = partition?.nodes else { return "partitions needs the scheme redis+cluster" }
+            guard let number = Int(value), (1...RedisPartition.maximumCount).contains(number) else {
+                return "partitions=\(value) is no number from 1 to \(RedisPartition.maximumCount)"
+            }
+            partition = RedisPartition(nodes: nodes, count: number)
         case "replica_timeout":
             guard let seconds = Double(value), (0.001...3600).contains(seconds) else {
                 return "replica_timeout=\(value) is no number of seconds from 0.001 to 3600"

@@ -10,7 +10,8 @@ extension RedisConfiguration {
     /// `sentinel_password`. With `rediss+sentinel://` all connections use TLS.
     ///
     /// `redis+cluster://[user[:password]@]host[:port],host[:port],…[/name]` names nodes of a Redis Cluster, and the
-    /// ``partition`` on it. With `rediss+cluster://` all connections use TLS.
+    /// ``partition`` on it; `partitions=N` spreads the installation over so many. With `rediss+cluster://` all
+    /// connections use TLS.
     ///
     /// `replicas`, `replica_timeout` and `failover_timeout` set ``replicas``, ``replicaTimeout`` and
     /// ``failoverTimeout``.
@@ -36,20 +37,19 @@ extension RedisConfiguration {
                 .invalidConfiguration, .notSent, "\(Self.redacted(url)) is no Redis URL: \(problem); use \(forms)")
         }
         guard let parts else {
-            try self.init(url, primary: nil, refuse)
+            try self.init(url, seeds: nil, refuse)
             return
         }
-        let primary: String? = parts.kind == .sentinel ? parts.name : nil
-        try self.init(parts.urls[0], primary: primary, refuse)
-        guard primary != "" else { throw refuse("the name of the primary is missing") }
+        try self.init(parts.urls[0], seeds: parts, refuse)
+        guard sentinels?.name != "" else { throw refuse("the name of the primary is missing") }
         var addresses: [RedisAddress] = []
-        for url in parts.urls { addresses.append(try Self(url, primary: primary, refuse).address) }
+        for url in parts.urls { addresses.append(try Self(url, seeds: parts, refuse).address) }
         if parts.kind == .cluster {
             // Other clients write /0 for the only database that a cluster has.
             let name: String = ["", "0"].contains(parts.name) ? RedisPartition.standardName : parts.name
             guard database == 0, Int(name) == nil else { throw refuse("a cluster has only the database 0") }
             guard RedisPartition.isName(name) else { throw refuse(RedisPartition.nameRule) }
-            partition = RedisPartition(nodes: addresses, name: name)
+            partition = RedisPartition(nodes: addresses, name: name, count: partition?.count ?? 1)
             return
         }
         guard Set(addresses).count == addresses.count else { throw refuse("a Sentinel is listed twice") }
@@ -57,8 +57,8 @@ extension RedisConfiguration {
         if sentinels?.username != nil && sentinels?.password == nil { sentinels?.password = "" }
     }
 
-    /// - Parameter primary: The name of the primary, if the URL's server is a Sentinel.
-    private init(_ url: String, primary: String?, _ refuse: (String) -> RedisError) throws(RedisError) {
+    /// - Parameter seeds: The whole URL, if this server is one of several Sentinels or nodes.
+    private init(_ url: String, seeds: SeedURL?, _ refuse: (String) -> RedisError) throws(RedisError) {
         guard !Self.hasBareIPv6(url) else { throw refuse("an IPv6 address needs brackets, as in redis://[::1]:6379") }
         guard let parts = URLComponents(string: Self.encodingCredentials(url)) else {
             if !url.contains("://") { throw refuse("the scheme is missing") }
@@ -97,7 +97,10 @@ extension RedisConfiguration {
         case .some(let scheme): throw refuse("the scheme \(scheme) is unknown")
         case nil: throw refuse("the scheme is missing")
         }
-        if let primary { sentinels = SentinelConfiguration(addresses: [address], name: primary) }
+        if let seeds, seeds.kind == .sentinel {
+            sentinels = SentinelConfiguration(addresses: [address], name: seeds.name)
+        }
+        if seeds?.kind == .cluster { partition = RedisPartition(nodes: [address]) }
         username = parts.user.flatMap { $0.isEmpty ? nil : $0 }
         password = parts.password.flatMap { $0.isEmpty ? nil : $0 }
         guard parts.fragment == nil else { throw refuse("a # in a password must be written %23") }

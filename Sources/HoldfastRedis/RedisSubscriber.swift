@@ -38,8 +38,9 @@ public final class RedisSubscriber: Sendable {
     }
 
     /// A subscriber to the server of a client's link.
-    init(beside other: Link, onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void) {
-        core = Core(server: other.server, onRefusal: onRefusal)
+    /// - Parameter isSharded: Whether the channels belong to the slot of the link's partition (SSUBSCRIBE).
+    init(beside other: Link, isSharded: Bool, onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void) {
+        core = Core(server: other.server, shard: isSharded ? other.configuration.partition : nil, onRefusal: onRefusal)
         link = Self.link(other.configuration, other.transport, other.runtime, core, watch: other.watch) { _ in }
         link.start()
     }
@@ -117,10 +118,13 @@ extension RedisSubscriber {
 
         private let state = Mutex(State())
         private let server: String
+        private let shard: RedisPartition?
         private let onRefusal: @Sendable (String, RedisError) -> Void
 
-        init(server: String, onRefusal: @escaping @Sendable (String, RedisError) -> Void) {
+        init(server: String, shard: RedisPartition? = nil, onRefusal: @escaping @Sendable (String, RedisError) -> Void)
+        {
             self.server = server
+            self.shard = shard
             self.onRefusal = onRefusal
         }
 
@@ -130,14 +134,14 @@ extension RedisSubscriber {
                 guard !state.isFinished else { return nil }
                 let (id, request) = state.subscriptions.add(listener, to: channel)
                 if state.subscriptions.isEstablished(channel) { listener.yield(.subscribed) }
-                if let request { Self.ask(request, &state) }
+                if let request { ask(request, &state) }
                 return id
             }
         }
 
         func remove(_ id: Int, from channel: [UInt8]) {
             state.withLock { state in
-                if let request = state.subscriptions.remove(id, from: channel) { Self.ask(request, &state) }
+                if let request = state.subscriptions.remove(id, from: channel) { ask(request, &state) }
             }
         }
 
@@ -151,10 +155,10 @@ extension RedisSubscriber {
         }
 
         // Without a connection nothing is lost: the next one is asked for all that is wanted then.
-        private static func ask(_ request: Subscriptions<Listener>.Request, _ state: inout State) {
+        private func ask(_ request: Subscriptions<Listener>.Request, _ state: inout State) {
             guard let connection = state.connection else { return }
             let verb = if case .subscribe = request { "SUBSCRIBE" } else { "UNSUBSCRIBE" }
-            let command = RESPEncoder.encode(verb, [RedisArgument(request.channel)])
+            let command = RESPEncoder.encode(shard == nil ? verb : "S" + verb, [RedisArgument(request.channel)])
             switch connection.append(command, nil) {
             case .queued: state.subscriptions.sent(request)
             case .closed: break
@@ -175,7 +179,7 @@ extension RedisSubscriber {
             state.withLock { state in
                 guard !state.isFinished else { return }
                 state.connection = pipeline
-                for request in state.subscriptions.connected() { Self.ask(request, &state) }
+                for request in state.subscriptions.connected() { ask(request, &state) }
             }
         }
 
@@ -197,17 +201,25 @@ extension RedisSubscriber {
             }
             let channel = Array(name)
             switch kind {
-            case "message":
+            case "message", "smessage":
                 guard let payload = cursor.scalar(at: 2)?.rawBytes else {
                     return violated(pipeline, "a message without payload")
                 }
                 let message = Array(payload)
                 let listeners = state.withLock { $0.subscriptions.listeners(of: channel) }
                 for listener in listeners { listener.yield(.message(message)) }
-            case "subscribe": confirmed(.subscribe(channel), on: pipeline)
+            case "subscribe", "ssubscribe": confirmed(.subscribe(channel), on: pipeline)
             case "unsubscribe": confirmed(.unsubscribe(channel), on: pipeline)
+            case "sunsubscribe":
+                // A node ends the subscriptions by itself when their slot leaves it.
+                if state.withLock({ $0.subscriptions.confirmed(.unsubscribe(channel)) }) == nil { moved(pipeline) }
             default: break
             }
+        }
+
+        /// The next connection subscribes again, on the node that has the slot then.
+        private func moved(_ pipeline: Pipeline) {
+            pipeline.end(RedisError(.disconnected, .notSent, "another node has taken over", server: server))
         }
 
         private func confirmed(_ request: Subscriptions<Listener>.Request, on pipeline: Pipeline) {
@@ -218,6 +230,7 @@ extension RedisSubscriber {
         }
 
         private func refused(_ text: String, on pipeline: Pipeline) {
+            if shard?.isTurnedAway(text) == true { return moved(pipeline) }
             if RedisError.isTemporary(text) { return postponed(text, on: pipeline) }
             guard let refused = state.withLock({ $0.subscriptions.refused() }) else {
                 return violated(pipeline, text)

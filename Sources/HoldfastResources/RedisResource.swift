@@ -6,7 +6,7 @@ public import HoldfastRedis
 public struct RedisResource: FencedResource {
     public let name: String
     private let client: RedisClient
-    private let key: RedisArgument
+    private let key: String
     private let oncePrefix: String
     private let retention: Duration
 
@@ -21,7 +21,6 @@ public struct RedisResource: FencedResource {
         self.name = name
         self.client = client
         self.retention = retention
-        let prefix: String = client.configuration.key(prefix)
         key = "\(prefix)resource:\(name)"
         // With its length, so that `a` and key `b:c` are not taken for `a:b` and key `c`.
         oncePrefix = "\(prefix)once:\(name.utf8.count):\(name):"
@@ -29,13 +28,13 @@ public struct RedisResource: FencedResource {
 
     public func raise(to token: FencingToken) async throws(ResourceError) -> [UInt8]? {
         try ResourceBounds.check(token)
-        let reply = try await client.step(ResourceScripts.raise, [key], [RedisArgument(token.rawValue)])
+        let reply = try await step(ResourceScripts.raise, [key], [RedisArgument(token.rawValue)])
         return try value(in: reply, token)
     }
 
     public func read(_ token: FencingToken) async throws(ResourceError) -> [UInt8]? {
         try ResourceBounds.check(token)
-        let reply = try await client.step(ResourceScripts.read, [key], [RedisArgument(token.rawValue)])
+        let reply = try await step(ResourceScripts.read, [key], [RedisArgument(token.rawValue)])
         return try value(in: reply, token)
     }
 
@@ -44,7 +43,7 @@ public struct RedisResource: FencedResource {
     ) async throws(ResourceError) -> WriteReceipt {
         try ResourceBounds.check(token)
         try ResourceBounds.check(valueBytes: value.count)
-        let reply = try await client.step(
+        let reply = try await step(
             ResourceScripts.apply, [key, "\(oncePrefix)\(idempotency.text)"],
             [RedisArgument(token.rawValue), RedisArgument(value), RedisArgument(retention.milliseconds / 1000)])
         guard let fields = reply.array, fields.count == 3, let code = fields[0].integer, let first = fields[1].integer,
@@ -57,6 +56,20 @@ public struct RedisResource: FencedResource {
         case 3: throw .keyReused(key: idempotency.text)
         default: throw client.unexpected(reply)
         }
+    }
+
+    /// Deletes the value with its fence, after a test. The records of idempotency keys expire by themselves.
+    package func delete() async throws(RedisError) {
+        let partition: RedisClient = try await client.partition(ofValue: name)
+        try await partition.send(RedisCommand("DEL", RedisArgument(partition.configuration.key(key))).idempotent)
+    }
+
+    private func step(
+        _ script: RedisScript, _ keys: [String], _ arguments: [RedisArgument]
+    ) async throws(ResourceError) -> RedisReply {
+        let partition: RedisClient
+        do { partition = try await client.partition(ofValue: name) } catch { throw .unavailable(StoreError(error)) }
+        return try await partition.step(script, keys.map { RedisArgument(partition.configuration.key($0)) }, arguments)
     }
 
     private func value(in reply: RedisReply, _ token: FencingToken) throws(ResourceError) -> [UInt8]? {

@@ -22,6 +22,7 @@ import Testing
     @Test(arguments: [
         ("redis+cluster://a/3", "only the database 0"), ("redis+cluster://a?db=1", "only the database 0"),
         ("redis+cluster://a/{x}", "a partition's name"), ("redis+cluster://a,", "the host is missing"),
+        ("redis+cluster://a?partitions=0", "no number from 1 to 96"),
     ])
     func aWrongURLIsExplained(_ url: String, _ reason: String) {
         let error = #expect(throws: RedisError.self) { try RedisConfiguration(url: url) }
@@ -30,6 +31,23 @@ import Testing
 
     /// The check value of the cluster specification.
     @Test func theSlotIsThatOfRedis() { #expect(RedisPartition(nodes: [], name: "123456789").slot == 0x31C3) }
+
+    @Test(arguments: ["holdfast", "shop", "a.b"])
+    func equalShardsGetEqualSharesOfThePartitions(_ name: String) throws {
+        let all = try #require(RedisConfiguration(url: "redis+cluster://a/\(name)?partitions=12").partition).all
+        #expect(all.map { $0.slot * 12 / 16_384 }.sorted() == Array(0..<12))
+        #expect(all[5].key(all[3].key("rq:{x}:y")) == all[5].keyPrefix + "rq:{x}:y")
+        #expect(all[0].key(all[3].key("rq")) == "{\(name)}:rq")
+    }
+
+    /// Stored data depend on both.
+    @Test func tagsAndHashesStayAsTheyAre() {
+        #expect(
+            RedisPartition(nodes: [], count: 3).all.map(\.keyPrefix) == [
+                "{holdfast}:", "{holdfast/1.10}:", "{holdfast/2.0}:",
+            ])
+        #expect(PartitionLayout.hash("chat") == 15_106_017_433_206_054_658)
+    }
 
     @Test func onlyARefusalOfTheOwnSlotIsWaitedFor() {
         let partition = RedisPartition(nodes: [], name: "123456789")
@@ -51,6 +69,23 @@ import Testing
         #expect([9, 10, 12, 20].map(nodes[0].has) == [true, false, true, false])
         #expect(nodes[1].primary == "x" && nodes[1].isFailing)
         #expect(ClusterNode.list("x :7000@17000 myself,master - 0 0 0 connected", asked: b).first?.address == b)
+    }
+
+    @Test(arguments: [true, false]) func aPrimaryIsLeftBeforeItsSuccessorIsUsed(_ seesTheFailure: Bool) {
+        var owner = PartitionOwner(RedisPartition(nodes: [a]))
+        let replica = "y 10.0.0.2:7000@1 slave x 0 0 1 connected"
+        owner.record(report("x 10.0.0.1:7000@1 master,fail? - 0 0 1 connected 0-16383", replica))
+        #expect(owner.primary == .success(a), "one node's suspicion is not enough")
+        if seesTheFailure {
+            owner.record(report("x 10.0.0.1:7000@1 master,fail - 0 0 1 connected 0-16383", replica))
+            #expect(throws: RedisError.self) { try owner.primary.get() }
+        }
+        let after = report(
+            "x 10.0.0.1:7000@1 master,fail - 0 0 1 connected", "y 10.0.0.2:7000@1 master - 0 0 2 connected 0-16383")
+        owner.record(after)
+        #expect(throws: RedisError.self) { try owner.primary.get() }
+        owner.record(after)
+        #expect(owner.primary == .success(b))
     }
 
     @Test func aNodeThatMissedAFailoverIsNotBelieved() {

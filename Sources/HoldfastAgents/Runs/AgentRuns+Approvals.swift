@@ -8,6 +8,13 @@ extension AgentRuns {
     /// - Parameter run: Limits the list to the questions of this run and of the runs below it.
     /// - Throws: ``RunError``
     public func approvals(of run: String? = nil, limit: Int = 100) async throws(RunError) -> [RunApproval] {
+        if client.isPartitioned {
+            if let run { return try await holding(run).approvals(of: run, limit: limit) }
+            let parts: [[RunApproval]] = try await partitions.concurrentMap { part throws(RunError) in
+                try await part.approvals(limit: limit)
+            }
+            return Array(parts.joined().sorted { $0.asked < $1.asked }.prefix(max(0, limit)))
+        }
         var approvals: [RunApproval] = []
         var tree: Set<String>?
         if let run { tree = try await store.tree(of: run) }

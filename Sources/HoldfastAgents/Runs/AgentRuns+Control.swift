@@ -7,9 +7,10 @@ extension AgentRuns {
     /// - Throws: ``RunError``: `notFound`, `wrongState` when the run is over, `store`.
     public func say(_ text: String, to run: String, by: String = "") async throws(RunError) {
         let data = RunEvent.said(text, by: by).json.text
+        let store: RunStore = try await store.holding(run)
         let reply: RedisReply
         do {
-            reply = try await client.run(
+            reply = try await store.client.run(
                 RunScripts.say, keys: [],
                 arguments: [RedisArgument(store.keys.prefix), RedisArgument(run), RedisArgument(data)])
         } catch { throw .store(error) }
@@ -24,7 +25,9 @@ extension AgentRuns {
     /// - Throws: ``RunError``
     @discardableResult
     public func cancel(_ run: String, reason: String = "", by: String = "") async throws(RunError) -> Bool {
-        guard let status = try await store.cancel(run, reason: reason, by: by) else { throw Self.notFound(run) }
+        guard let status = try await store.holding(run).cancel(run, reason: reason, by: by) else {
+            throw Self.notFound(run)
+        }
         return !status.isOver
     }
 
@@ -34,9 +37,10 @@ extension AgentRuns {
     /// - Throws: ``RunError``: `notFound`, `wrongState`, `threadBusy`, `store`.
     public func reopen(_ run: String, turns: Int = AgentLimits().turns, by: String = "") async throws(RunError) {
         let data = RunEvent.reopened(turns: turns, by: by).json.text
+        let store: RunStore = try await store.holding(run)
         let reply: RedisReply
         do {
-            reply = try await client.run(
+            reply = try await store.client.run(
                 RunScripts.reopen, keys: [],
                 arguments: [RedisArgument(store.keys.prefix), RedisArgument(run), RedisArgument(data)])
         } catch { throw .store(error) }
@@ -55,6 +59,7 @@ extension AgentRuns {
     ///
     /// - Throws: ``RunError``: `notFound`, `wrongState`, `store`.
     public func delete(_ run: String) async throws(RunError) {
+        let store: RunStore = try await store.holding(run)
         // The script is sent again if its reply is lost, and then finds no run.
         guard let record = try await store.record(of: run) else { throw Self.notFound(run) }
         if record.status.isOver, let thread = record.thread { try await store.forget(run, in: thread) }
@@ -63,6 +68,6 @@ extension AgentRuns {
             throw .wrongState("the run \(run) is \(reply.text ?? ""): cancel it first")
         }
         // The index notices by itself only that the oldest runs are gone.
-        _ = try? await listed([run])
+        _ = try? await with(store).listed([run])
     }
 }

@@ -69,6 +69,7 @@ extension AgentRuns {
         var isOwn = begun.isNew
         var service = Service(runs: self, directory: performer, observe: { _, event in observe(event) })
         (service.outage, service.isAttached) = (.zero, true)
+        let store: RunStore = try await store.holding(run)
         while true {
             let info = try await standing(run)
             if info.status.isOver { return info }
@@ -76,7 +77,7 @@ extension AgentRuns {
             isOwn = false
             switch attachment {
             case .attached:
-                try await work(for: run, on: own, service)
+                try await work(for: run, in: store, on: own, service)
                 guard try await standing(run).status == .waiting else { continue }
                 if try await waitsForPerson(run) { return try await standing(run) }
                 try await serveAlarms(until: run)
@@ -110,6 +111,7 @@ extension AgentRuns {
 
     /// Whether the run waits, and it or a run below it needs a person.
     private func waitsForPerson(_ run: String) async throws(RunError) -> Bool {
+        let store: RunStore = try await store.holding(run)
         guard let record = try await store.record(of: run), record.status == .waiting else { return false }
         // Whatever else is written wakes the run, so the entry that lets it wait is the last one.
         let last: RunEntry? = try await store.entries(of: run, after: record.entries - 1, limit: 1).first
@@ -118,9 +120,9 @@ extension AgentRuns {
     }
 
     /// Serves the private queue of a run until the run is over or waits, or another process has taken it.
-    private func work(for run: String, on own: QueueName, _ service: Service) async throws {
+    private func work(for run: String, in store: RunStore, on own: QueueName, _ service: Service) async throws {
         let question: RedisCommand = RedisCommand("HGET", RedisArgument(store.key("run", run)), "queue")
-        try await serve(own, service) { [self] stop in
+        try await serve(own, on: store.client, service) { [self] stop in
             // While this process is paused, another may move the run. Its job then never ends here.
             while (try? await client.runtime.sleep(for: .seconds(1))) != nil {
                 if let queue = try? await store.send(question), queue.text != own.text { return stop() }
@@ -134,7 +136,8 @@ extension AgentRuns {
     /// worker for them.
     private func serveAlarms(until run: String) async throws {
         let service = Service(runs: self, directory: { _ in nil }, observe: { _, _ in })
-        try await serve(queue.callbacks, service) { [self] stop in
+        let store: RunStore = try await store.holding(run)
+        try await serve(queue.callbacks, on: client, service) { [self] stop in
             var polls: Int = 0
             while let record = try? await store.record(of: run), record.status == .waiting {
                 // Most jobs are short, so the first polls are close together.
@@ -149,7 +152,8 @@ extension AgentRuns {
 
     /// Runs a worker for one queue until the run leaves its service, or until `watch` stops it.
     private func serve(
-        _ name: QueueName, _ service: Service, while watch: @escaping @Sendable (@Sendable () -> Void) async -> Void
+        _ name: QueueName, on client: RedisClient, _ service: Service,
+        while watch: @escaping @Sendable (@Sendable () -> Void) async -> Void
     ) async throws {
         let current = Mutex<Worker?>(nil)
         let stop: @Sendable () -> Void = { current.withLock { $0 }?.shutdown() }

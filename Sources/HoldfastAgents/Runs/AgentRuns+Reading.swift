@@ -7,7 +7,7 @@ extension AgentRuns {
     /// - Returns: nil if the run does not exist, or no longer.
     /// - Throws: ``RunError``
     public func info(_ run: String) async throws(RunError) -> RunInfo? {
-        try await store.record(of: run).map(RunInfo.init)
+        try await store.holding(run).record(of: run).map(RunInfo.init)
     }
 
     /// Lists runs. The last changed come first.
@@ -15,6 +15,12 @@ extension AgentRuns {
     /// - Parameter statuses: Limits the list to runs with these statuses. Empty for all runs.
     /// - Throws: ``RunError``
     public func list(_ statuses: Set<RunStatus> = [], limit: Int = 100) async throws(RunError) -> [RunInfo] {
+        if client.isPartitioned {
+            let parts: [[RunInfo]] = try await partitions.concurrentMap { part throws(RunError) in
+                try await part.list(statuses, limit: limit)
+            }
+            return Array(parts.joined().sorted { $0.updated > $1.updated }.prefix(limit))
+        }
         var found: [RunInfo] = []
         for status in RunStatus.allCases where statuses.isEmpty || statuses.contains(status) {
             let reply = try await store.send(
@@ -41,6 +47,7 @@ extension AgentRuns {
     ///
     /// - Throws: ``RunError``, also `notFound`.
     public func entries(of run: String, after number: Int = 0, limit: Int? = nil) async throws(RunError) -> [RunEntry] {
+        let store: RunStore = try await store.holding(run)
         let entries = try await store.entries(of: run, after: number, limit: limit)
         if entries.isEmpty, try await store.record(of: run) == nil { throw Self.notFound(run) }
         return entries
@@ -50,6 +57,7 @@ extension AgentRuns {
     ///
     /// - Throws: ``RunError``, also `notFound`.
     package func newest(of run: String, limit: Int) async throws(RunError) -> [RunEntry] {
+        let store: RunStore = try await store.holding(run)
         let command = RedisCommand(
             "XREVRANGE", RedisArgument(store.key("journal", run)), "+", "-", "COUNT", RedisArgument(limit))
         var entries: [RunEntry] = []
@@ -72,10 +80,11 @@ extension AgentRuns {
         _ run: String, after number: Int = 0, onText: (String) throws -> Void = { _ in },
         onDelay: (String) throws -> Void = { _ in }, _ body: (RunEntry) async throws -> Bool
     ) async throws {
-        let subscriber = client.subscriber()
+        let runs: AgentRuns = try await holding(run)
+        let subscriber = runs.client.shardSubscriber()
         let outcome: Result<Void, any Error>
         do {
-            outcome = .success(try await follow(run, after: number, subscriber, onText, onDelay, body))
+            outcome = .success(try await runs.follow(run, after: number, subscriber, onText, onDelay, body))
         } catch {
             outcome = .failure(error)
         }
@@ -148,6 +157,7 @@ extension AgentRuns {
     /// How a run ended. Nil if it has not ended.
     /// - Throws: ``RunError``, also `notFound`.
     public func end(of run: String) async throws(RunError) -> RunEnd? {
+        let store: RunStore = try await store.holding(run)
         guard let record = try await store.record(of: run) else { throw Self.notFound(run) }
         guard record.status.isOver else { return nil }
         guard case .finished(let end)? = try await store.entries(of: run, after: record.entries - 1).last?.event else {
@@ -158,10 +168,11 @@ extension AgentRuns {
 
     /// The secrets of a run's context. A completed run has none.
     package func secrets(of run: String) async throws(RunError) -> [String: String] {
-        try await store.record(of: run)?.secrets ?? [:]
+        try await store.holding(run).record(of: run)?.secrets ?? [:]
     }
 
     package func newestEntry(of run: String) async throws(RunError) -> RunEntry? {
+        let store: RunStore = try await store.holding(run)
         guard let record = try await store.record(of: run) else { throw Self.notFound(run) }
         return try await store.entries(of: run, after: record.entries - 1).last
     }

@@ -39,17 +39,34 @@ extension AgentRuns {
         // The end of a job reaches its run through this queue.
         if !service.isAttached { handlers.urgent.insert(queue.callbacks) }
         handlers.register(RunScripts.function) { (call: RunCall, context: JobContext) in
+            var service: Service = service
+            service.runs = with(store.part(of: context))
             try await service.execute(call.run, context)
         }
-        handlers.register(RunScripts.alarmFunction) { (call: AlarmCall, _: JobContext) in
-            _ = try await store.call(RunScripts.wake, [RedisArgument(call.run), RedisArgument(call.alarm)])
+        handlers.register(RunScripts.alarmFunction) { (call: AlarmCall, context: JobContext) in
+            try await Self.untilStored {
+                _ = try await store.part(of: context).locate(call.run)
+                    .call(RunScripts.wake, [RedisArgument(call.run), RedisArgument(call.alarm)])
+            }
+        }
+        handlers.register(RunScripts.vacateFunction) { (call: VacateCall, _: JobContext) in
+            try await Self.untilStored {
+                for (gate, limit) in call.gates { try await SharedGates(store).release(call.member, gate, limit) }
+            }
         }
         handlers.register(Self.startFunction) { (call: StartCall, context: JobContext) in
             try await startScheduled(call.request, policy: ThreadPolicy(rawValue: call.policy) ?? .reject, context)
         }
         handlers.register(RunScripts.watchFunction) { (watch: JobWatch, context: JobContext) in
             // A failure would end the repetitions, and the next one makes up for this one.
-            try? await watch.look(in: store, context)
+            try? await watch.look(in: store.part(of: context), context)
+        }
+    }
+
+    /// A job that failed because another shard is away would leave its run waiting for ever.
+    private static func untilStored(_ body: () async throws -> Void) async throws {
+        do { try await body() } catch RunError.store(let error) {
+            throw RetryLater(after: .seconds(1), maximum: .max, "\(error)")
         }
     }
 
@@ -61,8 +78,9 @@ extension AgentRuns {
     /// - Throws: ``RunError``
     @discardableResult
     public func adoptOrphans() async throws(RunError) -> [String] {
-        let reply = try await store.call(RunScripts.adopt, [20, 15_000])
-        return (reply.array ?? []).compactMap(\.text)
+        try await store.partitions.concurrentMap { part throws(RunError) in
+            try await part.call(RunScripts.adopt, [20, 15_000])
+        }.flatMap { $0.array ?? [] }.compactMap(\.text)
     }
 
     private struct RunCall: Decodable { var run: String }
@@ -77,9 +95,15 @@ extension AgentRuns {
         var alarm: String
     }
 
+    private struct VacateCall: Decodable {
+        var member: String
+        var gates: [String: Int]
+    }
+
     /// Executes runs in a worker.
     struct Service: Sendable {
-        let runs: AgentRuns
+        /// While it executes a run, those of the run's partition.
+        var runs: AgentRuns
         let directory: Performers
         let observe: @Sendable (String, AgentEvent) -> Void
         /// How long a run waits, in total, for a model that does not answer.

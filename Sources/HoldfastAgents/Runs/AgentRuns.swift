@@ -25,18 +25,18 @@ public struct AgentRuns: Sendable {
     /// How long an ended run is kept.
     public var retention = Retention.span(.seconds(30 * 86_400))
     /// The most ended runs of each status that are kept. The oldest are deleted first. Nil sets no limit beside
-    /// ``retention``.
+    /// ``retention``. On a cluster each partition keeps so many.
     public var mostKept: Int?
     /// The limits that workers apply to the runs of each agent or workflow that sets none of its own.
     package var workerRetention: RunRetention = RunRetention()
     /// Guards against effects that the store has forgotten, where workers have lock nodes. Nil switches it off.
     public var witness: EffectWitness? = EffectWitness()
-    let store: RunStore
+    var store: RunStore
 
     public var client: RedisClient { store.client }
 
     public init(_ client: RedisClient, keys: RQKeys = .standard) {
-        store = RunStore(client: client, keys: keys.on(client))
+        store = RunStore(client, keys: keys)
     }
 
     /// What happens when a run starts in a thread that has an active run.
@@ -95,8 +95,39 @@ public struct AgentRuns: Sendable {
         _ request: RunRequest, id: String?, _ policy: ThreadPolicy, by: String, on first: QueueName,
         webhook: String? = nil
     ) async throws(RunError) -> Started {
-        let id = id ?? client.runtime.randomHex(bytes: 8)
-        try Self.check(request, id: id)
+        try Self.check(request, id: id ?? "-")
+        do { try await client.recordLayout() } catch { throw .store(error) }
+        let required: RedisClient? = try await store.requiredPartition(for: request)
+        func create(_ id: String, in partition: RedisClient, _ token: String) async throws(RunError) -> Started {
+            try await with(store.part(in: partition))
+                .create(request, id: id, policy, by: by, on: first, webhook: webhook, reservation: token)
+        }
+        guard let id else {
+            let random: () -> String = { client.runtime.randomHex(bytes: 8) }
+            let id: String = required.map { client.id(in: $0, random) } ?? random()
+            return try await create(id, in: required ?? client.partition(hashing: id), "")
+        }
+        let partition: RedisClient = required ?? client.partition(hashing: id)
+        // The id of a call's run derives from that of its parent, which is unique. So the parent needs no other shard.
+        guard client.isPartitioned, request.inherited == nil else { return try await create(id, in: partition, "") }
+        let outcome: IDReservation.Outcome<Started> = try await IDReservation(
+            .run, ids: [id], keys: store.keys, store: client
+        ).create(in: partition, wrap: RunError.store, redis: \.redis) { token throws(RunError) in
+            try await create(id, in: partition, token)
+        }
+        switch outcome {
+        case .created(let started): return started
+        // That partition says whether it is the same request. Without a reservation it cannot create a run.
+        case .taken(let records): return try await create(id, in: records[0].partition, "none")
+        }
+    }
+
+    /// Starts a run in this store's own partition.
+    /// - Parameter reservation: The token of an `IDReservation`, or empty if the id needs none.
+    private func create(
+        _ request: RunRequest, id: String, _ policy: ThreadPolicy, by: String, on first: QueueName, webhook: String?,
+        reservation: String
+    ) async throws(RunError) -> Started {
         let secrets: String = request.context.secrets.isEmpty ? "" : JSONValue(texts: request.context.secrets).text
         var request: RunRequest = request
         if request.startedBy == nil, !by.isEmpty { request.startedBy = by }
@@ -110,7 +141,7 @@ public struct AgentRuns: Sendable {
                 RedisArgument(policy.rawValue), RedisArgument(request.parent ?? ""), RedisArgument(request.agent),
                 RedisArgument(RunEvent.created(request).json.text), RedisArgument(cancellation.json.text),
                 RedisArgument(AgentSpans.system.start(id, agent: request.agent)), RedisArgument(webhook ?? ""),
-                request.inherited == nil ? 0 : 1, RedisArgument(secrets),
+                request.inherited == nil ? 0 : 1, RedisArgument(secrets), RedisArgument(reservation),
             ] + request.attachments.arguments)
         switch (reply.array?.first?.text, reply.array?.last?.text) {
         case ("created", _): return Started(id: id, isNew: true)

@@ -23,6 +23,8 @@ public enum RunError: Error, Sendable, Hashable {
     case damaged(String)
     /// The store failed. The error says whether the command may have taken effect.
     case store(RedisError)
+
+    var redis: RedisError? { if case .store(let error) = self { error } else { nil } }
 }
 
 extension RunError: CustomStringConvertible {

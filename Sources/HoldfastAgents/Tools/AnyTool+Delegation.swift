@@ -34,9 +34,11 @@ extension AnyTool {
             options.id = id
             options.resultTTL = options.resultTTL ?? .span(.seconds(7 * 86_400))
             (options.generation, options.isAtMostOnce) = (context.generation, !effect.isRepeatable)
+            // In the run's own partition, the script that cancels the run cancels the job too.
+            let own: RunStore = try await RunStore(queue.client, keys: queue.keys).holding(context.runID)
             do throws(JobsError) {
                 let payload = try JobPayload(function: function, argumentsJSON: [], keywordsJSON: call.text)
-                _ = try await queue.enqueueOnce(NewJob(payload, options: options))
+                _ = try await queue.enqueueOnce(NewJob(payload, options: options), beside: own.client)
             } catch {
                 if error.redis != nil { throw error }
                 throw ToolError.refused(error.message)
@@ -114,7 +116,7 @@ extension AgentRuns {
         do throws(RunError) {
             if try await start(request, id: id).isNew || generation == 0 { return }
             let event: RunEvent = .reopened(turns: AgentLimits().turns, by: "the run \(request.parent ?? "")")
-            reply = try await store.call(
+            reply = try await store.holding(id).call(
                 RunScripts.reopen, [RedisArgument(id), RedisArgument(event.json.text), RedisArgument(generation)])
         } catch {
             if case .store = error { throw error }

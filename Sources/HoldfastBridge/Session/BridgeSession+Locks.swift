@@ -55,7 +55,7 @@ extension BridgeSession {
 
     func map(_ fields: Fields) async throws -> FencedMap {
         let runs: AgentRuns = try await servers.runs()
-        return try FencedMap(try fields.text("name"), on: runs.client, prefix: runs.keys.prefix)
+        return try await FencedMap(try fields.text("name"), on: runs.client, prefix: runs.keys.prefix)
     }
 
     private func resource(_ fields: Fields) async throws -> RedisResource {

@@ -13,12 +13,15 @@ struct FencedMap: Sendable {
     /// The values, the order of their keys, and the fence.
     private let keys: [RedisArgument]
 
-    init(_ name: String, on client: RedisClient, prefix: String) throws(BridgeError) {
+    init(_ name: String, on store: RedisClient, prefix: String) async throws {
         guard (1...Self.longestName).contains(name.utf8.count) else {
             throw BridgeError(.invalid, "the name of a map must have 1 to \(Self.longestName) bytes")
         }
+        let client: RedisClient = try await store.partition(ofValue: name)
         (self.name, self.client) = (name, client)
-        keys = ["map", "map-order", "map-fence"].map { RedisArgument("\(prefix):hf:\($0):\(name)") }
+        keys = ["map", "map-order", "map-fence"].map {
+            RedisArgument(client.configuration.key("\(prefix):hf:\($0):\(name)"))
+        }
     }
 
     func write(_ fields: Fields) async throws -> JSONValue {

@@ -53,6 +53,7 @@ extension Injector {
         // It starts as a replica. The Sentinels would make it one too, but only after eight seconds.
         try await old.restart(empty: restart == .empty)
         try await cluster.waitForReplicas(patience: .seconds(60))
+        if cluster.shards != nil { try await confirmByAllReplicas(of: cluster) }
         heal(entry)
     }
 
@@ -62,8 +63,24 @@ extension Injector {
     ) async throws {
         note(entry, .reshard, old.name, "the partition moves to another shard, and rests halfway")
         let new: ClusterMember = try await cluster.movePartition { try await runtime.sleep(for: span) }
+        try await confirmByAllReplicas(of: cluster)
         confirm(entry, "\(new.name) has the partition")
         heal(entry)
+    }
+
+    /// A replica counts as online up to a second before it gets new writes, and a cluster may promote it nevertheless.
+    /// A fault in that time would be the failure of two servers.
+    private func confirmByAllReplicas(of cluster: LocalCluster) async throws {
+        var store: RedisConfiguration = try RedisConfiguration(url: cluster.storeURLs[0])
+        store.replicas = cluster.replicas.count
+        let client: RedisClient = RedisClient(store, runtime: runtime)
+        let failure: RedisError?
+        do {
+            try await client.send(RedisCommand("PING").idempotent)
+            failure = nil
+        } catch { failure = error }
+        await client.close()
+        if let failure { throw failure }
     }
 
     private static func words(_ kind: FaultSpec.Kind) -> String {

@@ -61,6 +61,7 @@ public struct ChaosRun: Sendable {
             directory: directory + "/cluster")
         if options.store == nil {
             (configuration.replicas, configuration.shards) = (scenario.topology.replicas, scenario.topology.shards)
+            configuration.partitions = scenario.topology.partitions
         }
         let tools = try await prepare(&configuration, in: directory)
         do {

@@ -11,6 +11,8 @@ public struct Scenario: Sendable, Hashable {
         public var replicas: Int = 0
         /// The number of shards if the store is a Redis Cluster, 3 to 9; else 0. Each shard has ``replicas``.
         public var shards: Int = 0
+        /// The number of partitions on the shards. Faults strike the shard of the first one.
+        public var partitions: Int = 1
 
         public init() {}
     }

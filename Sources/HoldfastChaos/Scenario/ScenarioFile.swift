@@ -1,5 +1,6 @@
 package import Foundation
 import HoldfastHistory
+import HoldfastRedis
 import HoldfastRuntime
 import HoldfastYAML
 
@@ -64,6 +65,10 @@ extension Scenario {
             self.topology.replicas = try topology.number("replicas", in: 0...8) ?? 0
             if self.topology.replicas == 1 { throw topology.complaint("replicas", "0, or 2 to 8") }
             self.topology.shards = try topology.number("shards", in: 3...9) ?? 0
+            self.topology.partitions = try topology.number("partitions", in: 1...RedisPartition.maximumCount) ?? 1
+            if self.topology.partitions > 1, self.topology.shards == 0 {
+                throw topology.complaint("partitions", "needs a Redis Cluster: write 'shards: 3' too")
+            }
             try topology.finish()
         }
         for var record in try fields.records("faults") {

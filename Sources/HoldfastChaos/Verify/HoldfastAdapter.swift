@@ -78,9 +78,7 @@ public actor HoldfastAdapter {
         case .read: return try await read(request, try register(request, open))
         case .write: return try await write(request, try register(request, open))
         case .forget:
-            _ = try await open.store.send(
-                RedisCommand("DEL", RedisArgument("holdfast:resource:\(try needed(request.register, "register"))"))
-                    .idempotent)
+            try await RedisResource(try needed(request.register, "register"), on: open.store).delete()
             return AdapterReply.Answer()
         }
     }

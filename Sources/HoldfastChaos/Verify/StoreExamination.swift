@@ -24,13 +24,14 @@ public struct StoreExamination: Sendable, Hashable {
             }
             do throws(RedisError) {
                 // Because of XX, it writes nothing.
-                _ = try await client.send(RedisCommand("SET", "holdfast-verify/trial", "v", "XX").idempotent)
+                let trial: RedisArgument = RedisArgument(server.key("holdfast-verify/trial"))
+                _ = try await client.send(RedisCommand("SET", trial, "v", "XX").idempotent)
             } catch  where error.code == .server {
                 if ["NOREPLICAS", "MISCONF", "OOM"].contains(error.serverPrefix) {
                     examination.doubts.append("it refuses writes (\(error.message))")
                 }
             }
-            if info.mode != "standalone" {
+            if info.mode != "standalone", server.partition == nil {
                 examination.doubts.append("it runs as \(info.mode): its keys may lie on several servers")
             }
             if let major = info.version.split(separator: ".").first.flatMap({ Int($0) }), major < 5 {

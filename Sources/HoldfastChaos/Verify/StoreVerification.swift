@@ -44,7 +44,7 @@ public struct StoreVerification: Sendable {
             outcome = .failure(error)
         }
         // Also when the run was interrupted.
-        try? await runtime.shielded { try await Self.delete(keys, on: client) }
+        try? await runtime.shielded { try await client.deleteKeys(prefix: keys.prefix + ":") }
         await client.close()
         return try outcome.get()
     }
@@ -95,17 +95,5 @@ public struct StoreVerification: Sendable {
                 + "seen if the user may call INFO"
         }
         return judgement
-    }
-
-    private static func delete(_ keys: RQKeys, on client: RedisClient) async throws(RedisError) {
-        var cursor: String = "0"
-        repeat {
-            let scan: RedisCommand = RedisCommand(
-                "SCAN", RedisArgument(cursor), "MATCH", "\(keys.on(client).prefix):*", "COUNT", 1000)
-            let reply: [RedisReply] = try await client.send(scan.idempotent).array ?? []
-            let found: [RedisArgument] = (reply.last?.array ?? []).compactMap(\.bytes).map { RedisArgument($0) }
-            if !found.isEmpty { try await client.send(RedisCommand("UNLINK", arguments: found).idempotent) }
-            cursor = reply.first?.text ?? "0"
-        } while cursor != "0"
     }
 }

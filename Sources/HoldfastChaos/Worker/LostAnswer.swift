@@ -13,7 +13,8 @@ struct LostAnswer: Sendable {
             if case .answered = entry.event { true } else { false }
         }
         guard let last = answers.last else { return }
-        try await runs.client.send(
-            RedisCommand("XDEL", RedisArgument("rq:hf:journal:\(run)"), RedisArgument("\(last.number)-0")))
+        let client: RedisClient = try await runs.holding(run).client
+        let journal: RedisArgument = RedisArgument(client.configuration.key("rq:hf:journal:\(run)"))
+        try await client.send(RedisCommand("XDEL", journal, RedisArgument("\(last.number)-0")))
     }
 }

@@ -9,11 +9,14 @@ struct JobWitness: Sendable {
 
     /// Writes down every place where a job is registered.
     func testify() async throws {
-        let waiting = RedisCommand("LRANGE", RedisArgument(queue.keys.queue(queue.name)), 0, -1).idempotent
-        note(try await queue.client.send(waiting), "queued")
-        for registry in [RQKeys.Registry.started, .finished, .failed, .deferred, .scheduled, .canceled] {
-            let key = RedisArgument(queue.keys.registry(registry, of: queue.name))
-            note(try await queue.client.send(RedisCommand("ZRANGE", key, 0, -1).idempotent), "\(registry)")
+        for partition in queue.client.partitions {
+            let keys: RQKeys = queue.keys.on(partition)
+            let waiting = RedisCommand("LRANGE", RedisArgument(keys.queue(queue.name)), 0, -1).idempotent
+            note(try await partition.send(waiting), "queued")
+            for registry in [RQKeys.Registry.started, .finished, .failed, .deferred, .scheduled, .canceled] {
+                let key = RedisArgument(keys.registry(registry, of: queue.name))
+                note(try await partition.send(RedisCommand("ZRANGE", key, 0, -1).idempotent), "\(registry)")
+            }
         }
         history.note(.witness, HistoryFunction.surveyed, [.text("\(queue.name)")])
     }

@@ -56,12 +56,9 @@ final class RegisterDriver: WorkloadDriver {
     /// Leaves nothing behind on a store that stays: the keys of writes expire by themselves.
     func close() async {
         if isGuest {
-            let keys = counters.map { RedisArgument("holdfast:resource:\($0)") }
-            let store = store
+            let values: [RedisResource] = counters.compactMap { try? RedisResource($0, on: store) }
             // Also when the run was interrupted.
-            try? await runtime.shielded {
-                for key in keys { _ = try? await store.send(RedisCommand("DEL", key).idempotent) }
-            }
+            try? await runtime.shielded { for value in values { try? await value.delete() } }
         }
         await store.close()
     }

@@ -10,10 +10,11 @@ struct ClusterMigrate: AsyncParsableCommand {
             fenced values with their expiry times, and changes nothing on the source. Then start everything with the \
             cluster's URL. If the command is interrupted, run it again.
 
-            The cluster needs the same or a later version of Redis or Valkey, and an empty partition.
+            The cluster needs the same or a later version of Redis or Valkey, and no data under that name. The copy \
+            stays in the first partition; new jobs and runs are spread over all.
 
             Examples:
-              holdfast cluster migrate --store redis://old --to 'redis+cluster://a,b,c?replicas=1'
+              holdfast cluster migrate --store redis://old --to 'redis+cluster://a,b,c?partitions=12&replicas=1'
               holdfast cluster migrate --to redis+cluster://a,b,c/shop --prefix pages: --json
             """)
 

@@ -36,6 +36,9 @@ struct ClusterUp: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Make the store a Redis Cluster with so many shards: 1 to 9.", valueName: "count"))
     var shards: Preference<Int> = Preference(default: 0)
 
+    @Option(help: ArgumentHelp("With --shards: spread jobs and runs over so many partitions.", valueName: "count"))
+    var partitions: Preference<Int> = Preference(default: 12)
+
     @OptionGroup var directory: ClusterDirectoryOption
 
     @Option(
@@ -53,6 +56,11 @@ struct ClusterUp: AsyncParsableCommand {
             nodes: nodes.or(existing?.nodes), stores: store.or(existing?.stores), directory: directory.path)
         configuration.replicas = replicas.or(existing?.replicas)
         configuration.shards = shards.or(existing?.shards)
+        if configuration.shards > 0 {
+            configuration.partitions = partitions.or(existing?.partitions)
+        } else if partitions.isGiven {
+            throw ValidationError("Only a Redis Cluster has partitions: add --shards 3.")
+        }
         configuration.nodeFsync = nodeFsync.or(existing?.nodeFsync)
         configuration.storeFsync = storeFsync.or(existing?.storeFsync)
         let cluster = try await LocalCluster.start(configuration, lifetime: .detached)

@@ -10,7 +10,9 @@ struct StoreMemory: Encodable {
         var bytes: Int
     }
 
-    /// All that the server has allocated. Nil if it does not tell this user.
+    /// The number of primaries that have a partition; 1 unless the store is a cluster.
+    var servers: Int = 1
+    /// All that the servers have allocated. Nil if they do not tell this user.
     var usedBytes: Int?
     /// Nil if the server has no limit.
     var limitBytes: Int?
@@ -38,7 +40,7 @@ struct StoreMemory: Encodable {
         ["hf:index", "hf:expiring", "hf:facts:copied"]
         + ["completed", "failed", "stopped", "cancelled"].flatMap { ["hf:runs:\($0)", "hf:index:\($0):all"] }
 
-    /// Measures one page of keys. In a cluster, keys outside the partition count as empty.
+    /// Measures one page of keys. In a cluster, keys outside the partition have 0 bytes.
     ///
     /// - KEYS: any key with the prefix; in a cluster, the client adds another one.
     /// - ARGV: the cursor of SCAN; then keys to measure beside the page.
@@ -64,6 +66,23 @@ struct StoreMemory: Encodable {
 
     /// - Parameter isExact: Measures all keys. Otherwise the first ``sample`` in the random order of SCAN.
     init(_ client: RedisClient, keys: RQKeys, isExact: Bool) async throws(RedisError) {
+        var (sums, servers): ([String: Use], Set<String>) = ([:], [])
+        for partition in client.partitions {
+            let part: StoreMemory = try await StoreMemory(partition: partition, keys: keys, isExact: isExact)
+            for use in part.uses {
+                sums[use.kind, default: Use(kind: use.kind, keys: 0, bytes: 0)].keys += use.keys
+                sums[use.kind]?.bytes += use.bytes
+            }
+            isEstimated = isEstimated || part.isEstimated
+            guard servers.insert(try await partition.serverIdentity()).inserted else { continue }
+            usedBytes = part.usedBytes.map { $0 + (usedBytes ?? 0) }
+            limitBytes = part.limitBytes.map { $0 + (limitBytes ?? 0) }
+        }
+        uses = sums.values.sorted { ($1.bytes, $0.kind) < ($0.bytes, $1.kind) }
+        self.servers = servers.count
+    }
+
+    private init(partition client: RedisClient, keys: RQKeys, isExact: Bool) async throws(RedisError) {
         let keys: RQKeys = keys.on(client)
         let large: [String] = Self.largeKeys.map { "\(keys.prefix):\($0)" }
         var (sampled, whole): ([String: Use], [String: Use]) = ([:], [:])
@@ -89,7 +108,7 @@ struct StoreMemory: Encodable {
             whole[use.kind, default: Use(kind: use.kind, keys: 0, bytes: 0)].keys += Int(Double(use.keys) * factor)
             whole[use.kind]?.bytes += Int(Double(use.bytes) * factor)
         }
-        uses = whole.values.sorted { ($1.bytes, $0.kind) < ($0.bytes, $1.kind) }
+        uses = Array(whole.values)
     }
 
     private mutating func read(info: String) {
@@ -98,7 +117,7 @@ struct StoreMemory: Encodable {
     }
 
     private static func add(_ sizes: [RedisReply], to uses: inout [String: Use], _ keys: RQKeys) {
-        for case let pair? in sizes.map(\.array) {
+        for case let pair? in sizes.map(\.array) where pair.last?.integer != 0 {
             let kind: String = kind(of: pair.first?.text ?? "", prefix: keys.prefix + ":")
             uses[kind, default: Use(kind: kind, keys: 0, bytes: 0)].keys += 1
             uses[kind]?.bytes += Int(pair.last?.integer ?? 0)
@@ -122,8 +141,10 @@ struct StoreMemory: Encodable {
         var lines: [String] = uses.isEmpty ? [] : table.lines(palette)
         if isEstimated { lines.append("Estimated from a sample of the keys; --all-keys measures all.") }
         if let usedBytes {
-            let limit: String = limitBytes.map { " of \(Self.size($0))" } ?? ", and has no limit"
-            lines.append("The server uses \(Self.size(usedBytes))\(limit).")
+            let limit: String =
+                limitBytes.map { " of \(Self.size($0))" } ?? ", and \(servers == 1 ? "has" : "have") no limit"
+            let subject: String = servers == 1 ? "The server uses" : "The \(servers) shards use"
+            lines.append("\(subject) \(Self.size(usedBytes))\(limit).")
         }
         return lines
     }

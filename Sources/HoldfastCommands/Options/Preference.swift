@@ -3,7 +3,7 @@ import ArgumentParser
 /// The value of an option whose default gives way to what an existing cluster has.
 struct Preference<Value: ExpressibleByArgument & Sendable>: ExpressibleByArgument, Sendable {
     private let value: Value
-    private let isGiven: Bool
+    let isGiven: Bool
 
     init(default value: Value) {
         self.value = value

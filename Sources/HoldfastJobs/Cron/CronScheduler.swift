@@ -68,10 +68,14 @@ public struct CronScheduler: Sendable {
 
     private func work() async {
         note(.working)
+        _ = await table.partitions.concurrentMap { await work(on: $0) }
+    }
+
+    private func work(on table: CronTable) async {
         while !Task.isCancelled {
             var pause = Self.patience
             do {
-                pause = try await pass()
+                pause = try await pass(table)
             } catch {
                 note(.troubled(error.message))
                 pause = .milliseconds(100) + runtime.jitter(upTo: .milliseconds(400))
@@ -81,7 +85,7 @@ public struct CronScheduler: Sendable {
     }
 
     /// Enqueues the jobs that are due. Returns how long to wait until the next pass.
-    private func pass() async throws(JobsError) -> Duration {
+    private func pass(_ table: CronTable) async throws(JobsError) -> Duration {
         let reply = try await JobsError.wrapping { () async throws(RedisError) in
             try await table.client.run(
                 JobScripts.cronDue, keys: [], arguments: [RedisArgument(table.keys.prefix), RedisArgument(Self.batch)])
@@ -96,7 +100,8 @@ public struct CronScheduler: Sendable {
                 continue
             }
             do {
-                try await tick(StoredCronEntry(name: texts[0], json: texts[2], due: due), due: due, now: now)
+                let entry: StoredCronEntry = try StoredCronEntry(name: texts[0], json: texts[2], due: due)
+                try await tick(entry, of: table, due: due, now: now)
                 ticks += 1
             } catch  where error.code == .unreadable {
                 note(.unreadable(error))
@@ -109,7 +114,9 @@ public struct CronScheduler: Sendable {
         return min(.microseconds(max(0, next.microseconds - now.microseconds)) + .milliseconds(1), Self.patience)
     }
 
-    private func tick(_ entry: StoredCronEntry, due: WallTime, now: WallTime) async throws(JobsError) {
+    private func tick(_ entry: StoredCronEntry, of table: CronTable, due: WallTime, now: WallTime)
+        async throws(JobsError)
+    {
         let job = JobID(unchecked: "\(entry.name)-\(CronTable.seconds(due))")
         let postponed: WallTime? = entry.schedule.postponed(due).flatMap { $0 > now ? $0 : nil }
         let next = CronTable.seconds(postponed ?? entry.schedule.next(after: max(due, now)))

@@ -16,11 +16,23 @@ public struct CronTable: Sendable {
         self.keys = keys.on(client)
     }
 
+    /// The table of each partition of a cluster. Otherwise only this one.
+    var partitions: [CronTable] { client.partitions.map { CronTable(client: $0, keys: keys) } }
+
     /// Adds an entry, or replaces the one with its name. If the schedule has not changed, the due time stays the same,
     /// so a missed tick is made up for.
     /// - Throws: ``JobsError`` with `invalid` (also when the table is full), `unreadable`, `tooLarge` or `redis`.
     public func define(_ entry: CronEntry) async throws(JobsError) {
         let json = try StoredCronEntry.json(entry)
+        try await JobsError.wrapping { () async throws(RedisError) in _ = try await client.recordLayout() }
+        if client.isPartitioned {
+            // A tick enqueues in the entry's own partition, so the entry goes where its job must.
+            let target: RedisClient = try await client.partition(owning: [entry.job.options]) ?? client.partitions[0]
+            _ = try await partitions.filter { $0.client !== target }.concurrentMap { other throws(JobsError) in
+                try await other.remove(entry.name)
+            }
+            return try await CronTable(client: target, keys: keys).define(entry)
+        }
         let time = try await JobsError.wrapping { () async throws(RedisError) in try await client.time() }
         let due = entry.schedule.next(after: time)
         let reply = try await JobsError.wrapping { () async throws(RedisError) in
@@ -40,6 +52,10 @@ public struct CronTable: Sendable {
     /// - Returns: whether there was one.
     @discardableResult
     public func remove(_ name: String) async throws(JobsError) -> Bool {
+        if client.isPartitioned {
+            return try await partitions.concurrentMap { part throws(JobsError) in try await part.remove(name) }
+                .contains(true)
+        }
         let reply = try await JobsError.wrapping { () async throws(RedisError) in
             try await client.run(
                 JobScripts.cronRemove, keys: [], arguments: [RedisArgument(keys.prefix), RedisArgument(name)])
@@ -50,6 +66,10 @@ public struct CronTable: Sendable {
     /// All entries, sorted by name. They are read in pages; entries that others add or remove meanwhile may be missing.
     /// - Throws: ``JobsError`` with `redis`, or `unreadable` if an entry cannot be read.
     public func entries() async throws(JobsError) -> [StoredCronEntry] {
+        if client.isPartitioned {
+            return try await partitions.concurrentMap { part throws(JobsError) in try await part.entries() }.joined()
+                .sorted { $0.name < $1.name }
+        }
         var entries: [String: StoredCronEntry] = [:]
         var cursor = "0"
         repeat {
@@ -73,7 +93,20 @@ public struct CronTable: Sendable {
 
     /// The names of all entries, also of those that cannot be read.
     package func names() async throws(JobsError) -> [String] {
-        (try await read(RedisCommand("HKEYS", RedisArgument("\(keys.prefix):hf:cron"))).array ?? []).compactMap(\.text)
+        try await ask { RedisCommand("HKEYS", $0) }.flatMap { $0.array ?? [] }.compactMap(\.text)
+    }
+
+    package func contains(_ name: String) async throws(JobsError) -> Bool {
+        try await ask { RedisCommand("HEXISTS", $0, RedisArgument(name)) }.contains { $0.integer == 1 }
+    }
+
+    /// The replies of all partitions to a command about the key of the entries.
+    private func ask(_ command: @escaping @Sendable (RedisArgument) -> RedisCommand) async throws(JobsError)
+        -> [RedisReply]
+    {
+        try await partitions.concurrentMap { part throws(JobsError) in
+            try await part.read(command(RedisArgument("\(part.keys.prefix):hf:cron")))
+        }
     }
 
     /// The scores of these members in a sorted set, as times.

@@ -99,12 +99,23 @@ public struct JobGroup: Sendable {
     /// - Throws: ``JobsError`` with `redis`.
     public static func names(_ client: RedisClient, keys: RQKeys = .standard) async throws(JobsError) -> [GroupName] {
         let names = try await JobsError.wrapping { () async throws(RedisError) in
-            try await client.members(of: keys.on(client).groups)
+            try await client.partitions.concurrentMap { partition throws(RedisError) in
+                try await partition.members(of: keys.on(partition).groups)
+            }
         }
-        return names.sorted().compactMap { try? GroupName($0) }
+        return Set(names.joined()).sorted().compactMap { try? GroupName($0) }
     }
 
+    /// A limit or a dependency can put jobs of a group into any partition.
+    private var partitions: [JobGroup] { client.partitions.map { JobGroup(name, client: $0, keys: keys) } }
+
     private func look() async throws(JobsError) -> (status: GroupStatus, members: [(JobID, JobStatus)]) {
+        if client.isPartitioned {
+            let members: [(JobID, JobStatus)] = try await partitions.concurrentMap { part throws(JobsError) in
+                try await part.look().members
+            }.flatMap(\.self)
+            return (GroupStatus(members.map(\.1)), members)
+        }
         var members: [(JobID, JobStatus)] = []
         var seen: Set<String> = []
         do {
@@ -129,6 +140,10 @@ public struct JobGroup: Sendable {
     }
 
     private func states(_ ids: [JobID]) async throws(RedisError) -> [(JobID, JobStatus)] {
+        if client.isPartitioned {
+            return try await partitions.concurrentMap { part throws(RedisError) in try await part.states(ids) }
+                .flatMap(\.self)
+        }
         var states: [(JobID, JobStatus)] = []
         var gone: [RedisArgument] = []
         let statuses: [JobStatus?] = try await client.statuses(of: ids.map(\.text), keys)

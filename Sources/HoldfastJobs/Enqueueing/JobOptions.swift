@@ -21,9 +21,12 @@ public struct JobOptions: Sendable {
     public var start: Start?
     /// Allows only one live job with this key.
     public var unique: UniqueKey?
-    /// Whether a job that has ended keeps its id too; see ``Queue/enqueueOnce(_:)``.
+    /// Whether a job that has ended keeps its id too; see ``Queue/enqueueOnce(_:beside:)``.
     var isOnce: Bool = false
-    /// With ``Queue/enqueueOnce(_:)``, the job replaces one of a lower generation that has ended without success.
+    /// The token of the ``IDReservation`` of its id.
+    var reservation: String?
+    /// With ``Queue/enqueueOnce(_:beside:)``, the job replaces one of a lower generation that has ended without
+    /// success.
     package var generation: Int = 0
     /// Whether the job fails if an execution is lost or cut off. Otherwise it returns to its queue.
     package var isAtMostOnce: Bool = false

@@ -23,6 +23,7 @@ extension NewJob {
             placement.after = options.dependencies.map(\.text)
             if options.toleratesFailedDependencies { placement.tolerant = true }
         }
+        placement.reservation = options.reservation
         placement.group = options.group?.text
         placement.limit = options.limit?.key
         if placement == Placement() { return [] }
@@ -43,5 +44,6 @@ extension NewJob {
         var tolerant: Bool?
         var group: String?
         var limit: String?
+        var reservation: String?
     }
 }

@@ -1,4 +1,4 @@
-import HoldfastRedis
+package import HoldfastRedis
 
 extension Queue {
     /// How many jobs one ``enqueue(_:)-(_)`` call may have.
@@ -34,15 +34,26 @@ extension Queue {
     /// Up to 1000 simple jobs are one atomic step and one round trip. More jobs, or some with large calls or many
     /// dependencies, are prepared first and then enter their queue in their order, so that the server can serve others
     /// meanwhile. If this process dies, either none of them will run or all, and a worker of Holdfast does the rest.
+    ///
+    /// On a cluster with several partitions, the jobs of one call go to one partition. So their limits and unique keys
+    /// must have the same name, or the same `{tag}` in it.
     /// - Returns: their ids, in the order of `jobs`.
     /// - Throws: as ``enqueue(_:_:)``. ``JobsError/ids`` contains the live jobs.
     @discardableResult
-    public func enqueue(_ jobs: [NewJob]) async throws(JobsError) -> [JobID] {
+    public func enqueue(_ jobs: [NewJob]) async throws(JobsError) -> [JobID] { try await enqueue(jobs, beside: nil) }
+
+    private func enqueue(_ jobs: [NewJob], beside partition: RedisClient?) async throws(JobsError) -> [JobID] {
         guard jobs.count <= Self.maximumBatch else {
             throw JobsError(.invalid, "at most \(Self.maximumBatch) jobs can be enqueued at once, not \(jobs.count)")
         }
         guard !jobs.isEmpty else { return [] }
-        let ids = jobs.map { $0.options.id ?? .fresh(client.runtime) }
+        try await JobsError.wrapping { () async throws(RedisError) in _ = try await client.recordLayout() }
+        if client.isPartitioned { return try await place(jobs, preferring: partition) }
+        return try await write(jobs, ids: jobs.map { $0.options.id ?? .fresh(client.runtime) })
+    }
+
+    /// Enqueues jobs on this queue's own server or partition.
+    func write(_ jobs: [NewJob], ids: [JobID]) async throws(JobsError) -> [JobID] {
         try Self.validate(jobs, ids)
         let sections = try EnqueueSection.divide(zip(jobs, ids), queue: name, trace: TraceCarrier.current()?.encoded)
         let pieces = EnqueueSection.pieces(sections)
@@ -67,18 +78,20 @@ extension Queue {
 
     /// Enqueues a job unless its id has a record, even that of a job that has ended. Looking first would not do: the
     /// first job can come and go between the look and the enqueueing.
+    /// - Parameter partition: The partition of ``client`` that has the run whose call enqueues the job. It gets the
+    ///   job, unless the options need another one.
     /// - Returns: whether this call has enqueued it.
-    package func enqueueOnce(_ job: NewJob) async throws(JobsError) -> Bool {
+    package func enqueueOnce(_ job: NewJob, beside partition: RedisClient? = nil) async throws(JobsError) -> Bool {
         var job = job
         job.options.isOnce = true
-        do throws(JobsError) { try await enqueue([job]) } catch {
+        do throws(JobsError) { _ = try await enqueue([job], beside: partition) } catch {
             guard error.code == .alreadyLive, let id = job.options.id, error.ids.contains(id) else { throw error }
             return false
         }
         return true
     }
 
-    private static func alreadyLive(_ ids: [JobID]) -> JobsError {
+    static func alreadyLive(_ ids: [JobID]) -> JobsError {
         let names = ids.prefix(5).map(\.text).joined(separator: ", ")
         let verb = ids.count > 5 ? " and \(ids.count - 5) more are" : ids.count > 1 ? " are" : " is"
         var error = JobsError(

@@ -4,6 +4,7 @@ import HoldfastRuntime
 extension Queue {
     /// The newest result of a job; nil if there is none (yet, or any more).
     public func result(of id: JobID) async throws(JobsError) -> JobResult? {
+        if client.isPartitioned { return try await holding(id).result(of: id) }
         let reply = try await send(
             RedisCommand("XREVRANGE", RedisArgument(keys.results(id)), "+", "-", "COUNT", 1).idempotent)
         return try Self.newest(of: id, entries: reply.array ?? [])
@@ -19,12 +20,18 @@ extension Queue {
     ///   such job; that includes a finished job whose result is kept for zero seconds. With `wrongState` if the job was
     ///   canceled, or waits for one that has failed or was canceled. With `redis`, also if the caller is cancelled.
     public func wait(for id: JobID, patience: Duration) async throws(JobsError) -> JobResult {
+        try await wait(for: id, patience: patience, until: client.runtime.now.advanced(by: patience))
+    }
+
+    private func wait(for id: JobID, patience: Duration, until deadline: Instant) async throws(JobsError) -> JobResult {
         let runtime = client.runtime
-        let deadline = runtime.now.advanced(by: patience)
         var lastFailure: RedisError?
         var seen = "0-0"
         repeat {
             do {
+                if client.isPartitioned {
+                    return try await holding(id).wait(for: id, patience: patience, until: deadline)
+                }
                 let known = try await outcome(of: id)
                 if let result = known.result {
                     if known.isFinal { return result }

@@ -1,4 +1,5 @@
 public import HoldfastRedis
+import HoldfastRuntime
 
 /// A named queue on one Redis server, shared with Python's `rq`.
 ///
@@ -23,6 +24,7 @@ public struct Queue: Sendable {
     /// - Returns: nil if there is none (any more).
     /// - Throws: ``JobsError`` with `redis`, or `unreadable` for a record that is not RQ's.
     public func fetch(_ id: JobID) async throws(JobsError) -> JobRecord? {
+        if client.isPartitioned { return try await holding(id).fetch(id) }
         let reply = try await send(RedisCommand("HGETALL", RedisArgument(keys.job(id))).idempotent)
         var fields = HashFields.read(reply)
         guard fields["data"] != nil else { return nil }
@@ -39,6 +41,10 @@ public struct Queue: Sendable {
 
     /// How many jobs are in each state.
     public func counts() async throws(JobsError) -> QueueCounts {
+        if client.isPartitioned {
+            return QueueCounts(
+                adding: try await partitions.concurrentMap { part throws(JobsError) in try await part.counts() })
+        }
         let commands = QueueCounts.commands(name, keys)
         let outcomes = try await JobsError.wrapping { () async throws(RedisError) in
             try await client.pipeline(commands)
@@ -46,8 +52,15 @@ public struct Queue: Sendable {
         return try QueueCounts(outcomes)
     }
 
-    /// The ids of the waiting jobs, next first, at most `limit`.
+    /// The ids of the waiting jobs, next first, at most `limit`. Several partitions take turns.
     public func waiting(limit: Int = 100) async throws(JobsError) -> [JobID] {
+        if client.isPartitioned {
+            let parts: [[JobID]] = try await partitions.concurrentMap { part throws(JobsError) in
+                try await part.waiting(limit: limit)
+            }
+            return parts.flatMap { $0.enumerated() }.sorted { $0.offset < $1.offset }.prefix(max(1, limit)).map(
+                \.element)
+        }
         let last = RedisArgument(max(1, limit) - 1)
         let reply = try await send(RedisCommand("LRANGE", RedisArgument(keys.queue(name)), 0, last).idempotent)
         return (reply.array ?? []).compactMap { $0.text }.filter(JobID.mayExist).map { JobID(unchecked: $0) }

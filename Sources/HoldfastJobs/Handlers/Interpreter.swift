@@ -30,7 +30,10 @@ package struct Interpreter: Sendable {
 extension JobContext {
     /// The fields of a job's record as they are stored, names and values in turn. Empty if there is no such job.
     package func storedFields(of job: JobID) async throws(RedisError) -> [[UInt8]] {
-        let reply: RedisReply = try await client.send(RedisCommand("HGETALL", RedisArgument(keys.job(job))).idempotent)
+        let holder: RedisClient =
+            job == jobID ? client : try await store.partition(holding: keys.job(job), named: job.text, likely: client)
+        let reply: RedisReply = try await holder.send(
+            RedisCommand("HGETALL", RedisArgument(keys.on(holder).job(job))).idempotent)
         return (reply.array ?? []).map { $0.bytes ?? [] }
     }
 

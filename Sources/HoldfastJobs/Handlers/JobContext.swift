@@ -1,5 +1,5 @@
 package import HoldfastLocks
-import HoldfastRedis
+package import HoldfastRedis
 public import HoldfastRuntime
 public import Logging
 
@@ -29,7 +29,10 @@ public struct JobContext: Sendable {
     let repetition: Int64
     let workersLogger: Logger
     let lease: ExecutionLease
-    let client: RedisClient
+    /// The worker's client.
+    let store: RedisClient
+    /// The client of the job's partition.
+    package let client: RedisClient
     let keys: RQKeys
     package let locks: LockCluster?
     let unsavedMeta: UnsavedMeta

@@ -8,6 +8,7 @@ extension JobAdministration {
     /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it has ended or runs; `redis`.
     @discardableResult
     public func cancel(_ id: JobID, enqueueDependents: Bool = false) async throws(JobsError) -> Dependents {
+        if client.isPartitioned { return try await holding(id).cancel(id, enqueueDependents: enqueueDependents) }
         let reply = try await run(JobScripts.cancel, RedisArgument(id.text), enqueueDependents ? 1 : 0)
         return try await dependents(reply, done: "canceled", of: id) { status in
             status == "started"
@@ -20,6 +21,7 @@ extension JobAdministration {
     ///
     /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it is not failed or stopped; `redis`.
     public func requeue(_ id: JobID, atFront: Bool = false) async throws(JobsError) {
+        if client.isPartitioned { return try await holding(id).requeue(id, atFront: atFront) }
         let reply = try await run(JobScripts.requeue, atFront ? 1 : 0, RedisArgument(id.text))
         switch reply.array?.first?.text {
         case "requeued": return
@@ -43,6 +45,9 @@ extension JobAdministration {
     public func delete(
         _ id: JobID, evenIfRunning: Bool = false, enqueueDependents: Bool = false
     ) async throws(JobsError) -> Dependents {
+        if client.isPartitioned {
+            return try await holding(id).delete(id, evenIfRunning: evenIfRunning, enqueueDependents: enqueueDependents)
+        }
         let reply = try await run(
             JobScripts.delete, RedisArgument(id.text), evenIfRunning ? 1 : 0, enqueueDependents ? 1 : 0)
         return try await dependents(reply, done: "deleted", of: id) { _ in
@@ -69,6 +74,7 @@ extension JobAdministration {
     ///   reached; `redis`.
     @discardableResult
     public func stop(_ id: JobID) async throws(JobsError) -> [Stop] {
+        if client.isPartitioned { return try await holding(id).stop(id) }
         let reason = JobResult.encode(failure: Self.stopReason)
         let reply = try await run(JobScripts.stop, RedisArgument(id.text), "", 1, RedisArgument(reason))
         if reply.text == "missing" { throw noSuchJob(id) }

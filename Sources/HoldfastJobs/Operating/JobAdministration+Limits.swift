@@ -1,4 +1,5 @@
 import HoldfastRedis
+import HoldfastRuntime
 
 extension JobAdministration {
     /// A limit and how much of it is used.
@@ -13,6 +14,10 @@ extension JobAdministration {
     /// The limits in use, sorted by key. A limit without jobs disappears within seconds.
     /// - Throws: ``JobsError`` with `redis`.
     public func limits() async throws(JobsError) -> [LimitUse] {
+        if client.isPartitioned {
+            return try await partitions.concurrentMap { part throws(JobsError) in try await part.limits() }.joined()
+                .sorted { $0.limit.key < $1.limit.key }
+        }
         let (client, prefix) = (client, RedisArgument(keys.prefix))
         return try await JobsError.wrapping { () async throws(RedisError) in
             let names = try await client.members(of: "\(keys.prefix):rl-keys").sorted()

@@ -40,18 +40,20 @@ extension JobAdministration {
 
     /// `DEL` is sent again if its reply is lost, so it cannot tell whether the key was there.
     private func unset(_ key: String) async throws(JobsError) -> Bool {
-        guard try await send(RedisCommand("EXISTS", RedisArgument(key))).integer == 1 else { return false }
-        try await send(RedisCommand("DEL", RedisArgument(key)))
-        return true
+        try await partitions.concurrentMap { part throws(JobsError) in
+            let key: RedisArgument = RedisArgument(part.client.configuration.key(key))
+            guard try await part.send(RedisCommand("EXISTS", key)).integer == 1 else { return false }
+            try await part.send(RedisCommand("DEL", key))
+            return true
+        }.contains(true)
     }
 
     private func set(_ key: String, for span: Duration?) async throws(JobsError) {
-        if let span {
-            guard span > .zero else { throw JobsError(.invalid, "a pause must be longer than zero") }
-            try await send(
-                RedisCommand("SET", RedisArgument(key), 1, "EX", RedisArgument(span.secondsRoundedUp)))
-        } else {
-            try await send(RedisCommand("SET", RedisArgument(key), 1))
+        if let span, span <= .zero { throw JobsError(.invalid, "a pause must be longer than zero") }
+        let expiry: [RedisArgument] = span.map { ["EX", RedisArgument($0.secondsRoundedUp)] } ?? []
+        _ = try await partitions.concurrentMap { part throws(JobsError) in
+            try await part.send(
+                RedisCommand("SET", arguments: [RedisArgument(part.client.configuration.key(key)), 1] + expiry))
         }
     }
 
@@ -62,6 +64,10 @@ extension JobAdministration {
     /// - Throws: ``JobsError`` with `redis`. Jobs that were deleted before that stay deleted.
     @discardableResult
     public func empty(_ queue: QueueName) async throws(JobsError) -> Int {
+        if client.isPartitioned {
+            return try await partitions.concurrentMap { part throws(JobsError) in try await part.empty(queue) }
+                .reduce(0, +)
+        }
         var left = Int(try await send(RedisCommand("LLEN", RedisArgument(keys.queue(queue)))).integer ?? 0)
         var deleted = 0
         try await inPieces(JobScripts.empty) {
@@ -93,6 +99,19 @@ extension JobAdministration {
         _ queue: QueueName, limit: Int = 100, offset: Int = 0
     ) async throws(JobsError) -> [FailedJob] {
         let limit: Int = min(max(1, limit), 10_000)
+        guard client.isPartitioned else { return try await ownFailed(queue, limit: limit, offset: offset) }
+        let skipped: Int = min(max(0, offset), .max - limit)
+        let parts: [[FailedJob]] = try await partitions.concurrentMap { part throws(JobsError) in
+            try await part.ownFailed(queue, limit: skipped + limit, offset: 0)
+        }
+        return Array(parts.joined().sorted(by: Self.isNewer).dropFirst(skipped).prefix(limit))
+    }
+
+    private static func isNewer(_ job: FailedJob, than other: FailedJob) -> Bool {
+        job.endedAt?.microseconds ?? 0 > other.endedAt?.microseconds ?? 0
+    }
+
+    private func ownFailed(_ queue: QueueName, limit: Int, offset: Int) async throws(JobsError) -> [FailedJob] {
         var pages: OverlappingPages = OverlappingPages(step: 250)
         var (skipped, ids): (Int, [String]) = (0, [])
         while ids.count < limit, let new = try await nextFailed(of: queue, by: "ZREVRANGE", &pages) {
@@ -100,8 +119,7 @@ extension JobAdministration {
                 if skipped < offset { skipped += 1 } else { ids.append(id) }
             }
         }
-        return try await failedJobs(Array(ids.prefix(limit)))
-            .sorted { $0.endedAt?.microseconds ?? 0 > $1.endedAt?.microseconds ?? 0 }
+        return try await failedJobs(Array(ids.prefix(limit))).sorted(by: Self.isNewer)
     }
 
     /// The new entries in the next page of a queue's registry of failed jobs; nil after the last page.
@@ -117,6 +135,10 @@ extension JobAdministration {
 
     /// Those entries of a registry of failed jobs that still count.
     package func stillFailed(_ entries: [String]) async throws(JobsError) -> [String] {
+        if client.isPartitioned {
+            return try await partitions.concurrentMap { part throws(JobsError) in try await part.stillFailed(entries) }
+                .flatMap(\.self)
+        }
         let statuses: [JobStatus?] = try await JobsError.wrapping { () async throws(RedisError) in
             try await client.statuses(of: entries, keys)
         }
@@ -169,6 +191,14 @@ extension JobAdministration {
     package func requeueFailed(
         _ queue: QueueName, only isWanted: ((FailedJob) -> Bool)?
     ) async throws(JobsError) -> RequeueTally {
+        var tally: RequeueTally = RequeueTally()
+        for part in partitions { try await part.requeueFailed(queue, only: isWanted, &tally) }
+        return tally
+    }
+
+    private func requeueFailed(
+        _ queue: QueueName, only isWanted: ((FailedJob) -> Bool)?, _ tally: inout RequeueTally
+    ) async throws(JobsError) {
         let now: WallTime = try await JobsError.wrapping { () async throws(RedisError) in try await client.time() }
         // All ids are read first, because requeued jobs can fail again and return to the registry.
         var (pages, ids): (OverlappingPages, [String]) = (OverlappingPages(), [])
@@ -179,7 +209,7 @@ extension JobAdministration {
             }
             ids += try await failedJobs(new).filter(isWanted).map(\.id.text)
         }
-        var (tally, rest): (RequeueTally, ArraySlice<String>) = (RequeueTally(), ids[...])
+        var rest: ArraySlice<String> = ids[...]
         try await inPieces(JobScripts.requeueFailed) {
             rest.isEmpty ? nil : ([queue.text, RQTime.format(now)] + rest.prefix(Self.batch)).map { RedisArgument($0) }
         } read: { reply in
@@ -189,6 +219,5 @@ extension JobAdministration {
             tally.vanished += counts[1]
             if counts[2] > 0 { tally.doubled = (tally.doubled ?? 0) + counts[2] }
         }
-        return tally
     }
 }

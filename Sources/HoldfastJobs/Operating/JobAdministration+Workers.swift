@@ -12,6 +12,16 @@ extension JobAdministration {
     ///   `redis`.
     @discardableResult
     public func forget(worker: String, evenIfAlive: Bool = false) async throws(JobsError) -> Int {
+        var returned: [Int] = []
+        for part in partitions {
+            if let count = try await part.forgetOwn(worker, evenIfAlive: evenIfAlive) { returned.append(count) }
+        }
+        if returned.isEmpty { throw JobsError(.noSuchWorker, "nothing is known of a worker \(worker.prefix(128))") }
+        return returned.reduce(0, +)
+    }
+
+    /// - Returns: nil if this partition knows nothing of the worker.
+    private func forgetOwn(_ worker: String, evenIfAlive: Bool) async throws(JobsError) -> Int? {
         var returned = 0
         var last: (answer: String?, number: Int)?
         try await inPieces(JobScripts.forget) {
@@ -29,7 +39,7 @@ extension JobAdministration {
                 .wrongState,
                 "the worker \(worker.prefix(128)) sent a heartbeat a short while ago: shut it down, or wait "
                     + "\(((last?.number ?? 0) + 999) / 1000) s for its end to be certain")
-        default: throw JobsError(.noSuchWorker, "nothing is known of a worker \(worker.prefix(128))")
+        default: return nil
         }
     }
 

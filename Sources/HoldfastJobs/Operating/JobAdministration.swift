@@ -15,6 +15,14 @@ public struct JobAdministration: Sendable {
         self.keys = keys.on(client)
     }
 
+    /// One for each partition of a cluster. Otherwise only this one.
+    var partitions: [JobAdministration] { client.partitions.map { JobAdministration($0, keys: keys) } }
+
+    /// The one for the partition that has a job.
+    func holding(_ id: JobID) async throws(JobsError) -> JobAdministration {
+        JobAdministration(try await client.partition(of: id, keys), keys: keys)
+    }
+
     /// What happened to the dependents of a job that was canceled or deleted.
     public struct Dependents: Sendable, Hashable, Codable {
         /// How many do not wait for that job any longer. They were enqueued, or wait for other jobs.

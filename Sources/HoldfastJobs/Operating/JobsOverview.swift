@@ -44,11 +44,13 @@ public struct JobsOverview: Sendable, Hashable {
     public static func read(_ client: RedisClient, keys: RQKeys = .standard) async throws(JobsError) -> JobsOverview {
         let keys: RQKeys = keys.on(client)
         do {
-            let (queues, isSuspended) = try await measure(
-                try await names(in: keys.queues, after: "\(keys.prefix):queue:", client), client, keys)
-            let workers = try await names(in: keys.workers, after: "\(keys.prefix):worker:", client)
-            return JobsOverview(
-                queues: queues, workers: try await readWorkers(client, keys, workers), isSuspended: isSuspended)
+            let (queues, isSuspended) = try await measure(try await queueNames(client, keys: keys), client, keys)
+            let names: [String] = try await workerNames(client, keys)
+            let workers: [[WorkerInfo]] = try await client.partitions.concurrentMap {
+                try await readWorkers($0, keys.on($0), names)
+            }
+            let merged: [WorkerInfo] = Dictionary(grouping: workers.joined(), by: \.name).values.map(WorkerInfo.init)
+            return JobsOverview(queues: queues, workers: merged.sorted { $0.name < $1.name }, isSuspended: isSuspended)
         } catch let error as JobsError {
             throw error
         } catch let error as RedisError {
@@ -63,22 +65,31 @@ public struct JobsOverview: Sendable, Hashable {
     public static func queueNames(
         _ client: RedisClient, keys: RQKeys = .standard
     ) async throws(JobsError) -> [String] {
-        let keys: RQKeys = keys.on(client)
-        return try await JobsError.wrapping { () async throws(RedisError) in
+        try await JobsError.wrapping { () async throws(RedisError) in
             try await names(in: keys.queues, after: "\(keys.prefix):queue:", client)
         }
     }
 
+    private static func workerNames(_ client: RedisClient, _ keys: RQKeys) async throws(RedisError) -> [String] {
+        try await names(in: keys.workers, after: "\(keys.prefix):worker:", client)
+    }
+
+    /// The names in a set of keys, in all partitions.
     private static func names(
         in key: String, after prefix: String, _ client: RedisClient
     ) async throws(RedisError) -> [String] {
-        try await client.members(of: key).filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
-            .sorted()
+        let parts: [[String]] = try await client.partitions.concurrentMap { partition throws(RedisError) in
+            let prefix: String = partition.configuration.key(prefix)
+            return try await partition.members(of: partition.configuration.key(key)).filter { $0.hasPrefix(prefix) }
+                .map { String($0.dropFirst(prefix.count)) }
+        }
+        return Set(parts.joined()).sorted()
     }
 
     /// How many workers are in each state, by RQ's names. Reads nothing about queues.
     static func workerStates(_ client: RedisClient, _ keys: RQKeys) async throws(RedisError) -> [String: Int] {
-        let names = try await names(in: keys.workers, after: "\(keys.prefix):worker:", client)
+        // Each heartbeat writes the state of the whole worker, so the first partition knows it.
+        let names = try await workerNames(client.partitions[0], keys)
         let records = try await client.pipeline(
             names.map { RedisCommand("HMGET", RedisArgument(keys.worker($0)), "birth", "death", "state").idempotent })
         var states: [String: Int] = [:]
@@ -95,6 +106,15 @@ public struct JobsOverview: Sendable, Hashable {
     static func measure(
         _ names: [String], _ client: RedisClient, _ keys: RQKeys
     ) async throws(RedisError) -> (queues: [QueueInfo], isSuspended: Bool) {
+        if client.isPartitioned {
+            let parts: [(queues: [QueueInfo], isSuspended: Bool)] = try await client.partitions.concurrentMap {
+                partition throws(RedisError) in try await measure(names, partition, keys.on(partition))
+            }
+            return (
+                names.indices.map { index in QueueInfo(parts.map { $0.queues[index] }) },
+                parts.contains(where: \.isSuspended)
+            )
+        }
         var queues: [QueueInfo] = []
         var isSuspended = false
         try await client.inPieces { () throws(RedisError) in
@@ -144,7 +164,25 @@ public struct JobsOverview: Sendable, Hashable {
     }
 }
 
+extension JobsOverview.WorkerInfo {
+    /// One worker, from its records in one or more partitions.
+    fileprivate init(_ parts: [Self]) {
+        func sum(_ count: (Self) -> Int) -> Int { parts.map(count).reduce(0, +) }
+        self.init(
+            name: parts[0].name, queues: parts[0].queues, state: (parts.first { $0.running > 0 } ?? parts[0]).state,
+            hostname: parts[0].hostname, pid: parts[0].pid, running: sum(\.running), succeeded: sum(\.succeeded),
+            failed: sum(\.failed), lastHeartbeat: parts.compactMap(\.lastHeartbeat).max())
+    }
+}
+
 extension JobsOverview.QueueInfo {
+    /// One queue, from its parts in several partitions.
+    fileprivate init(_ parts: [Self]) {
+        self.init(
+            name: parts[0].name, counts: QueueCounts(adding: parts.map(\.counts)),
+            isPaused: parts.contains(where: \.isPaused), latency: parts.compactMap(\.latency).max())
+    }
+
     /// - Parameter measure: One element of the measure script's reply.
     init(name: String, measure: [RedisReply], now: WallTime) {
         let numbers = (0..<8).map { $0 < measure.count ? Int(measure[$0].integer ?? 0) : 0 }

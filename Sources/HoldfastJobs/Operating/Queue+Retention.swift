@@ -1,4 +1,5 @@
 import HoldfastRedis
+import HoldfastRuntime
 
 extension Queue {
     /// How many finished and failed jobs a queue keeps, in addition to their TTLs.
@@ -16,13 +17,18 @@ extension Queue {
     public static var maximumRetained: Int { 10_000_000 }
 
     /// Keeps only the last `finished` and `failed` jobs of this queue. When another job ends, the record that ended
-    /// first is deleted with its result. This applies to jobs that end from now on, at Holdfast's workers.
+    /// first is deleted with its result. This applies to jobs that end from now on, at Holdfast's workers. On a
+    /// cluster each partition keeps so many.
     /// - Throws: ``JobsError`` with `invalid` or `redis`.
     public func retain(_ retained: Retained) async throws(JobsError) {
         let counts = [("finished", retained.finished), ("failed", retained.failed)]
         for (_, count) in counts where !(1...Self.maximumRetained).contains(count ?? 1) {
             throw JobsError(
                 .invalid, "a queue can keep 1 to \(Self.maximumRetained) jobs: to keep none, use a TTL of zero")
+        }
+        if client.isPartitioned {
+            _ = try await partitions.concurrentMap { part throws(JobsError) in try await part.retain(retained) }
+            return
         }
         let key = RedisArgument(keys.retained(name))
         for (field, count) in counts {

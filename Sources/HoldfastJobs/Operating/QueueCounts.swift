@@ -20,6 +20,14 @@ public struct QueueCounts: Sendable, Hashable, Codable {
         self.canceled = canceled
     }
 
+    /// The sums of the counts in several partitions.
+    init(adding parts: [QueueCounts]) {
+        func sum(_ count: (QueueCounts) -> Int) -> Int { parts.map(count).reduce(0, +) }
+        self.init(
+            queued: sum(\.queued), started: sum(\.started), finished: sum(\.finished), failed: sum(\.failed),
+            deferred: sum(\.deferred), scheduled: sum(\.scheduled), canceled: sum(\.canceled))
+    }
+
     static func commands(_ queue: QueueName, _ keys: RQKeys) -> [RedisCommand] {
         let registries: [RQKeys.Registry] = [.started, .finished, .failed, .deferred, .scheduled, .canceled]
         return [RedisCommand("LLEN", RedisArgument(keys.queue(queue))).idempotent]

@@ -1,6 +1,10 @@
+import Foundation
 public import HoldfastRedis
 
-/// Copies a stopped installation from a single store into a partition of a Redis Cluster.
+/// Copies a stopped installation from a single store into the first partition of a Redis Cluster.
+///
+/// Threads, limits and unique keys that exist stay in that partition, and so do all fenced values. New runs and jobs
+/// are spread over all partitions.
 ///
 /// The source is only read, so going back needs no more than its URL. An interrupted copy can be repeated.
 public struct StoreMigration: Sendable {
@@ -37,12 +41,13 @@ public struct StoreMigration: Sendable {
         let mark: RedisArgument = RedisArgument(target.configuration.key(Self.unfinished))
         let isFree: Bool = try await JobsError.wrapping { () async throws(RedisError) in try await prepare(mark) }
         guard isFree else {
-            throw JobsError(.wrongState, "the partition \(target.server) has data already: give it another name")
+            throw JobsError(.wrongState, "\(target.server) has data already: give the URL another name")
         }
         return try await JobsError.wrapping { () async throws(RedisError) in
             var count: Int = 0
-            try await scan(source, matching: "*") { found throws(RedisError) in
+            try await source.scan(page: Self.page) { found throws(RedisError) in
                 count += try await copy(found.filter { key in prefixes.contains { key.starts(with: $0.utf8) } })
+                if target.isPartitioned { try await pin(try await partitionNames(in: found)) }
                 progress(count)
             }
             try await target.send(RedisCommand("DEL", mark).idempotent)
@@ -54,29 +59,70 @@ public struct StoreMigration: Sendable {
     /// - Returns: False if the partition has data of its own.
     private func prepare(_ mark: RedisArgument) async throws(RedisError) -> Bool {
         let isRepeated: Bool = try await target.send(RedisCommand("EXISTS", mark).idempotent).integer == 1
-        let own: [[UInt8]] = [Self.unfinished, "holdfast:barrier"].map { Array(target.configuration.key($0).utf8) }
         var hasData: Bool = false
-        try await scan(target, matching: target.configuration.key("*")) { found throws(RedisError) in
-            let data: [RedisArgument] = found.filter { !own.contains($0) }.map { RedisArgument($0) }
-            guard !data.isEmpty else { return }
-            if isRepeated { try await target.send(RedisCommand("UNLINK", arguments: data).idempotent) }
-            hasData = !isRepeated
+        for partition in target.partitions {
+            let own: [[UInt8]] = [Self.unfinished, RedisConfiguration.barrierKey, PartitionLayout.key].map {
+                Array(partition.configuration.key($0).utf8)
+            }
+            try await partition.scan(page: Self.page) { found throws(RedisError) in
+                let data: [RedisArgument] = found.filter { !own.contains($0) }.map { RedisArgument($0) }
+                guard !data.isEmpty else { return }
+                if isRepeated { try await partition.send(RedisCommand("UNLINK", arguments: data).idempotent) }
+                hasData = !isRepeated
+            }
         }
-        if !hasData { try await target.send(RedisCommand("SET", mark, "").idempotent) }
-        return !hasData
+        if hasData { return false }
+        let layout: PartitionLayout = PartitionLayout(count: target.partitions.count, isMigrated: true)
+        let layoutKey: RedisArgument = RedisArgument(target.configuration.key(PartitionLayout.key))
+        try await target.send(RedisCommand("MSET", mark, "", layoutKey, RedisArgument(layout.text)).idempotent)
+        return true
     }
 
-    private func scan(
-        _ client: RedisClient, matching pattern: String, _ body: ([[UInt8]]) async throws(RedisError) -> Void
-    ) async throws(RedisError) {
-        var cursor: String = "0"
-        repeat {
-            let scan: RedisCommand = RedisCommand(
-                "SCAN", RedisArgument(cursor), "MATCH", RedisArgument(pattern), "COUNT", RedisArgument(Self.page))
-            let reply: [RedisReply] = try await client.send(scan.idempotent).array ?? []
-            try await body((reply.last?.array ?? []).compactMap(\.bytes))
-            cursor = reply.first?.text ?? "0"
-        } while cursor != "0"
+    /// The threads, limits and unique keys that these keys of the source belong to.
+    private func partitionNames(in found: [[UInt8]]) async throws(RedisError) -> [String] {
+        var (threads, jobKeys): ([String], [String]) = ([], [])
+        var (runs, jobs): ([RedisCommand], [RedisCommand]) = ([], [])
+        for key in found where key.starts(with: "\(keys.prefix):".utf8) {
+            let rest: ArraySlice<UInt8> = key.dropFirst(keys.prefix.utf8.count + 1)
+            if rest.starts(with: "hf:thread:".utf8) {
+                threads.append(String(decoding: rest.dropFirst("hf:thread:".count), as: UTF8.self))
+            } else if rest.starts(with: "hf:run:".utf8) {
+                runs.append(RedisCommand("HMGET", RedisArgument(key), "thread"))
+            } else if rest.starts(with: "job:".utf8) {
+                jobs.append(RedisCommand("HMGET", RedisArgument(key), "rate_limit_key", "hf_unique"))
+            } else if rest.elementsEqual("hf:cron".utf8) {
+                let entries: [RedisReply] = try await source.send(RedisCommand("HVALS", RedisArgument(key))).array ?? []
+                jobKeys += entries.compactMap(\.text).flatMap(Self.keys(ofCronEntry:))
+            }
+        }
+        threads += try await fields(runs)
+        jobKeys += try await fields(jobs)
+        return threads + jobKeys.map(JobOptions.partitionName)
+    }
+
+    private static func keys(ofCronEntry json: String) -> [String] {
+        struct Placement: Decodable { var unique, limit: String? }
+        guard let entry = try? StoredCronEntry(name: "", json: json, due: nil),
+            let placement = try? JSONDecoder.rq.decode(Placement.self, from: Data(entry.placement.utf8))
+        else { return [] }
+        return [placement.unique, placement.limit].compactMap(\.self)
+    }
+
+    private func fields(_ commands: [RedisCommand]) async throws(RedisError) -> [String] {
+        var texts: [String] = []
+        for outcome in try await source.pipeline(commands) {
+            // The keys of a job's dependents begin like that of its record.
+            if case .failure(let error) = outcome, error.serverPrefix == "WRONGTYPE" { continue }
+            texts += (try outcome.get().array ?? []).compactMap(\.text).filter { !$0.isEmpty }
+        }
+        return texts
+    }
+
+    private func pin(_ names: [String]) async throws(RedisError) {
+        guard !names.isEmpty else { return }
+        let hashes: [RedisArgument] = names.map { RedisArgument(String(PartitionLayout.hash($0))) }
+        let key: RedisArgument = RedisArgument(target.configuration.key(PartitionLayout.pinnedKey))
+        try await target.send(RedisCommand("SADD", arguments: [key] + hashes).idempotent)
     }
 
     /// - Returns: How many of the keys still existed.

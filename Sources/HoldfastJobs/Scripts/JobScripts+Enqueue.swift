@@ -14,11 +14,11 @@ extension JobScripts {
     ///   - The placement is '' or a JSON object: `front`; `ttl` (seconds in the queue); `at` (Unix seconds) or `delay`
     ///     (seconds); `unique` (a key) and `adopt` (return the live job of that key instead of refusing); `after` (ids)
     ///     and `tolerant` (their failure is fine too); `group`; `limit` (a key); `once` (a job with this id that has
-    ///     ended counts as live).
+    ///     ended counts as live); `reservation` (the token of an ``IDReservation``).
     ///   - The script itself sets the fields `status`, `created_at` and `enqueued_at`, by the server's clock.
     /// - Returns: `{'ok'}`. Or `{'ok', id, …}` with one id per job, if live jobs were adopted in place of some. Or
     ///   `{'live', id, …}`: the live jobs (created, waiting, running, deferred or scheduled) that prevent it. Or an
-    ///   error that names a key of the wrong type. In the last two cases nothing is written.
+    ///   error that names a key of the wrong type, or a reservation that has lapsed. Then no job is written.
     ///
     /// Atomic: no other client sees a record that is not in its queue yet, or takes an id or a unique key between the
     /// test and the write. The id of a job that has ended (finished, failed, stopped, canceled) can be used again: its
@@ -68,6 +68,7 @@ extension JobScripts {
           local extras = section.placement ~= '' and cjson.decode(section.placement) or NOTHING
           for at = section.first, section.last, 3 do
             local job = ARGV[at]
+            \(IDReservation.check(.job, id: "job", token: "extras.reservation"))
             \(uniqueGuard)
             local state = standing(job)
             local isKept = extras.once and state == 'over' and (not extras.generation or actual(job) == 'finished'

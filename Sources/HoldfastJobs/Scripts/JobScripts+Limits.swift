@@ -20,6 +20,7 @@ extension JobScripts {
         Lua.prelude + Lua.lenient + Lua.limits + """
             local gate, cursor = P .. ':hf:refill', ARGV[3] or '0'
             if not ARGV[3] and call('EXISTS', gate) == 1 then return { '', 0, cursor } end
+            if call('EXISTS', P .. ':rl-keys') == 0 then return { '', 0, '0' } end
             call('SET', gate, '1', 'PX', ARGV[2])
             call = lenient
             local page = call('SSCAN', P .. ':rl-keys', cursor, 'COUNT', 100) or { '0', {} }

@@ -187,12 +187,29 @@ extension JobScripts {
             end
             out[1], out[2], out[3], out[4] = table.concat(closed, ','), skipped, STAMP, trouble
             out[5] = (taken >= want or full or skipped >= 1000) and 1 or 0
+            -- The jobs that this worker leaves wake the next one.
+            for at = 10, out[5] == 1 and KEYS[1] and #ARGV or 0 do
+              if not closed[ARGV[at]] and call('EXISTS', P .. ':queue:' .. ARGV[at]) == 1 then ring(ARGV[at]) end
+            end
             for _, key in ipairs(some and { waking, batches } or {}) do
               -- Maintenance reports an error here.
               local aside = redis.pcall('ZCOUNT', key, '-inf', NOW)
               if type(aside) == 'number' and aside > 0 then out[5] = 2 end
             end
             return out
+            """)
+
+    /// Wakes an idle worker for each of these queues that has jobs.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; the queues.
+    /// - Returns: nothing.
+    static let ring: RedisScript = RedisScript(
+        name: "ring",
+        Lua.prelude + """
+            for at = 2, #ARGV do
+              if call('EXISTS', P .. ':queue:' .. ARGV[at]) == 1 then ring(ARGV[at]) end
+            end
             """)
 
     /// The id of the execution at a place of ``take``'s reply, counted from one.

@@ -9,11 +9,13 @@ public enum JobScripts {
 
     public static let all: [RedisScript] =
         [
-            enqueue, take, complete, renew, repair, promote, returnLostTakes, register, heartbeat, deregister,
+            enqueue, take, complete, renew, repair, promote, returnLostTakes, register, heartbeat, deregister, ring,
         ] + operating + producing + cron
 
     /// The scripts of producers and handlers, besides ``enqueue``.
-    static let producing: [RedisScript] = [newestResult, saveMeta, sweep, refill, wake, stage, settle]
+    static let producing: [RedisScript] = [
+        newestResult, saveMeta, sweep, refill, wake, stage, settle, IDReservation.reserve, IDReservation.release,
+    ]
 
     /// The scripts of operators.
     static let operating: [RedisScript] = [

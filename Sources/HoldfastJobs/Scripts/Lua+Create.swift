@@ -50,9 +50,11 @@ extension Lua {
         local function append(queue, ids)
           local key = P .. ':queue:' .. queue
           redis.call('SADD', P .. ':queues', key)
+          local length
           for from = 1, #ids, \(chunk) do
-            redis.call('RPUSH', key, unpack(ids, from, math.min(from + \(chunk - 1), #ids)))
+            length = redis.call('RPUSH', key, unpack(ids, from, math.min(from + \(chunk - 1), #ids)))
           end
+          if length == #ids then ring(queue) end
         end
 
         """
@@ -166,7 +168,7 @@ extension Lua {
             end
             if extras.front then
               redis.call('SADD', P .. ':queues', P .. ':queue:' .. queue)
-              redis.call('LPUSH', P .. ':queue:' .. queue, job.id)
+              if redis.call('LPUSH', P .. ':queue:' .. queue, job.id) == 1 then ring(queue) end
             else
               local list = lists[queue] or {}
               lists[queue] = list

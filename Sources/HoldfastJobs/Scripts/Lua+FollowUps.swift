@@ -14,8 +14,8 @@ extension Lua {
           call('SADD', P .. ':queues', P .. ':queue:' .. queue)
           if due then
             call('ZADD', P .. ':scheduled:' .. queue, string.format('%.3f', due), id)
-          else
-            call('RPUSH', P .. ':queue:' .. queue, id)
+          elseif call('RPUSH', P .. ':queue:' .. queue, id) == 1 then
+            ring(queue)
           end
         end
 

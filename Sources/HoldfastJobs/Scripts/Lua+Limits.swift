@@ -77,7 +77,8 @@ extension Lua {
                   lenient('SADD', P .. ':queues', P .. ':queue:' .. job[1])
                   revive(next, job[1], job[2])
                   lenient('HSET', hash, 'status', 'queued', 'enqueued_at', ISO)
-                  lenient((job[3] == '1' or job[4]) and 'LPUSH' or 'RPUSH', P .. ':queue:' .. job[1], next)
+                  local push = (job[3] == '1' or job[4]) and 'LPUSH' or 'RPUSH'
+                  if lenient(push, P .. ':queue:' .. job[1], next) == 1 then ring(job[1]) end
                   if job[4] then lenient('HDEL', hash, 'hf_front') end
                   admitted = admitted + 1
                   if interval then due = due + interval end

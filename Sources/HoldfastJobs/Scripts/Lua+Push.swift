@@ -26,7 +26,9 @@ extension Lua {
                 return
               end
               local list = P .. ':queue:' .. queue
-              if not lenient(front and 'LPUSH' or 'RPUSH', list, job) then return postpone(queue, job) end
+              local length = lenient(front and 'LPUSH' or 'RPUSH', list, job)
+              if not length then return postpone(queue, job) end
+              if length == 1 then ring(queue) end
               call('SADD', P .. ':queues', list)
               call('HSET', P .. ':job:' .. job, 'status', 'queued', 'enqueued_at', ISO, 'worker_name', '')
             end

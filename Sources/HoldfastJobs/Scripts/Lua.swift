@@ -2,8 +2,8 @@
 /// created.
 ///
 /// The scripts build all key names themselves, from the prefix in ARGV[1] and from names that they find in lists,
-/// because a take learns which jobs it touches only while it runs. Redis allows that on a single node, but not on Redis
-/// Cluster, and a queue lives on a single node.
+/// because a take learns which jobs it touches only while it runs. On a Redis Cluster the prefix has the hash tag
+/// of a partition, and the client declares one key; elsewhere KEYS is empty.
 ///
 /// All times come from the server's `TIME`, so the clocks of workers do not matter.
 package enum Lua {
@@ -16,6 +16,8 @@ package enum Lua {
     /// - `field(hash, name)` returns a field, or ''.
     /// - `int(number)` returns a whole number as text. Use it for commands that run once per job: Redis writes the
     ///   numbers that a script passes with 17 digits, which costs more than the rest of the command.
+    /// - `ring(queue)`: call it after a push into an empty queue. On a cluster it wakes one idle worker, see
+    ///   ``Worker/waitForBells(in:)``.
     package static let prelude = """
         local P = ARGV[1]
         local call = redis.call
@@ -50,6 +52,12 @@ package enum Lua {
             written[number] = text
           end
           return text
+        end
+        local function ring(queue)
+          local bell = KEYS[1] and P .. ':hf:bell:' .. queue
+          if not bell or redis.pcall('LLEN', bell) ~= 0 then return end
+          redis.pcall('RPUSH', bell, '')
+          redis.pcall('EXPIRE', bell, 60)
         end
 
         """

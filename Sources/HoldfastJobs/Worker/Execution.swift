@@ -18,6 +18,8 @@ final class Execution: Sendable {
         case killed
     }
 
+    /// The index of a ``WorkerPartition``.
+    let partition: Int
     let queue: QueueName
     let job: JobID
     let id: String
@@ -41,8 +43,9 @@ final class Execution: Sendable {
     /// - Parameter sentAt: The time before the take was sent. The lease counts from then.
     init(
         queue: QueueName, job: JobID, id: String, data: [UInt8], waited: Duration?, terms: Terms,
-        claimedAt: WallTime, sentAt: Instant, arrivedAt: Instant, lease: Duration
+        claimedAt: WallTime, sentAt: Instant, arrivedAt: Instant, lease: Duration, partition: Int = 0
     ) {
+        self.partition = partition
         self.queue = queue
         self.job = job
         self.id = id

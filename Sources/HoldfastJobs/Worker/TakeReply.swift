@@ -47,8 +47,8 @@ struct TakeReply {
                         waited: RQTime.parse(enqueued).map {
                             .microseconds(max(0, time.microseconds - $0.microseconds))
                         },
-                        terms: terms, claimedAt: time, sentAt: request.sentAt, arrivedAt: arrival, lease: request.lease)
-                )
+                        terms: terms, claimedAt: time, sentAt: request.sentAt, arrivedAt: arrival, lease: request.lease,
+                        partition: request.partition))
             }
         }
         self.executions = executions

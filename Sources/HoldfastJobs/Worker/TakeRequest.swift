@@ -11,6 +11,8 @@ struct TakeRequest {
     /// After this time the server has run the take, or never will.
     let latest: Instant
     let arguments: [RedisArgument]
+    /// The index of a ``WorkerPartition``.
+    var partition: Int = 0
 
     /// Whether the server runs it later, when a queue gets a job.
     var isDelayed: Bool { latest > sentAt }

@@ -10,9 +10,12 @@ extension Worker {
             let message: String = "this worker hears no commands, because it may not subscribe to \(channel): "
             self.emit(.troubled(RedisError(.server, .answered, message + error.message, server: client.server)))
         }
-        for await event in subscriber.messages(on: keys.pubsub(name)) {
-            guard case .message(let bytes) = event, let message = RemoteCommand(bytes) else { continue }
-            await obey(message)
+        // A cluster passes these messages to all its nodes, so one connection hears those of every partition.
+        _ = await partitions.concurrentMap { [self] partition in
+            for await event in subscriber.messages(on: partition.keys.pubsub(name)) {
+                guard case .message(let bytes) = event, let message = RemoteCommand(bytes) else { continue }
+                await obey(message)
+            }
         }
         // A cancelled task must still close its connection properly.
         try? await client.runtime.shielded { await subscriber.close() }
@@ -40,12 +43,9 @@ extension Worker {
         let reason = JobResult.encode(failure: JobAdministration.stopReason)
         for execution in executions {
             do {
-                let reply = try await client.run(
-                    JobScripts.stop, keys: [],
-                    arguments: [
-                        prefix, RedisArgument(execution.job.text), RedisArgument(execution.id), 0,
-                        RedisArgument(reason),
-                    ], idempotent: true)
+                let reply = try await partitions[execution.partition].run(
+                    JobScripts.stop,
+                    [RedisArgument(execution.job.text), RedisArgument(execution.id), 0, RedisArgument(reason)])
                 // No stop was recorded: the execution ended before, or the job is gone. Either way it is no longer this
                 // worker's.
                 interrupt(execution, JobAdministration.stops(reply).isEmpty ? .leaseLost : .stopped)

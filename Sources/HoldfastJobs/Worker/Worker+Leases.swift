@@ -6,14 +6,14 @@ extension Worker {
     // MARK: - Renewal
 
     /// Renews the leases of running jobs, each about three times per lease.
-    func renewLeases() async {
+    func renewLeases(in partition: WorkerPartition) async {
         let runtime = client.runtime
         let interval = min(configuration.lease / 9, .seconds(1))
         while !Task.isCancelled {
             do { try await runtime.sleep(for: interval) } catch { return }
             while !Task.isCancelled {
                 do {
-                    try await renewDueLeases()
+                    try await renewDueLeases(in: partition)
                     break
                 } catch {
                     emit(.troubled(error))
@@ -23,22 +23,22 @@ extension Worker {
         }
     }
 
-    private func renewDueLeases() async throws(RedisError) {
+    private func renewDueLeases(in partition: WorkerPartition) async throws(RedisError) {
         let executions = state.withLock { $0.machine.renewable(client.runtime.now, lease: configuration.lease) }
+            .filter { $0.partition == partition.index }
         for start in stride(from: 0, to: executions.count, by: WorkerConfiguration.renewalBatch) {
-            try await renew(executions[start..<min(start + WorkerConfiguration.renewalBatch, executions.count)])
+            try await renew(executions[start...].prefix(WorkerConfiguration.renewalBatch), in: partition)
         }
     }
 
-    private func renew(_ executions: ArraySlice<Execution>) async throws(RedisError) {
+    private func renew(_ executions: ArraySlice<Execution>, in partition: WorkerPartition) async throws(RedisError) {
         let sent = client.runtime.now
-        let reply = try await client.run(
-            JobScripts.renew, keys: [],
-            arguments: [
-                prefix, RedisArgument(name), RedisArgument(configuration.lease.milliseconds),
+        let reply = try await partition.run(
+            JobScripts.renew,
+            [
+                RedisArgument(name), RedisArgument(configuration.lease.milliseconds),
                 RedisArgument(WorkerConfiguration.margin),
-            ] + executions.flatMap { $0.address + [RedisArgument(RQTime.seconds($0.claimedAt))] },
-            idempotent: true)
+            ] + executions.flatMap { $0.address + [RedisArgument(RQTime.seconds($0.claimedAt))] })
         guard let verdicts = reply.array, verdicts.count == executions.count + 1 else {
             throw RedisError(.unexpectedReply, .answered, "the renewal answered \(reply)", server: client.server)
         }
@@ -50,7 +50,7 @@ extension Worker {
             default: break
             }
         }
-        emit(trouble: verdicts.first)
+        emit(trouble: verdicts.first, in: partition)
     }
 
     // MARK: - The end of a lease, a timeout or a shutdown

@@ -5,28 +5,46 @@ import Synchronization
 extension Worker {
     /// Repairs expired executions, moves scheduled jobs that are due into their queues, and cleans up. Any number of
     /// workers may do this at the same time.
-    func maintain() async {
+    func maintain(_ partition: WorkerPartition) async {
         // A round over thousands of limits takes long, and must not delay repairs and scheduled jobs.
-        async let limits: Void = keepRefilling()
+        async let limits: Void = keepRefilling(partition)
         // A burst has begun with a pass of its own.
-        var hasMore: Bool = configuration.burst ? false : await maintainQueues()
+        var hasMore: Bool = configuration.burst ? false : await maintainQueues(in: partition)
+        var round: Int = 0
         while hasMore ? !Task.isCancelled : await pauseMaintenance() {
             state.withLock { $0.machine.returnStalled(client.runtime.now) }
+            loopWakeUp.signal()
+            round += 1
+            // The partitions are cleaned up in turn, so an idle worker does not visit each queue in each of them.
+            if !hasMore, round % partitions.count != partition.index, await isIdle(partition) { continue }
             // Nothing else wakes the loop for paused queues, and for those beyond the watched ones.
-            checkQueues()
-            hasMore = await maintainQueues()
+            checkQueues(in: partition)
+            hasMore = await maintainQueues(in: partition)
         }
         await limits
     }
 
-    func maintainOnce() async {
-        while await maintainQueues() {}
-        await maintainLimits()
+    /// Whether no job of the worker's queues waits, runs or is scheduled in a partition. It takes one command.
+    private func isIdle(_ partition: WorkerPartition) async -> Bool {
+        guard state.withLock({ $0.partitions[partition.index].lostTakes.isEmpty }) else { return false }
+        let names: [String] =
+            ["hf:wakes", "hf:batches"]
+            + allQueues.flatMap { queue in ["queue", "wip", "scheduled"].map { "\($0):\(queue)" } }
+        let command: RedisCommand = RedisCommand(
+            "EXISTS", arguments: names.map { RedisArgument("\(partition.keys.prefix):\($0)") })
+        return (try? await partition.client.send(command.idempotent))?.integer == 0
     }
 
-    private func keepRefilling() async {
-        if !configuration.burst { await maintainLimits() }
-        while await pauseMaintenance() { await maintainLimits() }
+    func maintainOnce() async {
+        _ = await partitions.concurrentMap { [self] partition in
+            while await maintainQueues(in: partition) {}
+            await maintainLimits(in: partition)
+        }
+    }
+
+    private func keepRefilling(_ partition: WorkerPartition) async {
+        if !configuration.burst { await maintainLimits(in: partition) }
+        while await pauseMaintenance() { await maintainLimits(in: partition) }
     }
 
     /// - Returns: false if the worker ends.
@@ -35,101 +53,106 @@ extension Worker {
         return !Task.isCancelled
     }
 
-    private func maintainLimits() async {
-        do { try await refill() } catch { emit(.troubled(error)) }
+    private func maintainLimits(in partition: WorkerPartition) async {
+        do { try await refill(partition) } catch { emit(.troubled(error)) }
     }
 
     /// The steps take turns, so that a backlog in one does not delay the others.
     private static let piecesInTurn: Int = 20
 
     /// - Returns: Whether a step has more to do.
-    func maintainQueues() async -> Bool {
+    func maintainQueues(in partition: WorkerPartition) async -> Bool {
         var hasMore: Bool = false
         // A failure of one step must not skip the others.
         for step in [repair, promote, wakeDependents, settleBatches] {
-            do { if try await step() { hasMore = true } } catch { emit(.troubled(error)) }
+            do { if try await step(partition) { hasMore = true } } catch { emit(.troubled(error)) }
         }
-        do { try await sweep() } catch { emit(.troubled(error)) }
-        do { try await returnLostTakes() } catch { emit(.troubled(error)) }
+        do { try await sweep(partition) } catch { emit(.troubled(error)) }
+        do { try await returnLostTakes(in: partition) } catch { emit(.troubled(error)) }
         return hasMore
     }
 
-    private func repair() async throws(RedisError) -> Bool {
+    private func repair(_ partition: WorkerPartition) async throws(RedisError) -> Bool {
         let limit = configuration.crashLimit
         let reason = JobResult.encode(
             failure: "the job failed because \(limit) of its executions ended with a worker that crashed or was frozen "
                 + "longer than its lease. Find out what the job does to its workers, then requeue it")
         return try await inPieces(of: allQueues) { (queues) throws(RedisError) in
-            guard try await mayRepair() else { return false }
+            guard try await mayRepair(partition) else { return false }
             let arguments: [RedisArgument] = [
-                prefix, RedisArgument(WorkerConfiguration.repairBatch), RedisArgument(limit), RedisArgument(reason),
+                partition.prefix, RedisArgument(WorkerConfiguration.repairBatch), RedisArgument(limit),
+                RedisArgument(reason),
             ]
             // Not with `run`, which would repeat an unsent call on the next server.
-            let reply = try await call([(JobScripts.repair, arguments + queueArguments(queues))])[0].get()
+            let reply = try await partition.call([(JobScripts.repair, arguments + queueArguments(queues))])[0].get()
             let parts = reply.array ?? []
             for recovery in parts.compactMap(Recovery.init) { emit(.recovered(recovery)) }
-            emit(trouble: parts.first)
+            emit(trouble: parts.first, in: partition)
             return parts.count > 1 && parts[1].integer == 1
         }
     }
 
-    private func mayRepair() async throws(RedisError) -> Bool {
-        let server: String = try await client.serverIdentity()
+    private func mayRepair(_ partition: WorkerPartition) async throws(RedisError) -> Bool {
+        let server: String = try await partition.client.serverIdentity()
         let now: Instant = client.runtime.now
-        return state.withLock { $0.repairPause.allowsRepair(on: server, lease: configuration.lease, now: now) }
+        return state.withLock {
+            $0.partitions[partition.index].repairPause.allowsRepair(on: server, lease: configuration.lease, now: now)
+        }
     }
 
-    private func promote() async throws(RedisError) -> Bool {
+    private func promote(_ partition: WorkerPartition) async throws(RedisError) -> Bool {
         try await inPieces(of: allQueues) { (queues) throws(RedisError) in
-            let reply = try await client.run(
-                JobScripts.promote, keys: [],
-                arguments: [prefix, RedisArgument(WorkerConfiguration.promotionBatch)] + queueArguments(queues),
-                idempotent: true)
-            emit(trouble: reply.array?.first)
+            let reply = try await partition.run(
+                JobScripts.promote, [RedisArgument(WorkerConfiguration.promotionBatch)] + queueArguments(queues))
+            emit(trouble: reply.array?.first, in: partition)
             return reply.array?.last?.integer == 1
         }
     }
 
     /// Enqueues the dependents that a script has put aside, because they were too many for one call.
-    private func wakeDependents() async throws(RedisError) -> Bool {
-        try await client.inPieces(limit: Self.piecesInTurn) { () throws(RedisError) in try await wakeSomeDependents() }
+    private func wakeDependents(_ partition: WorkerPartition) async throws(RedisError) -> Bool {
+        try await client.inPieces(limit: Self.piecesInTurn) { () throws(RedisError) in
+            try await wakeSomeDependents(in: partition)
+        }
     }
 
     /// Before an orderly end: if only Python's workers are left, nobody else would enqueue them.
-    func wakeLastDependents() async {
+    func wakeLastDependents(in partition: WorkerPartition) async {
         // A server that is away must not delay the end.
-        guard (try? client.serverInfo()) != nil else { return }
+        guard (try? partition.client.serverInfo()) != nil else { return }
         do {
-            while state.withLock({ $0.machine.phase != .stopping }), try await wakeDependents() {}
+            while state.withLock({ $0.machine.phase != .stopping }), try await wakeDependents(partition) {}
         } catch { emit(.troubled(error)) }
     }
 
     /// - Returns: Whether there are more.
-    func wakeSomeDependents() async throws(RedisError) -> Bool {
-        let reply = try await client.run(JobScripts.wake, keys: [], arguments: [prefix, ""])
-        emit(trouble: reply.array?.first)
+    func wakeSomeDependents(in partition: WorkerPartition) async throws(RedisError) -> Bool {
+        let reply = try await partition.run(JobScripts.wake, [""], idempotent: false)
+        emit(trouble: reply.array?.first, in: partition)
         return (reply.array ?? []).dropFirst().first?.integer == 1
     }
 
     /// Enqueues the jobs of large batches whose producers have died.
-    private func settleBatches() async throws(RedisError) -> Bool {
-        try await client.inPieces(limit: Self.piecesInTurn) { () throws(RedisError) in try await settleSomeBatches() }
+    private func settleBatches(_ partition: WorkerPartition) async throws(RedisError) -> Bool {
+        try await client.inPieces(limit: Self.piecesInTurn) { () throws(RedisError) in
+            try await settleSomeBatches(in: partition)
+        }
     }
 
     /// - Returns: Whether there are more.
-    func settleSomeBatches() async throws(RedisError) -> Bool {
-        let reply = try await client.run(JobScripts.settle, keys: [], arguments: [prefix, "", 0], idempotent: true)
-        emit(trouble: reply.array?.first)
+    func settleSomeBatches(in partition: WorkerPartition) async throws(RedisError) -> Bool {
+        let reply = try await partition.run(JobScripts.settle, ["", 0])
+        emit(trouble: reply.array?.first, in: partition)
         return reply.array?.last?.integer == 1
     }
 
-    private func refill() async throws(RedisError) {
+    private func refill(_ partition: WorkerPartition) async throws(RedisError) {
         let interval = RedisArgument(max(configuration.maintenanceInterval.milliseconds * 9 / 10, 1))
         var cursor: [RedisArgument] = []
         try await client.inPieces { () throws(RedisError) in
-            let reply = try await client.run(JobScripts.refill, keys: [], arguments: [prefix, interval] + cursor)
+            let reply = try await partition.run(JobScripts.refill, [interval] + cursor, idempotent: false)
             cursor = [RedisArgument(reply.array?.last?.text ?? "0")]
-            emit(trouble: reply.array?.first)
+            emit(trouble: reply.array?.first, in: partition)
             return reply.array?.dropFirst().first?.integer == 1
         }
     }
@@ -152,25 +175,12 @@ extension Worker {
 
     /// Repeats the sweep while it finds much to remove. So it keeps up with producers that use many keys only once, and
     /// costs next to nothing otherwise.
-    func sweep() async throws(RedisError) {
+    func sweep(_ partition: WorkerPartition) async throws(RedisError) {
         for _ in 0..<WorkerConfiguration.maximumSweeps {
-            let reply = try await client.run(
-                JobScripts.sweep, keys: [],
-                arguments: [prefix] + WorkerConfiguration.sweepSample.map { RedisArgument($0) }, idempotent: true)
-            emit(trouble: reply.array?.first)
+            let reply = try await partition.run(
+                JobScripts.sweep, WorkerConfiguration.sweepSample.map { RedisArgument($0) })
+            emit(trouble: reply.array?.first, in: partition)
             if reply.array?.last?.integer != 1 { return }
         }
-    }
-
-    /// Reports the error of a script that skipped a broken key and went on.
-    func emit(trouble: RedisReply?) {
-        if let error = error(trouble: trouble) { emit(.troubled(error)) }
-    }
-
-    func error(trouble: RedisReply?) -> RedisError? {
-        guard let text = trouble?.text, !text.isEmpty else { return nil }
-        let error = RedisError(.server, .answered, text, server: client.server)
-        client.noticed(error)
-        return error
     }
 }

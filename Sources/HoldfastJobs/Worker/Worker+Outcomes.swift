@@ -4,7 +4,7 @@ import Synchronization
 
 extension Worker {
     /// Reads the verdicts of the server on recorded outcomes, and reports them.
-    func receive(_ reply: RedisReply, of request: CompletionRequest) -> RedisError? {
+    func receive(_ reply: RedisReply, of request: CompletionRequest, in partition: WorkerPartition) -> RedisError? {
         guard let answer = request.read(reply) else {
             // The outcomes may be recorded or not. The script recognises a repeat.
             state.withLock { $0.machine.resend(request.completions) }
@@ -16,7 +16,7 @@ extension Worker {
         state.withLock { state in
             for completion in request.completions { state.machine.outcomeRecorded(completion.execution, now) }
         }
-        return error(trouble: answer.trouble)
+        return partition.error(trouble: answer.trouble)
     }
 
     private func emit(_ completion: Completion, _ verdict: String) {
@@ -59,7 +59,8 @@ extension Worker {
 
     /// Frees the places that deleted or stopped jobs still hold in their limits, now that their handlers have returned.
     /// If this fails, the places are free when the leases would have ended.
-    func releaseLimits(of revoked: [Execution]) async {
+    func releaseLimits(of revoked: [Execution], in partition: WorkerPartition) async {
+        let keys: RQKeys = partition.keys
         let commands = revoked.flatMap { execution in
             let member: String = "\(execution.job):\(execution.id)"
             // Python's cancel and delete leave the other two records as well.
@@ -69,6 +70,6 @@ extension Worker {
                 RedisCommand("SREM", RedisArgument("\(keys.worker(name)):executions"), RedisArgument(member)),
             ]
         }
-        _ = try? await client.pipeline(commands)
+        _ = try? await partition.client.pipeline(commands)
     }
 }

@@ -4,12 +4,14 @@ import HoldfastRuntime
 import Synchronization
 
 extension Worker {
+    /// Registers in the first partition, which decides who has a name. The heartbeats do it in the others.
     /// - Throws: ``JobsError`` with `nameInUse` or `redis`.
     func register() async throws(JobsError) {
         let left: Duration
         do {
-            try await keys.checkServer(of: client)
-            left = try await sendRegistration()
+            try await partitions[0].keys.checkServer(of: client)
+            try await client.recordLayout()
+            left = try await sendRegistration(to: partitions[0])
         } catch {
             throw JobsError(error)
         }
@@ -23,7 +25,7 @@ extension Worker {
     }
 
     /// - Returns: For how long another worker still has this name; zero if this worker has it now.
-    private func sendRegistration() async throws(RedisError) -> Duration {
+    private func sendRegistration(to partition: WorkerPartition) async throws(RedisError) -> Duration {
         let process = ProcessInfo.processInfo
         let host = process.hostName
         let fields: [(String, String)] = [
@@ -32,30 +34,33 @@ extension Worker {
             ("state", "idle"), ("successful_job_count", "0"), ("failed_job_count", "0"), ("total_working_time", "0"),
         ]
         var arguments = [
-            prefix, RedisArgument(name), RedisArgument(instanceID), RedisArgument(WorkerConfiguration.staysListed),
+            RedisArgument(name), RedisArgument(instanceID), RedisArgument(WorkerConfiguration.staysListed),
             keepsName, RedisArgument(queues.count),
         ]
         arguments += queueArguments(queues)
         for (field, value) in fields { arguments += [RedisArgument(field), RedisArgument(value)] }
-        let reply = try await client.run(JobScripts.register, keys: [], arguments: arguments, idempotent: true)
+        let reply = try await partition.run(JobScripts.register, arguments)
         return .milliseconds(reply.integer ?? 0)
     }
 
     private var keepsName: RedisArgument { RedisArgument("\(configuration.keepsName.seconds)") }
 
     /// Keeps the worker on RQ's lists, and registers it again if its record is gone.
-    func sendHeartbeats() async {
+    func sendHeartbeats(to partition: WorkerPartition) async {
+        let isFirst: Bool = partition.index == 0
+        // If this fails, the next heartbeat finds no record.
+        if !isFirst { _ = try? await sendRegistration(to: partition) }
         while !Task.isCancelled {
             do { try await client.runtime.sleep(for: configuration.heartbeatInterval) } catch { return }
             let state = state.withLock { $0.machine.isIdle } ? "idle" : "busy"
             do {
-                let reply = try await client.run(
-                    JobScripts.heartbeat, keys: [],
-                    arguments: [
-                        prefix, RedisArgument(name), RedisArgument(instanceID),
-                        RedisArgument(WorkerConfiguration.staysListed), keepsName, RedisArgument(state),
-                    ], idempotent: true)
-                if reply.integer == 0, try await sendRegistration() != .zero {
+                let reply = try await partition.run(
+                    JobScripts.heartbeat,
+                    [
+                        RedisArgument(name), RedisArgument(instanceID), RedisArgument(WorkerConfiguration.staysListed),
+                        keepsName, RedisArgument(state),
+                    ])
+                if reply.integer == 0, try await sendRegistration(to: partition) != .zero, isFirst {
                     // Two workers of one name share a list of executions, and each would return the other's jobs.
                     self.state.withLock { $0.isReplaced = true }
                     shutdown(atOnce: true)
@@ -69,13 +74,13 @@ extension Worker {
 
     /// Returns the jobs of lost replies, and takes the worker off RQ's lists. If this fails, the leases and the record
     /// expire by themselves.
-    func deregister() async {
+    func deregister(from partition: WorkerPartition) async {
+        // One shard that is away must not delay the end.
+        guard partitions.count == 1 || (try? partition.client.serverInfo()) != nil else { return }
         do {
-            try await returnLostTakes()
-            try await client.run(
-                JobScripts.deregister, keys: [],
-                arguments: [prefix, RedisArgument(name), RedisArgument(instanceID)] + queueArguments(queues),
-                idempotent: true)
+            try await returnLostTakes(in: partition)
+            try await partition.run(
+                JobScripts.deregister, [RedisArgument(name), RedisArgument(instanceID)] + queueArguments(queues))
         } catch {
             emit(.troubled(error))
         }

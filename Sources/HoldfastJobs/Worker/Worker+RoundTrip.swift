@@ -5,11 +5,13 @@ import Synchronization
 extension Worker {
     /// Records outcomes and takes up to `count` jobs, in one round trip.
     /// - Returns: the first error. Outcomes without an answer are sent again.
-    func roundTrip(recording completions: [Completion], taking count: Int) async -> RedisError? {
+    func roundTrip(
+        to partition: WorkerPartition, recording completions: [Completion], taking count: Int
+    ) async -> RedisError? {
         let runtime = client.runtime
         let started = runtime.now
-        if count > 0, state.withLock({ $0.lostTakes.contains { $0.until <= started } }) {
-            do { try await returnLostTakes() } catch {
+        if count > 0, state.withLock({ $0.partitions[partition.index].lostTakes.contains { $0.until <= started } }) {
+            do { try await returnLostTakes(in: partition) } catch {
                 resend(completions, after: error)
                 return error
             }
@@ -17,16 +19,16 @@ extension Worker {
         var calls: [(script: RedisScript, arguments: [RedisArgument])] = []
         let completion = CompletionRequest(completions)
         if !completions.isEmpty {
-            calls.append((JobScripts.complete, [prefix, RedisArgument(name)] + completion.arguments))
+            calls.append((JobScripts.complete, [partition.prefix, RedisArgument(name)] + completion.arguments))
         }
-        let take = count > 0 ? takeRequest(count) : nil
+        let take = count > 0 ? takeRequest(count, from: partition) : nil
         if let take { calls.append((JobScripts.take, take.arguments)) }
         let sent = runtime.now
-        var outcomes = await call(calls)
+        var outcomes = await partition.call(calls)
         var failure: RedisError?
         if !completions.isEmpty {
             switch outcomes.removeFirst() {
-            case .success(let reply): failure = receive(reply, of: completion)
+            case .success(let reply): failure = receive(reply, of: completion, in: partition)
             case .failure(let error):
                 failure = error
                 resend(completions, after: error)
@@ -36,41 +38,16 @@ extension Worker {
             do {
                 _ = try receive(outcomes.removeFirst(), of: take)
                 // Maintenance does the same, but this worker has room for their jobs now.
-                if state.withLock({ $0.areJobsAside }) {
-                    _ = try await wakeSomeDependents()
-                    _ = try await settleSomeBatches()
+                if state.withLock({ $0.partitions[partition.index].areJobsAside }) {
+                    _ = try await wakeSomeDependents(in: partition)
+                    _ = try await settleSomeBatches(in: partition)
                 }
             } catch {
                 failure = failure ?? error
             }
         }
         let span = sent.duration(to: runtime.now)
-        state.withLock {
-            $0.machine.prefetch.roundTripTook(
-                span, completed: completions.count, concurrency: configuration.concurrency)
-        }
+        state.withLock { $0.machine.roundTripTook(span, completed: completions.count, hasTaken: take != nil) }
         return failure
-    }
-
-    /// Sends the calls in one flush. A server that does not know a script gets its source.
-    func call(
-        _ calls: [(script: RedisScript, arguments: [RedisArgument])]
-    ) async -> [Result<RedisReply, RedisError>] {
-        var outcomes: [Result<RedisReply, RedisError>]
-        do {
-            outcomes = try await client.pipeline(
-                calls.map { $0.script.command(keys: client.configuration.declaring(), arguments: $0.arguments) })
-        } catch {
-            return calls.map { _ in .failure(error) }
-        }
-        for (index, call) in calls.enumerated() {
-            guard case .failure(let error) = outcomes[index], error.serverPrefix == "NOSCRIPT" else { continue }
-            do {
-                outcomes[index] = .success(try await client.run(call.script, keys: [], arguments: call.arguments))
-            } catch {
-                outcomes[index] = .failure(error)
-            }
-        }
-        return outcomes
     }
 }

@@ -60,29 +60,31 @@ extension Worker {
 
     private func work() async {
         await withTaskGroup(of: Void.self) { services in
-            services.addTask { await self.renewLeases() }
-            services.addTask { await self.sendHeartbeats() }
+            for partition in partitions {
+                services.addTask { await self.renewLeases(in: partition) }
+                services.addTask { await self.sendHeartbeats(to: partition) }
+                services.addTask { await partition.metaWriter.run() }
+            }
             services.addTask { await self.obeyCommands() }
-            services.addTask { await self.metaWriter.run() }
             services.addTask { await self.waitForJobs() }
             services.addTask { await self.watchDeadlines() }
             // Otherwise a burst finds its queues empty before the jobs that are due have entered them.
             if configuration.burst { await maintainOnce() }
-            services.addTask { await self.maintain() }
+            for partition in partitions { services.addTask { await self.maintain(partition) } }
             await withDiscardingTaskGroup { runners in await loop(&runners) }
-            await wakeLastDependents()
+            _ = await partitions.concurrentMap { await self.wakeLastDependents(in: $0) }
             services.cancelAll()
         }
         // A blocking take can bring jobs after the loop has ended. The second loop returns them to their queues.
         shutdown(atOnce: true)
         await withDiscardingTaskGroup { runners in await loop(&runners) }
-        await deregister()
+        _ = await partitions.concurrentMap { await self.deregister(from: $0) }
     }
 
     /// Does what the state machine says.
     ///
-    /// One round trip at a time: all outcomes of jobs that end meanwhile share the next one, which also takes the next
-    /// jobs. So batches grow when round trips take longer.
+    /// One round trip at a time for each partition: all outcomes of jobs that end meanwhile share the next one, which
+    /// also takes the next jobs. So batches grow when round trips take longer.
     private func loop(_ runners: inout DiscardingTaskGroup) async {
         let runtime = client.runtime
         while true {
@@ -95,16 +97,49 @@ extension Worker {
                 runners.addTask { await self.runHandlers(on: runner, first: execution) }
             }
             if start.isDeadlineEarlier { timerWakeUp.signal() }
-            if !revoked.isEmpty { await releaseLimits(of: revoked) }
+            for (index, executions) in Dictionary(grouping: revoked, by: \.partition) {
+                await perform(in: &runners) { await self.releaseLimits(of: executions, in: self.partitions[index]) }
+            }
             switch step {
             case .end: return
             case .wait(let deadline): await loopWakeUp.wait(until: deadline, runtime)
-            case .roundTrip(let completions, let count):
-                if let error = await roundTrip(recording: completions, taking: count) {
-                    emit(.troubled(error))
-                    try? await runtime.sleep(for: .milliseconds(20) + runtime.jitter(upTo: .milliseconds(250)))
-                }
+            case .roundTrip(let completions, let count, let index):
+                await perform(in: &runners) { await self.exchange(completions, count, with: self.partitions[index]) }
             }
         }
+    }
+
+    /// With several partitions the loop does not wait for one of them, because its shard may be failing over.
+    private func perform(in tasks: inout DiscardingTaskGroup, _ work: @escaping @Sendable () async -> Void) async {
+        guard partitions.count > 1 else { return await work() }
+        tasks.addTask {
+            await work()
+            self.loopWakeUp.signal()
+        }
+    }
+
+    private func exchange(_ completions: [Completion], _ count: Int, with partition: WorkerPartition) async {
+        let isAway: Bool = partitions.count > 1 && completions.isEmpty && (try? partition.client.serverInfo()) == nil
+        let failure: RedisError? =
+            isAway
+            ? await reconnect(to: partition) : await roundTrip(to: partition, recording: completions, taking: count)
+        if let failure {
+            emit(.troubled(failure))
+            passTurn(of: partition)
+            try? await client.runtime.sleep(for: .milliseconds(20) + client.runtime.jitter(upTo: .milliseconds(250)))
+        }
+        state.withLock { $0.machine.turns.roundTripEnded(in: partition.index) }
+    }
+
+    /// Waits briefly for a partition's connection. A take would wait for a whole failover, and delay a shutdown.
+    private func reconnect(to partition: WorkerPartition) async -> RedisError? {
+        passTurn(of: partition)
+        do { try await partition.client.ready(within: .seconds(1)) } catch { return error }
+        return nil
+    }
+
+    private func passTurn(of partition: WorkerPartition) {
+        state.withLock { $0.machine.turns.takeEnded(in: partition.index) }
+        loopWakeUp.signal()
     }
 }

@@ -35,21 +35,22 @@ extension Worker {
                 field: execution.data, allowsPickle: handlers.interpreter?.allowsPickle == true)
             let function = try handlers.interpreter?.function(of: payload) ?? payload.function()
             let body = try handlers.body(for: function)
+            let partition: WorkerPartition = partitions[execution.partition]
             let meta = UnsavedMeta(address: execution.address)
             let context = JobContext(
                 jobID: execution.job, queue: execution.queue, function: function, executionID: execution.id,
                 workerName: name, attempt: execution.attempt, token: execution.token, crashes: execution.crashes,
                 runtime: client.runtime, deadline: execution.timeout.map { client.runtime.now.advanced(by: $0) },
                 repetition: execution.repetition, workersLogger: logger, lease: execution.lease,
-                client: client, keys: keys, locks: handlers.locks, unsavedMeta: meta, metaWriter: metaWriter,
-                shutdown: shutdownFlag)
+                store: client, client: partition.client, keys: partition.keys, locks: handlers.locks, unsavedMeta: meta,
+                metaWriter: partition.metaWriter, shutdown: shutdownFlag)
             let result: Result<[UInt8]?, any Error>
             do {
                 result = .success(try await traced(execution, function) { try await body(payload, context) })
             } catch {
                 result = .failure(error)
             }
-            await metaWriter.flush(meta)
+            await partition.metaWriter.flush(meta)
             return .success(try result.get())
         } catch let error as RetryLater {
             return .later(reason: error.description, pause: error.pause, maximum: error.maximum)

@@ -7,9 +7,10 @@ extension Worker {
         _ execution: Execution, _ function: String, _ body: () async throws -> Value
     ) async throws -> Value {
         try await spans.run(execution.info, function: function, worker: name) {
+            let partition: WorkerPartition = partitions[execution.partition]
             let command = RedisCommand(
-                "HGET", RedisArgument(keys.job(execution.job)), RedisArgument(TraceCarrier.field))
-            return (try? await client.send(command.idempotent))?.bytes.flatMap { TraceCarrier($0) }
+                "HGET", RedisArgument(partition.keys.job(execution.job)), RedisArgument(TraceCarrier.field))
+            return (try? await partition.client.send(command.idempotent))?.bytes.flatMap { TraceCarrier($0) }
         } body: {
             try await body()
         }

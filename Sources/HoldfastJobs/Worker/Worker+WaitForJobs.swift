@@ -5,12 +5,15 @@ import Synchronization
 extension Worker {
     /// The longest time that the server blocks before it answers. So the worker notices a dead connection, and a take
     /// that a frozen worker has sent is over after this time.
-    private static let maximumBlocking: Duration = .seconds(5)
+    static let maximumBlocking: Duration = .seconds(5)
 
     /// Waits at the queues for jobs until a shutdown is requested. Then running jobs have their grace time.
     func waitForJobs() async {
         let isDraining = await withTaskGroup(of: Void.self) { group in
             for queue in watchedQueues { group.addTask { await self.waitForJobs(in: queue) } }
+            for partition in partitions where !configuration.burst && client.configuration.partition != nil {
+                group.addTask { await self.waitForBells(in: partition) }
+            }
             defer { group.cancelAll() }
             return await drainRequest.value { drainRequest.resolve(false) }
         }
@@ -29,7 +32,7 @@ extension Worker {
             } catch {
                 // The loop reports the error when its own commands fail. Here it is enough to try again.
                 try? await client.runtime.sleep(for: client.runtime.jitter(upTo: .milliseconds(500)))
-                checkQueues()
+                checkQueues(in: partitions[0])
             }
         }
     }
@@ -46,17 +49,17 @@ extension Worker {
     ) async throws(RedisError) {
         let timeout = min(Self.maximumBlocking, configuration.lease / 3)
         let count = state.withLock { $0.machine.maximumDelayedTake }
-        let request = takeRequest(count, delay: timeout)
+        let request = takeRequest(count, from: partitions[0], delay: timeout)
         let (move, answer) = try await connection.send(
             .blmove(queue.key, queue.key, from: .left, to: .left, timeout: timeout),
-            then: JobScripts.take.command(keys: client.configuration.declaring(), arguments: request.arguments))
+            then: JobScripts.take.command(keys: [], arguments: request.arguments))
         // Earlier signals are out of date. Only a take from now on may make this task wait at the queue again.
         queue.wasEmpty.reset()
         do {
-            if try receive(answer, of: request) { loopWakeUp.signal() } else { checkQueues() }
+            if try receive(answer, of: request) { loopWakeUp.signal() } else { checkQueues(in: partitions[0]) }
         } catch  where error.outcome == .answered {
             // The loop takes again, and reports the error and pauses if it lasts.
-            checkQueues()
+            checkQueues(in: partitions[0])
         }
         _ = try move.get()
         await queue.wasEmpty.wait()

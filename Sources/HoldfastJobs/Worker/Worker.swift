@@ -3,7 +3,8 @@ import HoldfastRuntime
 public import Logging
 import Synchronization
 
-/// Runs the jobs of an ordered list of queues: the first queue's before the second's, and so on.
+/// Runs the jobs of an ordered list of queues: the first queue's before the second's, and so on. On a cluster it
+/// serves all partitions in turn, and that order holds within each.
 ///
 /// Give the client ``JobScripts/all``. The worker does not close the client.
 public final class Worker: Sendable {
@@ -13,7 +14,7 @@ public final class Worker: Sendable {
     let followUpQueues: [QueueName]
     public let configuration: WorkerConfiguration
     let client: RedisClient
-    let keys: RQKeys
+    let partitions: [WorkerPartition]
     let handlers: HandlerRegistry
     let logger: Logger
     let news: NewsFilter
@@ -29,7 +30,6 @@ public final class Worker: Sendable {
     let watchedQueues: [WatchedQueue]
     private let metrics: WorkerMetrics
     let spans: WorkerSpans
-    let metaWriter: MetaWriter
     private let observe: @Sendable (WorkerEvent) -> Void
 
     struct State {
@@ -39,13 +39,7 @@ public final class Worker: Sendable {
         var hasRun = false
         /// Whether another worker has registered under this one's name.
         var isReplaced = false
-        /// Takes in a row that brought an error and no job.
-        var failedTakes = 0
-        var takeFailure: RedisError?
-        /// Whether the last take has found jobs that wait for ``JobScripts/wake`` or ``JobScripts/settle``.
-        var areJobsAside = false
-        var lostTakes: Set<TakeRequest.Lost> = []
-        var repairPause: RepairPause = RepairPause()
+        var partitions: [WorkerPartition.State]
     }
 
     /// - Parameter observe: Receives every event, in the worker's tasks. It must return quickly.
@@ -64,24 +58,25 @@ public final class Worker: Sendable {
         followUpQueues = queues.map(\.callbacks).filter { !queues.contains($0) } + deliveries
         self.configuration = configuration
         self.client = client
-        let keys: RQKeys = keys.on(client)
-        self.keys = keys
         self.handlers = handlers
         var logger = logger
         logger[metadataKey: "worker"] = "\(name)"
         self.logger = logger
         news = NewsFilter(client.runtime)
         self.instanceID = instanceID
-        metaWriter = MetaWriter(client: client, keys: keys, logger: logger)
+        partitions = client.partitions.enumerated().map { WorkerPartition($0, $1, keys: keys, logger: logger) }
         self.observe = observe
         spans = WorkerSpans(telemetry.tracer)
         metrics = WorkerMetrics(telemetry.metrics, queues: queues, runtime: client.runtime)
         state = Mutex(
             State(
-                machine: WorkerStateMachine(configuration.limits, now: client.runtime.now),
-                rotation: QueueRotation(queues, configuration.order)))
+                machine: WorkerStateMachine(
+                    configuration.limits, partitions: partitions.count, now: client.runtime.now),
+                rotation: QueueRotation(queues, configuration.order),
+                partitions: partitions.map { _ in WorkerPartition.State() }))
         // A burst worker must not use blocking takes: its last job could arrive after it saw empty queues.
-        let watched = configuration.burst ? [] : queues + deliveries + followUpQueues.filter(handlers.urgent.contains)
+        let isWatching: Bool = !configuration.burst && client.configuration.partition == nil
+        let watched = isWatching ? queues + deliveries + followUpQueues.filter(handlers.urgent.contains) : []
         watchedQueues = watched.prefix(WorkerConfiguration.maximumWatchedQueues).map { WatchedQueue($0, keys) }
     }
 
@@ -117,8 +112,8 @@ public final class Worker: Sendable {
     }
 
     /// Makes the loop look for jobs again.
-    @Sendable func checkQueues() {
-        state.withLock { $0.machine.queuesAreEmpty = false }
+    func checkQueues(in partition: WorkerPartition) {
+        state.withLock { $0.machine.turns.expectJobs(in: partition.index) }
         loopWakeUp.signal()
     }
 
@@ -126,5 +121,8 @@ public final class Worker: Sendable {
 
     func queueArguments(_ queues: [QueueName]) -> [RedisArgument] { queues.map { RedisArgument($0.text) } }
 
-    var prefix: RedisArgument { RedisArgument(keys.prefix) }
+    /// Reports the error of a script that skipped a broken key and went on.
+    func emit(trouble: RedisReply?, in partition: WorkerPartition) {
+        if let error = partition.error(trouble: trouble) { emit(.troubled(error)) }
+    }
 }

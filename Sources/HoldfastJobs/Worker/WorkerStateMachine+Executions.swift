@@ -87,18 +87,18 @@ extension WorkerStateMachine {
             return (nil, true, false)
         }
         let isDeadlineEarlier = start(next, on: runner, now)
-        return (next, isLoopNeeded || !pendingEvents.isEmpty, isDeadlineEarlier)
+        return (next, isLoopNeeded(completions[execution.partition].count) || !pendingEvents.isEmpty, isDeadlineEarlier)
     }
 
     /// Whether the outcome that was just added needs the worker's loop.
-    private var isLoopNeeded: Bool {
-        completions.count == 1 || completions.count == Self.maximumBatch / 2 || prefetched.isEmpty
+    private func isLoopNeeded(_ unsent: Int) -> Bool {
+        unsent == 1 || unsent == Self.maximumBatch / 2 || prefetched.isEmpty
     }
 
     /// Adds an outcome that is to be recorded.
     mutating func complete(_ execution: Execution, _ outcome: Outcome, since: Instant, _ now: Instant) {
         entries[execution.id]?.recording = .pending
-        completions.append(
+        completions[execution.partition].append(
             Completion(
                 execution: execution, outcome: outcome, begunAt: execution.serverTime(at: since),
                 span: since.duration(to: now), endedAt: now,
@@ -106,7 +106,9 @@ extension WorkerStateMachine {
     }
 
     /// Outcomes without an answer are sent again, before the others.
-    mutating func resend(_ batch: [Completion]) { completions.prepend(contentsOf: batch) }
+    mutating func resend(_ batch: [Completion]) {
+        if let first = batch.first { completions[first.execution.partition].prepend(contentsOf: batch) }
+    }
 
     /// The server has answered an outcome, or the worker has dropped it.
     mutating func outcomeRecorded(_ execution: Execution, _ now: Instant) {

@@ -10,8 +10,8 @@ struct WorkerStateMachine {
     enum Phase { case working, draining, stopping }
 
     enum Step {
-        /// Record these outcomes and take up to this many jobs, in one round trip.
-        case roundTrip([Completion], take: Int)
+        /// Record these outcomes and take up to this many jobs, in one round trip to a partition.
+        case roundTrip([Completion], take: Int, partition: Int)
         /// Nothing to do until something happens, or until this time.
         case wait(until: Instant?)
         case end
@@ -50,11 +50,16 @@ struct WorkerStateMachine {
     var entries: [String: Entry] = [:]
     /// Taken but not started, in the order in which they were taken.
     var prefetched = Deque<Execution>()
-    /// Outcomes that are not sent yet.
-    var completions = Deque<Completion>()
+    /// The outcomes that are not sent yet, for each partition.
+    var completions: [Deque<Completion>]
+    var turns: PartitionTurns
+    /// Whether outcomes went to another partition than the next take, which then replaces their jobs.
+    private var isRefillDue: Bool = false
+    /// Whether jobs have ended since a burst last looked at all partitions. They may have enqueued others anywhere.
+    private var isLastLookDue: Bool = false
+    private var recordedSinceTake: Int = 0
     var runningCount = 0
     var takenCount = 0
-    var queuesAreEmpty = false
     var idleSince: Instant
     /// Events that observers have not seen yet.
     var pendingEvents: [WorkerEvent] = []
@@ -63,8 +68,10 @@ struct WorkerStateMachine {
     /// The earliest deadline that the worker's timer knows of.
     var nextDeadline: Instant?
 
-    init(_ limits: Limits, now: Instant) {
+    init(_ limits: Limits, partitions: Int = 1, now: Instant) {
         self.limits = limits
+        completions = Array(repeating: [], count: partitions)
+        turns = PartitionTurns(partitions)
         idleSince = now
     }
 
@@ -103,21 +110,54 @@ struct WorkerStateMachine {
     // MARK: - The next step
 
     mutating func step(_ now: Instant) -> Step {
-        if entries.isEmpty && isOver(now) { return .end }
-        if completions.isEmpty {
-            if wanted > 0 && hasFreeSlot && !queuesAreEmpty { return .roundTrip([], take: wanted) }
-            return .wait(until: idleEnd)
+        if limits.burst, isLastLookDue, entries.isEmpty, turns.areAllEmpty {
+            isLastLookDue = false
+            for partition in completions.indices { turns.expectJobs(in: partition) }
         }
-        guard isUrgent(now) else { return .wait(until: completions[0].endedAt.advanced(by: Self.linger)) }
-        let batch = nextBatch()
-        completions.removeFirst(batch.count)
-        // An outcome can fill an empty queue, with a retry or a dependent job.
-        queuesAreEmpty = false
-        // Taking more than is recorded would let the outcomes pile up.
-        return .roundTrip(batch, take: completions.isEmpty ? wanted : min(wanted, batch.count))
+        if entries.isEmpty && isOver(now) { return turns.isAnyUnderWay ? .wait(until: nil) : .end }
+        if let taker = turns.taker(now), completions[taker].isEmpty, wanted > 0, hasFreeSlot || isRefillDue {
+            return roundTrip([], take: wanted, to: taker, now)
+        }
+        var deadline: Instant? = idleEnd ?? turns.endOfPatience(after: now)
+        for partition in completions.indices where !turns.isUnderWay(partition) {
+            guard let first = completions[partition].first else { continue }
+            if isUrgent(completions[partition], now) { return record(in: partition, now) }
+            let due: Instant = first.endedAt.advanced(by: Self.linger)
+            deadline = min(deadline ?? due, due)
+        }
+        return .wait(until: deadline)
     }
 
-    private func nextBatch() -> [Completion] {
+    private mutating func record(in partition: Int, _ now: Instant) -> Step {
+        let batch: [Completion] = nextBatch(of: completions[partition])
+        completions[partition].removeFirst(batch.count)
+        // An outcome can fill an empty queue, with a retry or a dependent job.
+        turns.expectJobs(in: partition)
+        isLastLookDue = completions.count > 1
+        guard turns.taker(now) == partition else {
+            isRefillDue = true
+            return roundTrip(batch, take: 0, to: partition, now)
+        }
+        // Taking more than is recorded would let the outcomes pile up.
+        let count: Int = completions[partition].isEmpty ? wanted : min(wanted, batch.count)
+        return roundTrip(batch, take: count, to: partition, now)
+    }
+
+    private mutating func roundTrip(_ batch: [Completion], take: Int, to partition: Int, _ now: Instant) -> Step {
+        if take > 0 { isRefillDue = false }
+        turns.roundTripBegan(in: partition, takes: take > 0, now)
+        return .roundTrip(batch, take: take, partition: partition)
+    }
+
+    /// Adjusts the prefetch. With several partitions, the outcomes between two takes travel in several round trips.
+    mutating func roundTripTook(_ span: Duration, completed: Int, hasTaken: Bool) {
+        recordedSinceTake += completed
+        guard hasTaken || completions.count == 1 else { return }
+        prefetch.roundTripTook(span, completed: recordedSinceTake, concurrency: limits.concurrency)
+        recordedSinceTake = 0
+    }
+
+    private func nextBatch(of completions: Deque<Completion>) -> [Completion] {
         var bytes = 0
         var work: Int = 0
         var batch: [Completion] = []
@@ -133,17 +173,17 @@ struct WorkerStateMachine {
 
     private func isOver(_ now: Instant) -> Bool {
         if phase != .working || takenCount == limits.maximumJobs { return true }
-        if limits.burst && queuesAreEmpty { return true }
+        if limits.burst && turns.areAllEmpty { return true }
         return idleEnd.map { $0 <= now } ?? false
     }
 
     private var idleEnd: Instant? {
         // A worker is idle only after it has looked at its queues and found nothing.
-        guard entries.isEmpty, queuesAreEmpty, let span = limits.maximumIdle else { return nil }
+        guard entries.isEmpty, turns.areAllEmpty, let span = limits.maximumIdle else { return nil }
         return idleSince.advanced(by: span)
     }
 
-    private var hasFreeSlot: Bool { runningCount + prefetched.count < limits.concurrency }
+    var hasFreeSlot: Bool { runningCount + prefetched.count < limits.concurrency }
 
     private var wanted: Int { allowed(limits.concurrency + prefetch.count - runningCount - prefetched.count) }
 
@@ -157,7 +197,7 @@ struct WorkerStateMachine {
     }
 
     /// Whether outcomes should be sent now: the worker has nothing else to do meanwhile, or they are many or old.
-    private func isUrgent(_ now: Instant) -> Bool {
+    private func isUrgent(_ completions: Deque<Completion>, _ now: Instant) -> Bool {
         if completions.count >= Self.maximumBatch / 2 || phase != .working { return true }
         if prefetched.isEmpty && runningCount < limits.concurrency { return true }
         return completions[0].endedAt.advanced(by: Self.linger) <= now

@@ -63,8 +63,6 @@ public struct JobGuard: Sendable {
     private static func isReserved(id: String, store: RedisClient, keys: RQKeys) async throws -> Bool {
         if isDerived(id: id) { return true }
         guard let entry = id.wholeMatch(of: /(.+)-\d{10}/)?.output.1 else { return false }
-        let command: RedisCommand = RedisCommand(
-            "HEXISTS", RedisArgument("\(keys.on(store).prefix):hf:cron"), RedisArgument(String(entry)))
-        return try await store.send(command.idempotent).integer == 1
+        return try await CronTable(client: store, keys: keys).contains(String(entry))
     }
 }

@@ -6,6 +6,8 @@ package struct ClusterNode: Sendable, Hashable {
     package let primary: String?
     /// Whether the node that reports has not heard from it for too long.
     package let isFailing: Bool
+    /// Whether a majority of the primaries agrees on that, so that a replica may take over.
+    let hasFailed: Bool
     /// If two primaries claim a slot, the one with the higher epoch has it.
     package let epoch: Int
     private let slots: [ClosedRange<Int>]
@@ -35,6 +37,7 @@ package struct ClusterNode: Sendable, Hashable {
         address = host.isEmpty ? asked : .tcp(host: String(host), port: port)
         primary = fields[3] == "-" ? nil : String(fields[3])
         isFailing = flags.contains("fail") || flags.contains("fail?")
+        hasFailed = flags.contains("fail")
         self.epoch = epoch
         // A slot on its way is in brackets, and still belongs to its former node.
         slots = fields.dropFirst(8).compactMap { range in

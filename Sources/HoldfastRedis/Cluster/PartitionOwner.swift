@@ -2,6 +2,9 @@
 struct PartitionOwner {
     private let partition: RedisPartition
     private var owner: ClusterNode?
+    /// Whether the last report shows a failover. The old primary may wake up and still have a replica, which would
+    /// confirm writes that are then lost. So clients leave it before a replica takes over, or as soon as they can.
+    private var isReplacing: Bool = false
     private var failure: RedisError
     /// The nodes of the last report.
     private var discovered: [RedisAddress] = []
@@ -13,12 +16,18 @@ struct PartitionOwner {
     }
 
     /// While no node answers, the last known owner stays.
-    var primary: Result<RedisAddress, RedisError> { owner.map { .success($0.address) } ?? .failure(failure) }
+    var primary: Result<RedisAddress, RedisError> {
+        guard !isReplacing else {
+            let message: String = "the cluster is replacing the primary"
+            return .failure(RedisError(.unreachable, .notSent, message, server: partition.description))
+        }
+        return owner.map { .success($0.address) } ?? .failure(failure)
+    }
 
     var isKnown: Bool { owner != nil }
 
     /// Whether a replica may take over soon.
-    var isFailing: Bool { owner?.isFailing == true }
+    var isFailing: Bool { isReplacing || owner?.isFailing == true }
 
     /// The nodes take turns, those of the URL first.
     mutating func nextNode() -> RedisAddress {
@@ -43,6 +52,10 @@ struct PartitionOwner {
             // A node that has missed a failover names an older epoch. A cluster that was set up anew does so too, but
             // does not know the former owner.
             if let owner, named.epoch < owner.epoch, nodes.contains(where: { $0.id == owner.id }) { return }
+            let former: ClusterNode? = nodes.first { $0.id == owner?.id && $0.id != named.id }
+            isReplacing =
+                former.map { $0.isFailing || $0.primary != nil }
+                ?? (named.hasFailed && nodes.contains { $0.primary == named.id && !$0.isFailing })
             owner = named
         }
     }

@@ -28,7 +28,7 @@ struct CommitBarrier {
         RESPEncoder.encode("EXPIRE", [RedisArgument(configuration.key(key)), lifetime])
     }
 
-    static let key: String = "holdfast:barrier"
+    static let key: String = RedisConfiguration.barrierKey
     /// A year, in seconds. The key must still exist when the memory is full and it cannot be created.
     private static let lifetime: RedisArgument = "31536000"
 
@@ -96,4 +96,9 @@ struct CommitBarrier {
         return RedisError(
             code, .outcomeUnknown, "\(text) (so the replicas could not be asked to confirm)", server: server)
     }
+}
+
+extension RedisConfiguration {
+    /// The key that the commit barrier writes.
+    package static let barrierKey: String = "holdfast:barrier"
 }

@@ -65,7 +65,7 @@ final class Link: @unchecked Sendable {
     /// Who waits for the end of the last connection.
     private var closing: [Promise<Void>] = []
 
-    /// - Parameter watch: The watch of another link with the same configuration, to share it.
+    /// - Parameter watch: The watch of another link to the same store, to share it.
     init(
         _ configuration: RedisConfiguration, transport: any ByteTransport, runtime: any Runtime,
         strand: (any Strand)? = nil, watch: PrimaryWatch? = nil, scripts: [RedisScript],
@@ -184,11 +184,11 @@ final class Link: @unchecked Sendable {
     }
 
     private func leaveIfReplaced(_ pipeline: Pipeline) {
-        guard let primary = watch?.primary, primary != .success(pipeline.address) else { return }
+        guard let primary = watch?.primary(for: configuration), primary != .success(pipeline.address) else { return }
         let message: String =
             configuration.partition == nil ? "the Sentinels are replacing this primary" : "another node has taken over"
         let error: RedisError = RedisError(.disconnected, .notSent, message, server: pipeline.server)
-        guard configuration.partition != nil, pipeline === attempt, readySince != nil else {
+        guard configuration.partition != nil, case .success = primary, pipeline === attempt, readySince != nil else {
             return pipeline.end(error)
         }
         // A node that has handed its slot on still answers, so the commands under way need not end as unknown.
@@ -198,7 +198,8 @@ final class Link: @unchecked Sendable {
     private func connect() {
         guard attempt == nil, case .connecting = shared.withLock({ $0.phase }) else { return }
         let configuration: RedisConfiguration
-        do { configuration = self.configuration(for: try watch?.primary.get() ?? self.configuration.address) } catch {
+        let primary: Result<RedisAddress, RedisError>? = watch?.primary(for: self.configuration)
+        do { configuration = self.configuration(for: try primary?.get() ?? self.configuration.address) } catch {
             // The watch reports when there is a primary.
             return shared.withLock { $0.lastFailure = error }
         }

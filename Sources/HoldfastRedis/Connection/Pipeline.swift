@@ -262,7 +262,12 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
 
     /// A command that a cluster has turned away counts as not sent, so that everybody may repeat it.
     private func outcome(of reply: ReplyCursor) -> ReplyOutcome {
-        guard reply.kind == .error, partition?.isTurnedAway(reply.text) == true else { return .reply(reply) }
+        guard reply.kind == .error, let partition else { return .reply(reply) }
+        guard partition.isTurnedAway(reply.text) else {
+            guard reply.text.hasPrefix("MOVED ") else { return .reply(reply) }
+            let advice: String = "the key must begin with \(partition.keyPrefix), which configuration.key(_:) adds"
+            return .failed(RedisError(.server, .answered, "\(reply.text): \(advice)", server: server))
+        }
         onTurnedAway?()
         let message: String = "the partition is moving or failing over (\(reply.text))"
         return .failed(RedisError(.unreachable, .notSent, message, server: server))

@@ -3,17 +3,17 @@ import Synchronization
 
 /// Finds out which server is the primary, for as long as its task runs.
 protocol PrimarySource: Sendable {
-    /// The answer before anybody was asked.
-    var unknown: Result<RedisAddress, RedisError> { get }
+    /// The answer before anybody was asked, for each partition.
+    var unknown: [Result<RedisAddress, RedisError>] { get }
 
     func run(reportingTo watch: PrimaryWatch) async
 }
 
-/// Knows the primary that Sentinels or a cluster name, and tells its followers when that changes. All connections of a
-/// client share one watch, which runs while it has followers.
+/// Knows the primaries that Sentinels or a cluster name, and tells its followers when one changes. All connections of a
+/// client and of its partitions share one watch, which runs while it has followers.
 final class PrimaryWatch: Sendable {
     private struct State {
-        var primary: Result<RedisAddress, RedisError>
+        var primaries: [Result<RedisAddress, RedisError>]
         var hasNamedPrimary: Bool = false
         var followers: [ObjectIdentifier: @Sendable () -> Void] = [:]
         var task: OwnedTask?
@@ -33,15 +33,17 @@ final class PrimaryWatch: Sendable {
         }
         self.source = source
         self.runtime = runtime
-        state = Mutex(State(primary: source.unknown))
+        state = Mutex(State(primaries: source.unknown))
     }
 
-    /// The primary, or why none may be used now.
-    var primary: Result<RedisAddress, RedisError> { state.withLock { $0.primary } }
+    /// The primary for this configuration, or why none may be used now.
+    func primary(for configuration: RedisConfiguration) -> Result<RedisAddress, RedisError> {
+        state.withLock { $0.primaries[configuration.partition?.index ?? 0] }
+    }
 
     var hasNamedPrimary: Bool { state.withLock { $0.hasNamedPrimary } }
 
-    /// - Parameter onChange: Called on any thread after ``primary`` has changed.
+    /// - Parameter onChange: Called on any thread after a primary has changed.
     func add(_ follower: ObjectIdentifier, onChange: @escaping @Sendable () -> Void) {
         state.withLock { state in
             state.followers[follower] = onChange
@@ -59,11 +61,11 @@ final class PrimaryWatch: Sendable {
 
     /// - Parameter verdict: Runs under the watch's lock, so that concurrent reports keep their order. It also says
     ///   whether a primary was ever named.
-    func report(_ verdict: () -> (primary: Result<RedisAddress, RedisError>, isNamed: Bool)) {
+    func report(_ verdict: () -> (primaries: [Result<RedisAddress, RedisError>], isNamed: Bool)) {
         let followers: [@Sendable () -> Void] = state.withLock { state in
-            let before: Result<RedisAddress, RedisError> = state.primary
-            (state.primary, state.hasNamedPrimary) = verdict()
-            return state.primary == before ? [] : Array(state.followers.values)
+            let before: [Result<RedisAddress, RedisError>] = state.primaries
+            (state.primaries, state.hasNamedPrimary) = verdict()
+            return state.primaries == before ? [] : Array(state.followers.values)
         }
         for follower in followers { follower() }
     }

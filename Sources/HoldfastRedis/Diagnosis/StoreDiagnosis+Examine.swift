@@ -2,7 +2,7 @@ public import HoldfastRuntime
 
 extension StoreDiagnosis {
     /// Asks the store and its Sentinels or its cluster about themselves. It changes nothing, and also works if servers
-    /// are down.
+    /// are down. On a cluster it describes the first partition's shard, and adds the problems of the other shards.
     public static func examine(
         _ store: RedisConfiguration, transport: any ByteTransport = NIOTransport(), runtime: any Runtime = LiveRuntime()
     ) async -> StoreDiagnosis {
@@ -18,29 +18,68 @@ extension StoreDiagnosis {
             }
             address = diagnosis.judge(Array(zip(store.ofSentinels.map(\.address), reports)))
         }
+        var others: [RedisAddress] = []
         if let partition = store.partition {
-            var owner: PartitionOwner = PartitionOwner(partition)
+            var owners: [PartitionOwner] = partition.all.map(PartitionOwner.init)
             for node in partition.nodes {
-                owner.record(await ask(store.direct(to: node), transport, runtime, ClusterNode.list(askingOn:)))
+                let report: Result<[ClusterNode], RedisError> =
+                    await ask(store.direct(to: node), transport, runtime, ClusterNode.list(askingOn:))
+                for index in owners.indices { owners[index].record(report) }
             }
-            do { address = try owner.primary.get() } catch {
+            do throws(RedisError) {
+                for owner in owners where !others.contains(try owner.primary.get()) {
+                    others.append(try owner.primary.get())
+                }
+            } catch {
                 diagnosis.failure = error.message
                 diagnosis.add(error: "no node names the primary (\(error.message))", "start them, or check the URL")
                 return diagnosis
             }
+            address = others.removeFirst()
         }
         guard let address else {
             diagnosis.failure = "no Sentinel names the primary"
             return diagnosis
         }
-        diagnosis.server = address.description
-        switch await ask(store.direct(to: address), transport, runtime, settings) {
-        case .success(let settings): diagnosis.judge(settings)
-        case .failure(let error):
-            diagnosis.failure = error.message
-            diagnosis.add(error: "it does not answer (\(error.message))", "start it, or check its URL")
-        }
+        await diagnosis.examine(store.direct(to: address), transport, runtime)
+        if store.partition != nil { await diagnosis.examineCluster(store, others: others, transport, runtime) }
         return diagnosis
+    }
+
+    private mutating func examineCluster(
+        _ store: RedisConfiguration, others: [RedisAddress], _ transport: any ByteTransport, _ runtime: any Runtime
+    ) async {
+        shards = []
+        for other in others {
+            var shard: StoreDiagnosis = StoreDiagnosis(server: other.description, requiredReplicas: store.replicas)
+            await shard.examine(store.direct(to: other), transport, runtime)
+            for var problem in shard.problems where !problems.contains(problem) {
+                problem.what = "the shard \(other): \(problem.what)"
+                problems.append(problem)
+            }
+            if shard.promise != promise { promise = .unknown }
+            shards?.append(shard)
+        }
+        var reader: RedisConfiguration = store
+        reader.replicas = 0
+        let layout: Result<PartitionLayout?, RedisError> = await Self.ask(reader, transport, runtime) {
+            client throws(RedisError) in try await client.checkLayout()
+        }
+        if case .failure(let error) = layout, error.code == .invalidConfiguration {
+            add(error: error.message, "correct the URL")
+        }
+    }
+
+    private mutating func examine(
+        _ primary: RedisConfiguration, _ transport: any ByteTransport, _ runtime: any Runtime
+    ) async {
+        server = primary.address.description
+        switch await Self.ask(primary, transport, runtime, Self.settings) {
+        case .success(let settings): judge(settings)
+        case .failure(let error):
+            failure = error.message
+            add(error: "it does not answer (\(error.message))", "start it, or check its URL")
+        }
     }
 
     /// The fields of INFO, and `appendfsync`, as far as the server tells them.

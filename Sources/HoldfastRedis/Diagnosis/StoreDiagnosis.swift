@@ -52,6 +52,8 @@ public struct StoreDiagnosis: Sendable, Hashable, Codable {
     /// How many replicas must confirm; see ``RedisConfiguration/replicas``.
     public var requiredReplicas: Int
     public var sentinels: [Sentinel] = []
+    /// The other primaries that have partitions; nil unless the store is a cluster.
+    public var shards: [StoreDiagnosis]?
     public var promise: Promise = .unknown
     public var problems: [Problem] = []
 }

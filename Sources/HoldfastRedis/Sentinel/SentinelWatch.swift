@@ -24,7 +24,7 @@ final class SentinelWatch: PrimarySource {
         self.runtime = runtime
     }
 
-    var unknown: Result<RedisAddress, RedisError> { tally.withLock { $0.primary } }
+    var unknown: [Result<RedisAddress, RedisError>] { [tally.withLock { $0.primary }] }
 
     func run(reportingTo watch: PrimaryWatch) async {
         await withDiscardingTaskGroup { group in
@@ -74,7 +74,7 @@ final class SentinelWatch: PrimarySource {
         watch.report {
             tally.withLock { tally in
                 tally.record(report, from: index)
-                return (tally.primary, tally.hasNamedPrimary)
+                return ([tally.primary], tally.hasNamedPrimary)
             }
         }
     }

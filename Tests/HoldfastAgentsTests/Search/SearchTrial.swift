@@ -136,8 +136,12 @@ struct SearchTrial: Sendable {
     private func maintain(_ machines: [SearchMachine]) async throws {
         for state in machines.map(\.state.value) where !state.isDead && state.diesWithReplies == nil {
             guard let worker = state.worker else { continue }
-            if state.isStopping { try? await worker.returnLostTakes() } else { _ = await worker.maintainQueues() }
-            worker.checkQueues()
+            if state.isStopping {
+                try? await worker.returnLostTakes(in: worker.partitions[0])
+            } else {
+                _ = await worker.maintainQueues(in: worker.partitions[0])
+            }
+            worker.checkQueues(in: worker.partitions[0])
         }
     }
 

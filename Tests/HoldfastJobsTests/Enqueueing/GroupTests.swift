@@ -56,7 +56,8 @@ import Testing
 
     /// One pass of a worker's.
     private func sweep(_ redis: Fixture) async throws {
-        try await Worker(queues: [QueueName("q")], client: redis.client, handlers: HandlerRegistry()).sweep()
+        let worker = try Worker(queues: [QueueName("q")], client: redis.client, handlers: HandlerRegistry())
+        try await worker.sweep(worker.partitions[0])
     }
 
     /// A thousand keys and groups that were used once, beside 300 keys and 50 groups that are in use. One pass removes

@@ -154,7 +154,7 @@ import Testing
             _ = try await queue.enqueue((0..<2500).map { try NewJob("child", $0, options: [.after(parent)]) })
             _ = try await redis.finish(try await redis.take(from: "q", lease: .seconds(60))[0], value: "1")
             let worker = try Worker(queues: [queue.name], client: redis.client, handlers: HandlerRegistry())
-            #expect(await worker.maintainQueues())
+            #expect(await worker.maintainQueues(in: worker.partitions[0]))
             #expect(try await queue.counts().deferred > 0)
             await worker.maintainOnce()
             #expect(try await queue.counts().queued == 2500)

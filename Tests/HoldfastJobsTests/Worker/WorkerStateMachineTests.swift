@@ -8,14 +8,16 @@ import Testing
 @Suite struct WorkerStateMachineTests {
     private func now(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: milliseconds * 1_000_000) }
 
-    private func execution(_ id: String, timeout: String = "180", sentAt: Int64 = 0) throws -> Execution {
+    private func execution(_ id: String, timeout: String = "180", sentAt: Int64 = 0, in partition: Int = 0) throws
+        -> Execution
+    {
         let terms: [RedisReply] = [
             .bytes(Array(timeout.utf8)), .integer(1), .integer(1), .integer(0), .bytes(Array("500".utf8)),
         ]
         return Execution(
             queue: QueueName(unchecked: "q"), job: JobID(unchecked: "job-\(id)"), id: id, data: [], waited: nil,
             terms: try #require(Execution.Terms(.array(terms))), claimedAt: WallTime(microseconds: 1_000_000),
-            sentAt: now(sentAt), arrivedAt: now(sentAt), lease: .seconds(15))
+            sentAt: now(sentAt), arrivedAt: now(sentAt), lease: .seconds(15), partition: partition)
     }
 
     private func machine(_ concurrency: Int, _ change: (inout WorkerStateMachine.Limits) -> Void = { _ in })
@@ -27,7 +29,7 @@ import Testing
     }
 
     private func isRoundTrip(_ step: WorkerStateMachine.Step, completing: Int, taking: Int) -> Bool {
-        if case .roundTrip(let completions, let take) = step {
+        if case .roundTrip(let completions, let take, _) = step {
             completions.count == completing && take == taking
         } else {
             false
@@ -40,8 +42,40 @@ import Testing
         machine.add([try execution("1"), try execution("2")], now(1))
         #expect(machine.start(now(1)).started.count == 2)
         #expect(isRoundTrip(machine.step(now(1)), completing: 0, taking: 1))
-        machine.queuesAreEmpty = true
+        machine.turns.foundEmpty(0)
         guard case .wait(nil) = machine.step(now(1)) else { return #expect(Bool(false), "nothing is to be done") }
+    }
+
+    /// The partition of a round trip, and how many outcomes and jobs it is about.
+    private func trip(_ step: WorkerStateMachine.Step) -> [Int]? {
+        if case .roundTrip(let batch, let take, let partition) = step { [partition, batch.count, take] } else { nil }
+    }
+
+    @Test func aPartitionWithEndlessJobsStarvesNoOther() throws {
+        var machine = WorkerStateMachine(.init(concurrency: 1), partitions: 2, now: now(0))
+        #expect(trip(machine.step(now(0))) == [0, 0, 1])
+        #expect(trip(machine.step(now(0))) == nil, "the only slot is asked for already")
+        let job = try execution("1")
+        machine.add([job], now(1))
+        machine.turns.roundTripEnded(in: 0)
+        _ = machine.start(now(1))
+        _ = machine.handlerReturned(job, .success(nil), now(2))
+        #expect([trip(machine.step(now(2))), trip(machine.step(now(2)))] == [[1, 0, 1], [0, 1, 0]])
+    }
+
+    @Test func aPartitionThatDoesNotAnswerHoldsTheOthersUpBriefly() {
+        var machine = WorkerStateMachine(.init(concurrency: 2), partitions: 2, now: now(0))
+        #expect(trip(machine.step(now(0))) == [0, 0, 2])
+        guard case .wait(let end?) = machine.step(now(0)) else { return #expect(Bool(false), "it sets a timer") }
+        #expect(trip(machine.step(end)) == [1, 0, 2])
+    }
+
+    @Test func aBellDuringATakeIsNotLost() {
+        var machine = WorkerStateMachine(.init(concurrency: 1, burst: true), now: now(0))
+        _ = machine.step(now(0))
+        machine.turns.expectJobs(in: 0)
+        machine.turns.foundEmpty(0)
+        #expect(trip(machine.step(now(1))) == [0, 0, 1])
     }
 
     @Test func anIdleWorkerSendsOutcomesImmediatelyAndABusyOneInBatches() throws {
@@ -65,7 +99,7 @@ import Testing
         machine.add([job], now(0))
         _ = machine.start(now(0))
         _ = machine.handlerReturned(job, .success(nil), now(1))
-        guard case .roundTrip(let batch, _) = machine.step(now(1)) else { return #expect(Bool(false), "it is sent") }
+        guard case .roundTrip(let batch, _, _) = machine.step(now(1)) else { return #expect(Bool(false), "it is sent") }
         #expect(machine.entries.keys.sorted() == ["1"] && machine.renewable.count == 1)
         machine.resend(batch)
         #expect(isRoundTrip(machine.step(now(2)), completing: 1, taking: 1))
@@ -79,12 +113,12 @@ import Testing
         machine.add(jobs, now(0))
         _ = machine.start(now(0))
         #expect(machine.requestShutdown(atOnce: false, now(1)).isEmpty)
-        guard case .roundTrip(let batch, 0) = machine.step(now(1)) else { return #expect(Bool(false), "at once") }
+        guard case .roundTrip(let batch, 0, _) = machine.step(now(1)) else { return #expect(Bool(false), "at once") }
         #expect(batch.map(\.execution.id) == ["2", "3"])
         #expect(batch.allSatisfy { $0.outcome == .unfinished(begun: false) })
         for completion in batch { machine.outcomeRecorded(completion.execution, now(2)) }
         #expect(machine.handlerReturned(jobs[0], .success(nil), now(3)).next == nil)
-        guard case .roundTrip(let last, 0) = machine.step(now(3)) else { return #expect(Bool(false), "at once") }
+        guard case .roundTrip(let last, 0, _) = machine.step(now(3)) else { return #expect(Bool(false), "at once") }
         #expect(last[0].outcome == .success(nil))
         machine.outcomeRecorded(jobs[0], now(4))
         guard case .end = machine.step(now(4)) else { return #expect(Bool(false), "all is done") }
@@ -108,12 +142,14 @@ import Testing
         #expect(machine.interrupt(late, .leaseLost, now(1001)) == nil)
         #expect(machine.due(now(1002)).isEmpty)
         // The failure is recorded while the handler still runs. Its own outcome is ignored.
-        guard case .roundTrip(let batch, _) = machine.step(now(1002)) else { return #expect(Bool(false), "it failed") }
+        guard case .roundTrip(let batch, _, _) = machine.step(now(1002)) else {
+            return #expect(Bool(false), "it failed")
+        }
         guard case .failure = batch[0].outcome else { return #expect(Bool(false), "it failed") }
         machine.outcomeRecorded(late, now(1003))
         #expect(machine.running.count == 2 && machine.renewable.map(\.id) == ["2"])
         #expect(machine.handlerReturned(late, .success(nil), now(2000)).next == nil)
-        #expect(machine.completions.isEmpty && machine.entries.keys.sorted() == ["2"])
+        #expect(machine.completions[0].isEmpty && machine.entries.keys.sorted() == ["2"])
     }
 
     @Test func aHandlerThatDoesNotStopIsAbandonedAndHoldsItsSlot() throws {
@@ -128,7 +164,7 @@ import Testing
             return #expect(Bool(false), "the handler had enough time")
         }
         machine.abandon(job, now(51))
-        guard case .roundTrip(let batch, 0) = machine.step(now(51)) else {
+        guard case .roundTrip(let batch, 0, _) = machine.step(now(51)) else {
             return #expect(Bool(false), "it is returned")
         }
         #expect(batch[0].outcome == .unfinished(begun: true))
@@ -143,9 +179,9 @@ import Testing
         machine.add([try execution("1"), try execution("2")], now(0))
         _ = machine.start(now(0))
         machine.returnStalled(now(900))
-        #expect(machine.completions.isEmpty)
+        #expect(machine.completions[0].isEmpty)
         machine.returnStalled(now(1001))
-        #expect(machine.completions.map(\.outcome) == [.unfinished(begun: false)])
+        #expect(machine.completions[0].map(\.outcome) == [.unfinished(begun: false)])
         #expect(machine.prefetch.count == 0)
     }
 
@@ -159,8 +195,8 @@ import Testing
         #expect(end.next == nil && end.wakesLoop)
         let events = jobs.map { WorkerEvent.taken($0.info) } + [jobs[1], jobs[2]].map { .leaseLost($0.info) }
         #expect(machine.takePendingEvents() == events && machine.takePendingEvents().isEmpty)
-        #expect(machine.completions.map(\.isReported) == [false, true, true])
-        #expect(machine.completions.dropFirst().allSatisfy { $0.outcome == .unfinished(begun: false) })
+        #expect(machine.completions[0].map(\.isReported) == [false, true, true])
+        #expect(machine.completions[0].dropFirst().allSatisfy { $0.outcome == .unfinished(begun: false) })
         // The same is true for a take whose reply was read late.
         machine.add([try execution("4")], now(15_000))
         #expect(machine.start(now(15_000)).started.isEmpty && machine.takePendingEvents().count == 2)
@@ -170,7 +206,7 @@ import Testing
         // If a lease ends while its handler runs, that is reported immediately, and not again with the outcome.
         #expect(machine.interrupt(fresh, .leaseExpired, now(29_000))?.event == .leaseLost(fresh.info))
         _ = machine.handlerReturned(fresh, .success(nil), now(29_001))
-        #expect(machine.completions.last?.isReported == true)
+        #expect(machine.completions[0].last?.isReported == true)
     }
 
     /// The worker can be busy when the server runs such a take. Then a prefetched job would have to wait.
@@ -190,7 +226,7 @@ import Testing
         machine.add([second], now(0))
         #expect(machine.maximumDelayedTake == 0 && machine.takenCount == 1)
         #expect(machine.start(now(0)).started.map(\.1.id) == ["1"])
-        #expect(machine.completions.map(\.outcome) == [.unfinished(begun: false)])
+        #expect(machine.completions[0].map(\.outcome) == [.unfinished(begun: false)])
     }
 
     @Test func itEndsAfterItsJobsAndAfterItsIdleTime() throws {
@@ -206,7 +242,7 @@ import Testing
         guard case .end = counted.step(now(2)) else { return #expect(Bool(false), "it has had its jobs") }
 
         var idle = machine(4) { $0.maximumIdle = .seconds(2) }
-        idle.queuesAreEmpty = true
+        idle.turns.foundEmpty(0)
         guard case .wait(let end) = idle.step(now(100)) else { return #expect(Bool(false), "it waits") }
         #expect(end == now(2000))
         guard case .end = idle.step(now(2000)) else { return #expect(Bool(false), "it has been idle") }
@@ -214,7 +250,7 @@ import Testing
         // It must look at its queues once before it ends.
         var hasty = machine(4) { $0.maximumIdle = .zero }
         #expect(isRoundTrip(hasty.step(now(0)), completing: 0, taking: 4))
-        hasty.queuesAreEmpty = true
+        hasty.turns.foundEmpty(0)
         guard case .end = hasty.step(now(0)) else { return #expect(Bool(false), "nothing was there") }
     }
 
@@ -258,7 +294,9 @@ import Testing
         machine.add(jobs, now(0))
         _ = machine.start(now(0))
         _ = machine.interrupt(jobs[1], .killed, now(1))
-        guard case .roundTrip(let batch, _) = machine.step(now(100)) else { return #expect(Bool(false), "it is sent") }
+        guard case .roundTrip(let batch, _, _) = machine.step(now(100)) else {
+            return #expect(Bool(false), "it is sent")
+        }
         #expect(batch.map(\.outcome) == [.unfinished(begun: false)])
     }
 

@@ -357,10 +357,10 @@ import Testing
             let queue = try redis.queue("q")
             let id = try await queue.enqueue("f")
             let worker = try worker(redis, HandlerRegistry())
-            let call = worker.takeRequest(1)
+            let call = worker.takeRequest(1, from: worker.partitions[0])
             _ = try await redis.ask(call)
             worker.markLost(call, isOver: true)
-            try await worker.returnLostTakes()
+            try await worker.returnLostTakes(in: worker.partitions[0])
             let job = try #require(try await queue.fetch(id))
             #expect(job.status == .queued && job.crashes == 0)
         }
@@ -371,11 +371,11 @@ import Testing
         try await withRedis { redis in
             let queue = try redis.queue("q")
             let worker = try worker(redis, HandlerRegistry())
-            let lost = worker.takeRequest(1)
+            let lost = worker.takeRequest(1, from: worker.partitions[0])
             worker.markLost(lost, isOver: true)
             let id = try await queue.enqueue("f")
             _ = try await redis.take(from: "q", worker: worker.name, lease: .seconds(300))
-            try await worker.returnLostTakes()
+            try await worker.returnLostTakes(in: worker.partitions[0])
             #expect(try await queue.fetch(id)?.status == .started)
         }
     }
@@ -385,15 +385,15 @@ import Testing
         try await withRedis { redis in
             let queue = try redis.queue("q")
             let worker = try worker(redis, HandlerRegistry())
-            let call = worker.takeRequest(1, delay: .seconds(60))
+            let call = worker.takeRequest(1, from: worker.partitions[0], delay: .seconds(60))
             worker.markLost(call, isOver: false)
-            try await worker.returnLostTakes()
+            try await worker.returnLostTakes(in: worker.partitions[0])
             let id = try await queue.enqueue("f")
             _ = try await redis.ask(call)
             #expect(try await queue.fetch(id)?.status == .started)
-            try await worker.returnLostTakes()
+            try await worker.returnLostTakes(in: worker.partitions[0])
             #expect(try await queue.fetch(id)?.status == .queued)
-            #expect(worker.state.withLock { $0.lostTakes.count } == 1)
+            #expect(worker.state.withLock { $0.partitions[0].lostTakes.count } == 1)
         }
     }
 

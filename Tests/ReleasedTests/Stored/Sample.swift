@@ -99,7 +99,7 @@ struct Sample: Sendable {
         -> LocalCluster
     {
         var configuration = ClusterConfiguration(nodes: 0, directory: "\(directory)/shards")
-        (configuration.shards, configuration.environment) = (1, ["store-1": clock])
+        (configuration.shards, configuration.partitions, configuration.environment) = (1, 4, ["store-1": clock])
         let new = try await LocalCluster.start(configuration)
         // The workers of the sample were killed. The tests' own workers keep their calls in the store.
         let migrate = ["cluster", "migrate", "--store", old.storeURLs[0], "--to", new.storeURLs[0], "--force"]

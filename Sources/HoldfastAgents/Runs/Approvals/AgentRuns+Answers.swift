@@ -7,6 +7,9 @@ extension AgentRuns {
     /// Answers a question, like ``decide(_:asked:_:)``.
     /// - Returns: how many more people must give the same answer. With 0 the run continues.
     package func answer(_ id: String, asked time: WallTime?, _ decision: RunDecision) async throws(RunError) -> Int {
+        if client.isPartitioned, let run = Self.run(ofCall: id) {
+            return try await holding(run).answer(id, asked: time, decision)
+        }
         // The store refuses the answer to a question that does not exist, or is not the newest, and says why.
         guard let approval = try await questions([id]).first else {
             try await record(decision, about: id, asked: time ?? WallTime(microseconds: 0))

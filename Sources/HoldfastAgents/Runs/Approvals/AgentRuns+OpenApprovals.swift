@@ -26,7 +26,7 @@ extension AgentRuns {
     /// The run that a question or a call with this id belongs to. Nil for another text.
     package static func run(ofCall id: String) -> String? { parts(id)?.run }
 
-    /// A filter looks at so many questions, the oldest.
+    /// A filter looks at so many questions of each partition, the oldest.
     package static let mostFilteredApprovals: Int = 10_000
 
     /// The open questions of the runs that match a filter.
@@ -39,19 +39,30 @@ extension AgentRuns {
     ) async throws(RunError) -> ApprovalPage {
         var cursor: IndexPlace?
         if let after { cursor = try IndexPlace(after) }
-        let (all, count): ([IndexPlace], Int) =
+        let time: Int64 = cursor?.score ?? 0
+        let parts: [AgentRuns] = if let run { [try await holding(run)] } else { partitions }
+        let found: [(places: [IndexPlace], count: Int)] = try await parts.concurrentMap { part throws(RunError) in
             if filter == RunFilter(), run == nil, tool == nil {
-                try await questionPlaces(from: cursor?.score ?? 0, limit: limit + 1)
-            } else { try await questionPlaces(matching: filter, of: run, tool: tool) }
-        let rest: [IndexPlace] = all.filter { place in cursor.map { place > $0 } ?? true }
-        let shown: [IndexPlace] = Array(rest.prefix(limit))
+                return try await part.questionPlaces(from: time, limit: limit + 1)
+            }
+            return try await part.questionPlaces(matching: filter, of: run, tool: tool)
+        }
+        let rest: [IndexPlace] = found.flatMap(\.places).filter { place in cursor.map { place > $0 } ?? true }.sorted()
+        let shown: Set<IndexPlace> = Set(rest.prefix(limit))
+        let open: [[OpenApproval]] = try await Array(zip(parts, found)).concurrentMap { part, own throws(RunError) in
+            try await part.describe(try await part.questions(own.places.filter(shown.contains).map(\.id)))
+        }
         return ApprovalPage(
-            open: try await describe(try await questions(shown.map(\.id))), count: count,
-            next: rest.count > limit ? shown.last?.text : nil)
+            open: open.joined().ordered(like: rest.prefix(limit).map(\.id), by: \.approval.id),
+            count: found.map(\.count).reduce(0, +), next: rest.count > limit ? shown.max()?.text : nil)
     }
 
     /// Adds the run and the votes to each question. One whose run is gone is left out.
     package func describe(_ approvals: [RunApproval]) async throws(RunError) -> [OpenApproval] {
+        if client.isPartitioned {
+            return try await partitions.concurrentMap { part throws(RunError) in try await part.describe(approvals) }
+                .joined().ordered(like: approvals.map(\.id), by: \.approval.id)
+        }
         let runs: [String: ListedRun] = Dictionary(
             try await listed(Array(Set(approvals.map(\.run)))).map { ($0.info.id, $0) }
         ) { first, _ in first }

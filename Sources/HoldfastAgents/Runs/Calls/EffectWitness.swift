@@ -1,4 +1,5 @@
 public import HoldfastLocks
+import HoldfastRedis
 
 /// Keeps a run from repeating an effect that the store has forgotten, as after a power failure, a failover without the
 /// commit barrier, or a restore from a backup.
@@ -18,7 +19,9 @@ public struct EffectWitness: Sendable {
 
     /// - Parameter workersLocks: Used if the witness has no lock nodes of its own.
     func marks(of run: String, in store: RunStore, workersLocks: LockCluster? = nil) -> MarkLog? {
-        (locks ?? workersLocks).map { MarkLog(store.key("run", run), on: $0, lifetime: lifetime) }
+        // A run that the store has forgotten may come back in another partition.
+        let name: String = store.whole.configuration.key(store.key("run", run))
+        return (locks ?? workersLocks).map { MarkLog(name, on: $0, lifetime: lifetime) }
     }
 }
 

@@ -24,16 +24,20 @@ extension AgentRuns {
                 return erasure
             }
             // Threads and children are found through runs, so they go first.
-            for thread in Set(found.compactMap(\.thread)) where try await store.delete(thread: thread) {
+            for thread in Set(found.compactMap(\.thread))
+            where try await store.owning(thread: thread).delete(thread: thread) {
                 erasure.threads += 1
             }
             for run in found.reversed().map(\.id) {
-                erasure.jobs += try await deleteJobs(of: run)
+                let store: RunStore = try await store.holding(run)
+                erasure.jobs += try await deleteJobs(of: run, in: store)
                 if try await store.call(RunScripts.remove, [RedisArgument(run)]).text == "ok" { erasure.runs += 1 }
                 _ = try await store.call(RunIndexScript.update, [RedisArgument(run)])
             }
         }
-        if case .thread(let name) = owner, try await store.delete(thread: name) { erasure.threads += 1 }
+        if case .thread(let name) = owner, try await store.owning(thread: name).delete(thread: name) {
+            erasure.threads += 1
+        }
         return erasure
     }
 
@@ -61,21 +65,23 @@ extension AgentRuns {
 
     /// - Returns: the runs that have not ended at the deadline.
     private func end(_ runs: [String], until deadline: Instant, by: String) async throws -> [String] {
-        for run in runs { _ = try await store.cancel(run, reason: "its data are erased", by: by) }
-        var active: [String] = runs
+        var active: [(run: String, store: RunStore)] = []
+        for run in runs {
+            let store: RunStore = try await store.holding(run)
+            _ = try await store.cancel(run, reason: "its data are erased", by: by)
+            active.append((run, store))
+        }
         while true {
-            let replies: [RedisReply] = try await read(
-                all: active.map { RedisCommand("HGET", RedisArgument(store.key("run", $0)), "status") })
-            active = zip(active, replies).filter { $1.text.flatMap(RunStatus.init(rawValue:))?.isOver == false }.map(
-                \.0)
-            if active.isEmpty || client.runtime.now >= deadline { return active }
+            let records: [RunRecord?] = try await active.concurrentMap { try await $0.store.record(of: $0.run) }
+            active = zip(active, records).filter { $1?.status.isOver == false }.map(\.0)
+            if active.isEmpty || client.runtime.now >= deadline { return active.map(\.run) }
             try await client.runtime.sleep(for: .milliseconds(100))
         }
     }
 
     /// Deletes the jobs of a run's calls and its webhooks, and the notes of its Celery tasks.
     /// - Returns: the number of these jobs.
-    private func deleteJobs(of run: String) async throws -> Int {
+    private func deleteJobs(of run: String, in store: RunStore) async throws -> Int {
         var names: Set<String> = []
         var notes: [RedisArgument] = []
         var attempts: [CallPlace: Int] = [:]
@@ -94,11 +100,14 @@ extension AgentRuns {
         }
         _ = try await read(all: notes.map { RedisCommand("DEL", $0) })
         let ids: [JobID] = try names.map { try JobID($0) }
-        let replies: [RedisReply] = try await read(
-            all: ids.map { RedisCommand("EXISTS", RedisArgument(store.keys.job($0))) })
-        let existing: [JobID] = zip(ids, replies).filter { $1.integer == 1 }.map(\.0)
-        for id in existing { try await store.discard(id, evenIfRunning: true) }
-        return existing.count
+        // A limit or a unique key puts the job of a call into any partition.
+        return try await partitions.concurrentMap { part in
+            let replies: [RedisReply] = try await part.read(
+                all: ids.map { RedisCommand("EXISTS", RedisArgument(part.store.keys.job($0))) })
+            let existing: [JobID] = zip(ids, replies).filter { $1.integer == 1 }.map(\.0)
+            for id in existing { try await part.store.discard(id, evenIfRunning: true) }
+            return existing.count
+        }.reduce(0, +)
     }
 }
 

@@ -31,7 +31,8 @@ final class RunTextStream: Sendable {
     private func publish(_ signal: RunSignal) async throws(RunError) {
         let channel: String = store.key("watch", run)
         do throws(RunError) {
-            _ = try await store.send(RedisCommand("PUBLISH", RedisArgument(channel), RedisArgument(signal.bytes)))
+            _ = try await store.send(
+                RedisCommand(store.client.publishing, RedisArgument(channel), RedisArgument(signal.bytes)))
         } catch {
             // The run goes on if the store's user lacks the channel.
             guard case .store(let refusal) = error, refusal.serverPrefix == "NOPERM" else { throw error }

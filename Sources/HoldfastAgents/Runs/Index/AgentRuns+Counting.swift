@@ -25,14 +25,28 @@ extension AgentRuns {
     package func counts() async throws(RunError) -> [String: [RunStatus: Int]] {
         try await updateIndex()
         var counts: [String: [RunStatus: Int]] = [:]
-        for (status, agent, count) in Self.amounts(try await store.send(RedisCommand("HGETALL", indexKey("counts")))) {
-            if let status = RunStatus(rawValue: status) { counts[agent, default: [:]][status] = Int(count) }
+        for (status, agent, count) in try await amounts(in: [store.key("index", "counts")])[0] {
+            if let status = RunStatus(rawValue: status) {
+                counts[agent, default: [:]][status, default: 0] += Int(count)
+            }
         }
         return counts
     }
 
     /// The 200 most recent reasons of failures. Those with the most runs come first.
     package func failures() async throws(RunError) -> [RunFailure] {
+        let parts: [[RunFailure]] = try await partitions.concurrentMap { part throws(RunError) in
+            try await part.ownFailures()
+        }
+        let failures: [RunFailure] = Dictionary(grouping: parts.joined(), by: \.key).compactMap { key, same in
+            same.max { $0.last < $1.last }.map {
+                RunFailure(key: key, reason: $0.reason, count: same.map(\.count).reduce(0, +), last: $0.last)
+            }
+        }
+        return failures.sorted { $0.last > $1.last }.prefix(200).sorted { ($0.count, $0.key) > ($1.count, $1.key) }
+    }
+
+    private func ownFailures() async throws(RunError) -> [RunFailure] {
         try await updateIndex()
         let recent: RedisReply = try await store.send(RedisCommand("ZREVRANGE", indexKey("failures"), 0, 199))
         let keys: [String] = (recent.array ?? []).compactMap(\.text)
@@ -48,49 +62,57 @@ extension AgentRuns {
             guard let newest = own.suffix(2).flatMap(IndexPlace.all).max() else { continue }
             groups[newest.id] = (key, own.prefix(2).reduce(0) { $0 + Int($1.integer ?? 0) })
         }
-        let failures: [RunFailure] = try await listed(Array(groups.keys)).compactMap { run in
+        return try await listed(Array(groups.keys)).compactMap { run in
             guard let group = groups[run.info.id], let reason = run.reason else { return nil }
             return RunFailure(key: group.key, reason: reason, count: group.count, last: run.info.updated)
         }
-        return failures.sorted { ($0.count, $0.key) > ($1.count, $1.key) }
     }
 
     /// Each agent's usage since the index began. A run's tokens count when its status changes.
     package func usage() async throws(RunError) -> [String: AgentUsage] {
         try await updateIndex()
-        return Self.usage(try await store.send(RedisCommand("HGETALL", RedisArgument("\(store.keys.prefix):hf:usage"))))
+        return Self.usage(try await amounts(in: ["\(store.keys.prefix):hf:usage"])[0])
     }
 
     /// The same for each of these days.
     /// - Parameter days: Counted from 1970, in UTC.
     package func usage(on days: [Int]) async throws(RunError) -> [[String: AgentUsage]] {
         try await updateIndex()
-        return try await read(all: days.map { RedisCommand("HGETALL", RedisArgument(store.key("usage", "\($0)"))) })
-            .map(Self.usage)
+        return try await amounts(in: days.map { store.key("usage", "\($0)") }).map(Self.usage)
     }
 
-    private static func usage(_ reply: RedisReply) -> [String: AgentUsage] {
+    private static func usage(_ amounts: [Amount]) -> [String: AgentUsage] {
         var agents: [String: AgentUsage] = [:]
-        for (what, agent, amount) in amounts(reply) {
+        for (what, agent, amount) in amounts {
             var usage: AgentUsage = agents[agent] ?? AgentUsage()
             switch what {
-            case "input": usage.tokens.input = Int(amount)
-            case "output": usage.tokens.output = Int(amount)
-            case "cost": usage.cost = amount
-            default: if let status = RunStatus(rawValue: what) { usage.ended[status] = Int(amount) }
+            case "input": usage.tokens.input += Int(amount)
+            case "output": usage.tokens.output += Int(amount)
+            case "cost": usage.cost += amount
+            default: if let status = RunStatus(rawValue: what) { usage.ended[status, default: 0] += Int(amount) }
             }
             agents[agent] = usage
         }
         return agents
     }
 
-    /// Reads a hash whose fields are `WHAT:AGENT`.
-    private static func amounts(_ reply: RedisReply) -> [(what: String, agent: String, amount: Double)] {
+    private typealias Amount = (what: String, agent: String, amount: Double)
+
+    /// Reads hashes whose fields are `WHAT:AGENT`. Each list has the amounts of all partitions.
+    private func amounts(in keys: [String]) async throws(RunError) -> [[Amount]] {
+        let parts: [[RedisReply]] = try await partitions.concurrentMap { part throws(RunError) in
+            try await part.read(
+                all: keys.map { RedisCommand("HGETALL", RedisArgument(part.client.configuration.key($0))) })
+        }
+        return keys.indices.map { index in parts.flatMap { Self.amounts($0[index]) } }
+    }
+
+    private static func amounts(_ reply: RedisReply) -> [Amount] {
         let fields: [String] = (reply.array ?? []).map { $0.text ?? "" }
         return stride(from: 0, to: fields.count - 1, by: 2).compactMap { index in
             let parts: [String] = fields[index].unicodeScalars.split(separator: ":", maxSplits: 1).map { String($0) }
             guard parts.count == 2, let amount = Double(fields[index + 1]) else { return nil }
-            return (parts[0], parts[1], min(amount, 1e18))
+            return (parts[0], parts[1], min(amount, 1e16))
         }
     }
 }

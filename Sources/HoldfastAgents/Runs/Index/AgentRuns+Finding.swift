@@ -16,20 +16,27 @@ extension AgentRuns {
         var cursor: IndexPlace?
         if let before { cursor = try IndexPlace(before) }
         let limit: Int = max(1, limit)
-        let (keys, size) = try await smallestSource(for: filter)
+        let sources: [Source] = try await partitions.concurrentMap { part throws(RunError) in
+            try await part.smallestSource(for: filter)
+        }
+        let size: Int = sources.map(\.size).reduce(0, +)
         var page: RunPage = RunPage(runs: [], next: nil, count: filter.terms.count > 1 ? nil : size)
-        // Ids have no set of their own.
-        var named: [IndexPlace] = []
-        if let id = filter.text { named = try await listed([id]).filter(filter.matches).map(\.place) }
         var seen: Int = 0
         while true {
             let wanted: Int = seen == 0 ? limit + 1 : 200
-            let found: Set<IndexPlace> = try await places(in: keys, filter, before: cursor, limit: wanted).union(named)
+            let found: [Set<IndexPlace>] = try await sources.concurrentMap { [cursor] source throws(RunError) in
+                try await source.runs.places(in: source.keys, filter, before: cursor, limit: wanted).union(source.named)
+            }
             let places: [IndexPlace] = Array(
-                found.filter { place in cursor.map { place < $0 } ?? true }.sorted(by: >).prefix(wanted))
+                found.joined().filter { place in cursor.map { place < $0 } ?? true }.sorted(by: >).prefix(wanted))
             // A run that has changed since its place was read belongs to an earlier page.
             let expected: Set<IndexPlace> = Set(places)
-            for run in try await listed(places.map(\.id)) where filter.matches(run) && expected.contains(run.place) {
+            let runs: [[ListedRun]] = try await Array(zip(sources, found)).concurrentMap {
+                source, own throws(RunError) in
+                try await source.runs.listed(Set(own.intersection(expected).map(\.id)).sorted())
+            }
+            let matches: [ListedRun] = runs.joined().filter { filter.matches($0) && expected.contains($0.place) }
+            for run in matches.sorted(by: { $0.place > $1.place }) {
                 guard page.runs.count < limit else {
                     page.next = page.runs.last?.place.text
                     return page
@@ -49,6 +56,11 @@ extension AgentRuns {
 
     /// These runs, in this order, without those that do not exist.
     package func listed(_ ids: [String]) async throws(RunError) -> [ListedRun] {
+        if client.isPartitioned {
+            if ids.count == 1 { return try await holding(ids[0]).listed(ids) }
+            return try await partitions.concurrentMap { part throws(RunError) in try await part.listed(ids) }.joined()
+                .ordered(like: ids, by: \.info.id)
+        }
         var found: [Stored] = try await read(ids)
         let stale: [String] = zip(ids, found).filter { !Self.agree($1.record, $1.entry) }.map(\.0)
         if !stale.isEmpty {
@@ -67,7 +79,9 @@ extension AgentRuns {
 
     /// Lets the index catch up with the runs that have changed. The first call on a store reads all of them.
     package func updateIndex() async throws(RunError) {
-        while try await store.call(RunIndexScript.update, []).integer == 1 {}
+        _ = try await store.partitions.concurrentMap { part throws(RunError) in
+            while try await part.call(RunIndexScript.update, []).integer == 1 {}
+        }
     }
 
     func indexKey(_ name: String) -> RedisArgument { RedisArgument(store.key("index", name)) }
@@ -110,8 +124,18 @@ extension AgentRuns {
             && entry["updated"]?.string == String(record.updated.microseconds / 1000)
     }
 
-    /// The sorted sets that together have all matches and the fewest other runs, and how many runs they have.
-    private func smallestSource(for filter: RunFilter) async throws(RunError) -> (keys: [RedisArgument], size: Int) {
+    /// Where one partition has the matches of a filter.
+    private struct Source: Sendable {
+        let runs: AgentRuns
+        /// Sorted sets, and how many runs they have.
+        let keys: [RedisArgument]
+        let size: Int
+        /// Ids have no set of their own.
+        var named: [IndexPlace] = []
+    }
+
+    /// The sorted sets that together have all matches and the fewest other runs.
+    private func smallestSource(for filter: RunFilter) async throws(RunError) -> Source {
         let statuses: [String] = RunStatus.allCases.filter { filter.statuses.isEmpty || filter.statuses.contains($0) }
             .map(\.rawValue)
         var sources: [[RedisArgument]] = filter.terms.map { terms in
@@ -126,13 +150,16 @@ extension AgentRuns {
         var sizes: ArraySlice<RedisReply> = try await read(
             all: sources.joined().map { RedisCommand("ZCOUNT", $0, RedisArgument(from), RedisArgument("(\(before)")) }
         )[...]
-        var best: (keys: [RedisArgument], size: Int) = ([], .max)
+        var best: Source = Source(runs: self, keys: [], size: .max)
         for keys in sources {
             let counts: [Int] = sizes.prefix(keys.count).map { Int($0.integer ?? 0) }
             sizes = sizes.dropFirst(keys.count)
             let size: Int = counts.reduce(0, +)
-            if size < best.size { best = (zip(keys, counts).filter { $1 > 0 }.map(\.0), size) }
+            if size < best.size {
+                best = Source(runs: self, keys: zip(keys, counts).filter { $1 > 0 }.map(\.0), size: size)
+            }
         }
+        if let id = filter.text { best.named = try await listed([id]).filter(filter.matches).map(\.place) }
         return best
     }
 

@@ -1,5 +1,6 @@
 import HoldfastJobs
 import HoldfastRedis
+import HoldfastRuntime
 
 /// How many runs of an agent all workers together execute at once. The others wait without a worker, oldest first.
 ///
@@ -41,7 +42,7 @@ public struct RunConcurrency: Sendable, Hashable {
     /// script that lets its run wait or end also frees it, and a run whose worker dies goes to another worker.
     ///
     /// - `grant(gate, limit, except)`: gives free slots to the runs in the line, and wakes all of them but one.
-    /// - `vacate(id)`: frees the slots of a run, and takes it out of its line.
+    /// - `vacate(id)`: frees the slots of a run, and takes it out of its line. With ``SharedGates`` a job does that.
     static let lua: String = """
         local function slots(gate) return P .. ':hf:slots:' .. gate end
         local function slotline(gate) return P .. ':hf:slotline:' .. gate end
@@ -60,8 +61,14 @@ public struct RunConcurrency: Sendable, Hashable {
           end
         end
         local function vacate(id)
-          local known = call('HMGET', run(id), 'slots', 'gate')
-          call('HDEL', run(id), 'slots', 'gate')
+          local known = call('HMGET', run(id), 'slots', 'gate', 'member', 'home')
+          call('HDEL', run(id), 'slots', 'gate', 'member')
+          if known[3] then
+            local job = 'vacate-' .. redis.sha1hex(known[3])
+            spawn(known[4] .. '.callbacks', job, '\(RunScripts.vacateFunction)',
+              { member = known[3], gates = decode(known[1]) }, 'frees the slots of ' .. id, '60', '10', '[5]', '0')
+            return call('HSET', P .. ':job:' .. job, 'result_ttl', '0')
+          end
           if known[2] then call('ZREM', slotline(known[2]), id) end
           for gate, limit in pairs(decode(known[1])) do
             call('SREM', slots(gate), id)
@@ -100,18 +107,30 @@ public struct RunConcurrency: Sendable, Hashable {
             """)
 }
 
+extension RunStore {
+    /// - Returns: the number of the first gate that is full, from 1, or 0.
+    fileprivate func admit(_ run: String, at gates: [RunConcurrency.Gate]) async throws(RunError) -> Int {
+        if whole.isPartitioned { return try await SharedGates(self).admit(run, at: gates) }
+        return Int(try await call(RunConcurrency.admit, [RedisArgument(run)] + gates.arguments).integer ?? 0)
+    }
+}
+
+extension [RunConcurrency.Gate] {
+    var arguments: [RedisArgument] { flatMap { [RedisArgument($0.name), RedisArgument($0.limit)] } }
+}
+
 extension CallExecutor {
     /// Takes the run's slots. A cancelled run needs none, since it only ends.
     /// - Returns: false if the run waits for one.
     mutating func admit(_ concurrency: RunConcurrency) async throws(RunError) -> Bool {
         let gates: [RunConcurrency.Gate] = state.request.map(concurrency.gates) ?? []
         while !gates.isEmpty, state.calls.cancellation == nil {
-            let arguments: [RedisArgument] = gates.flatMap { [RedisArgument($0.name), RedisArgument($0.limit)] }
-            let full: Int = Int(
-                try await store.call(RunConcurrency.admit, [RedisArgument(run)] + arguments).integer ?? 0)
+            let full: Int = try await store.admit(run, at: gates)
             guard gates.indices.contains(full - 1) else { break }
             let reason: String = "a free slot: \(gates[full - 1].subject) has \(gates[full - 1].limit) at once"
-            if try await suspend(.waiting(reason, isOutage: false), until: nil) { return false }
+            let due: WallTime? =
+                store.whole.isPartitioned ? runtime.wallTime.advanced(by: SharedGates.checkInterval) : nil
+            if try await suspend(.waiting(reason, isOutage: false), until: due) { return false }
         }
         return true
     }

@@ -13,6 +13,7 @@ extension AgentRuns {
     /// - Returns: nil if the run is gone, or has changed since it was listed.
     package func export(_ listed: ListedRun) async throws(RunError) -> ExportedRun? {
         let id: String = listed.info.id
+        let store: RunStore = try await store.holding(id)
         let entries: [RunEntry] = try await store.entries(of: id)
         let files: [RedisReply] =
             try await store.send(RedisCommand("HGETALL", RedisArgument(store.key("files", id)))).array ?? []
@@ -30,12 +31,13 @@ extension AgentRuns {
     /// - Returns: whether this call or another one has deleted it.
     package func delete(unchanged listed: ListedRun) async throws(RunError) -> Bool {
         let info: RunInfo = listed.info
+        let store: RunStore = try await store.holding(info.id)
         guard let record = try await store.record(of: info.id) else { return true }
         guard record.status.isOver, record.updated == info.updated else { return false }
         if let thread = record.thread { try await store.forget(info.id, in: thread) }
         let reply: RedisReply = try await store.call(
             RunScripts.remove, [RedisArgument(info.id), RedisArgument(info.updated.microseconds / 1000)])
-        _ = try? await self.listed([info.id])
+        _ = try? await with(store).listed([info.id])
         return reply.text == "ok" || reply.text == "none"
     }
 }

@@ -8,7 +8,8 @@ import HoldfastJobs
 public struct RunRetention: Sendable, Hashable {
     /// How long a run is kept after its end, rounded up to whole seconds.
     public var age: Duration?
-    /// The most ended runs of each status, at least 1. The oldest are deleted first.
+    /// The most ended runs of each status, at least 1. The oldest are deleted first. On a cluster each partition
+    /// keeps so many.
     public var runs: Int?
 
     public init(age: Duration? = nil, runs: Int? = nil) {

@@ -14,8 +14,10 @@ struct JobWatch: Codable, Sendable {
     var job: String
     var alarm: String
 
+    /// - Parameter store: The partition of the job, which need not be that of the run.
     func look(in store: RunStore, _ context: JobContext) async throws {
-        guard try await store.record(of: run)?.status.isOver == false else {
+        let holder: RunStore = try await store.locate(run)
+        guard try await holder.record(of: run)?.status.isOver == false else {
             try await store.discard(try JobID(alarm))
             let record: RedisArgument = RedisArgument(store.keys.job(context.jobID))
             _ = try await store.send(RedisCommand("HDEL", record, "repeats_left"))
@@ -23,6 +25,6 @@ struct JobWatch: Codable, Sendable {
         }
         let queue: Queue = Queue(context.queue, client: store.client, keys: store.keys)
         if try await queue.fetch(try JobID(job))?.status.isFinal == false { return }
-        _ = try await store.call(RunScripts.wake, [RedisArgument(run), ""])
+        _ = try await holder.call(RunScripts.wake, [RedisArgument(run), ""])
     }
 }

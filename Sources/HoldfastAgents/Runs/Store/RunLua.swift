@@ -16,6 +16,7 @@ enum RunLua {
     /// - `alarm(id, due)`: wakes a run at a time. `forget(id, status)`: deletes a run.
     /// - `report(id, number, kind, data, place)`: creates the webhook about an entry of a run: its end, or a question
     ///   about the call at this place.
+    /// - `wakeRemote(id, queue)`: see ``RunStore/remoteLua``.
     /// - `grant(gate, limit, except)`, `vacate(id)`: see ``RunConcurrency/lua``.
     /// - `finish(id, status, memory, most, rule)`: ends a run, and wakes the runs that wait for it. See also
     ///   ``RunRetention/lua``.
@@ -37,7 +38,7 @@ enum RunLua {
               return status ~= '' and not over[status] and id or nil
             end
             -- A user without the channel is refused, and that must not end a script in the middle.
-            local function tell(id) redis.pcall('PUBLISH', P .. ':hf:watch:' .. id, '') end
+            local function tell(id) redis.pcall(KEYS[1] and 'SPUBLISH' or 'PUBLISH', P .. ':hf:watch:' .. id, '') end
             local function move(id, status)
               local old = field(run(id), 'status')
               if old ~= '' then call('ZREM', P .. ':hf:runs:' .. old, id) end
@@ -126,6 +127,7 @@ enum RunLua {
               call('ZREM', P .. ':hf:runs:' .. status, id)
               call('DEL', run(id), journal(id), files(id))
             end
+            \(RunStore.remoteLua)
             \(RunConcurrency.lua)
             \(RunRetention.lua)
             local function finish(id, status, memory, most, rule)
@@ -177,7 +179,9 @@ enum RunLua {
                 call('SREM', children(known[2]), id)
                 wake(known[2])
               end
-              for waiter in pairs(decode(known[5])) do wake(waiter) end
+              for waiter, queue in pairs(decode(known[5])) do
+                if queue == true then wake(waiter) else wakeRemote(waiter, queue) end
+              end
             end
 
             """

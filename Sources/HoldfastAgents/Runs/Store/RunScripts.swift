@@ -29,6 +29,8 @@ enum RunScripts {
     static let alarmFunction = "holdfast.agent.wake"
     /// The function of ``JobWatch``.
     static let watchFunction: String = "holdfast.agent.watch"
+    /// The function of the jobs that free a run's slots in other partitions; see ``SharedGates``.
+    static let vacateFunction: String = "holdfast.agent.vacate"
 
     /// Refuses writes of all but the run's current worker. A test removes this line, and shows what happens without it.
     static let ownerGuard = """
@@ -44,7 +46,7 @@ enum RunScripts {
     ///   thread has an active run (`reject`, `queue`, `interrupt`, `replace`); parent or ''; agent; data of the first
     ///   entry; data of the entry that cancels the active run; the trace of the run, in the form that jobs store, or
     ///   ''; the URL of its webhook or ''; 1 if a call of the parent starts it, else 0; the secrets of its context
-    ///   as JSON, or ''; then the digest and the bytes of each attachment.
+    ///   as JSON, or ''; the token of an ``IDReservation``, or ''; then the digest and the bytes of each attachment.
     /// - Returns: `{'created'}`; `{'exists', status}` the same request has started the run before; `{'other'}` the id
     ///   belongs to another request; `{'busy', id}` the thread has this active run; `{'orphan'}` the parent is ending;
     ///   `{'limit'}` the runs above may start no more runs.
@@ -55,6 +57,8 @@ enum RunScripts {
         RunLua.prelude + RunLua.stop + RunStore.attachmentLua + """
             local id, digest, name, policy, parent = ARGV[2], ARGV[3], ARGV[8], ARGV[9], ARGV[10]
             local known = call('HMGET', run(id), 'digest', 'status', 'secrets')
+            local token = ARGV[18] ~= '' and ARGV[18]
+            if known[1] and token then call('ZREM', P .. ':hf:reserved:run:' .. id, token) end
             if known[1] and known[1] ~= digest then return { 'other' } end
             if known[1] then
               -- Credentials expire, so the same request may bring newer ones.
@@ -70,6 +74,7 @@ enum RunScripts {
               if ARGV[17] ~= '' then renew(id) end
               return { 'exists', known[2] }
             end
+            \(IDReservation.check(.run, id: "id", token: "token"))
             local active = name ~= '' and live(field(thread(name), 'active')) or nil
             if active and policy == 'reject' then return { 'busy', active } end
             if ARGV[16] == '1' then
@@ -82,7 +87,7 @@ enum RunScripts {
               'keep', ARGV[7], 'thread', name, 'parent', parent, 'agent', ARGV[11], 'created', micros,
               'trace', ARGV[14], 'webhook', ARGV[15])
             if ARGV[17] ~= '' then call('HSET', run(id), 'secrets', ARGV[17]) end
-            attach(id, 18)
+            attach(id, 19)
             write(id, 'created', ARGV[12])
             if ARGV[5] ~= ARGV[6] then call('ZADD', P .. ':hf:attached', int(MS), id) end
             if not active then

@@ -28,9 +28,11 @@ extension RunStore {
 
     /// Cancels the run that a call waits for, or the job that the call has enqueued, if that has not begun.
     func cancel(_ wait: ToolWait, of run: String, at place: CallPlace, reason: String) async throws(RunError) {
-        if case .run(let child) = wait { _ = try await cancel(child, reason: reason, by: "the run \(run)") }
+        if case .run(let child) = wait {
+            _ = try await locate(child).cancel(child, reason: reason, by: "the run \(run)")
+        }
         guard case .job(let job, _) = wait, Self.isOwn(job, run, place) else { return }
-        do { try await JobAdministration(client, keys: keys).cancel(job) } catch {
+        do { try await JobAdministration(whole, keys: keys).cancel(job) } catch {
             if error.code != .noSuchJob, error.code != .wrongState { throw RunError(error) }
         }
     }
@@ -43,7 +45,7 @@ extension RunStore {
     /// Lets the end of a job wake the run. A time is passed to the store when the run begins to wait.
     /// - Returns: the mark of the entry `deferred`, by which the store follows a run and cancels a job.
     func follow(_ wait: ToolWait, for run: String, at place: CallPlace) async throws(RunError) -> String {
-        if case .run(let other) = wait { return "run:\(other)" }
+        if case .run(let other) = wait { return try await follow(run: other, for: run) }
         guard case .job(let job, _) = wait, let home = try await home(of: run) else { return "" }
         do {
             let (alarm, watch) = try Self.followers(of: run, at: place)
@@ -58,11 +60,23 @@ extension RunStore {
                     RunScripts.watchFunction, keywords: ["run": run, "job": job.text, "alarm": alarm.text],
                     options: watching),
             ]
-            for follower in followers { try await enqueueUnlessLive(follower, in: home.callbacks) }
+            // A job can only wait for one of its own partition.
+            let beside: RunStore = try await locate(job)
+            for follower in followers { try await beside.enqueueUnlessLive(follower, in: home.callbacks) }
         } catch {
             throw RunError(error)
         }
         return Self.isOwn(job, run, place) ? "job:\(job)" : ""
+    }
+
+    private func follow(run other: String, for run: String) async throws(RunError) -> String {
+        let holder: RunStore = try await locate(other)
+        guard holder.client !== client, let home = try await home(of: run) else { return "run:\(other)" }
+        let arguments: [RedisArgument] = [RedisArgument(other), RedisArgument(run), RedisArgument(home.text)]
+        if try await holder.call(Self.awaitScript, arguments).integer == 0 {
+            _ = try await call(RunScripts.wake, [RedisArgument(run), ""])
+        }
+        return ""
     }
 
     private static func followers(of run: String, at place: CallPlace) throws(JobsError) -> (alarm: JobID, watch: JobID)
@@ -93,18 +107,21 @@ extension RunStore {
     ) async throws(RunError) -> (outcome: ToolOutcome, spent: TokenUsage)? {
         switch wait {
         case .until: return nil
-        case .run(let child): return try await result(ofRun: child)
+        case .run(let child): return try await locate(child).result(ofRun: child)
         case .job(let id, let queue):
             do throws(JobsError) {
-                guard let outcome = try await result(ofJob: id, in: queue, effect: effect, mayHaveActed: mayHaveActed)
+                let holder: RunStore = try await locate(id)
+                guard
+                    let outcome = try await holder.result(
+                        ofJob: id, in: queue, effect: effect, mayHaveActed: mayHaveActed)
                 else { return nil }
                 let (alarm, watch) = try Self.followers(of: run, at: place)
                 // Side by side, they share one sync of the store.
                 async let other: JobsError? = {
-                    do throws(JobsError) { try await discard(alarm) } catch { return error }
+                    do throws(JobsError) { try await holder.discard(alarm) } catch { return error }
                     return nil
                 }()
-                try await discard(watch, evenIfRunning: true)
+                try await holder.discard(watch, evenIfRunning: true)
                 if let error = await other { throw error }
                 return (outcome, TokenUsage())
             } catch {

@@ -4,8 +4,15 @@ import HoldfastRuntime
 
 /// Reads runs and their journals, and calls the scripts that change them.
 struct RunStore: Sendable {
+    /// The client of one partition, or ``whole``.
     let client: RedisClient
     let keys: RQKeys
+    /// The client of all partitions.
+    let whole: RedisClient
+
+    init(_ client: RedisClient, of whole: RedisClient? = nil, keys: RQKeys) {
+        (self.client, self.keys, self.whole) = (client, keys.on(client), whole ?? client)
+    }
 
     /// The most entries in one reply.
     private static let page = 500

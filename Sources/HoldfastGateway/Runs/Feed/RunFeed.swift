@@ -6,21 +6,23 @@ import Synchronization
 
 /// Brings the news of runs to the requests that wait for them.
 ///
-/// All of them share one connection to the store. Those that follow the same run also share a subscription, and the
-/// entries that it announces: they are read once for all.
+/// All of them share one connection to each partition of the store. Those that follow the same run also share a
+/// subscription, and the entries that it announces: they are read once for all.
 final class RunFeed: Sendable {
     private struct Watched {
         weak var run: WatchedRun?
         let identity: ObjectIdentifier
     }
 
-    private let subscriber: RedisSubscriber
+    /// By the identity of their partitions' clients.
+    private let subscribers: [ObjectIdentifier: RedisSubscriber]
     private let runs: AgentRuns
     private let keys: RQKeys
     private let watched = Mutex<[String: Watched]>([:])
 
     init(_ client: RedisClient, keys: RQKeys) {
-        subscriber = client.subscriber()
+        subscribers = Dictionary(client.partitions.map { (ObjectIdentifier($0), $0.shardSubscriber()) }) { one, _ in one
+        }
         runs = AgentRuns(client, keys: keys)
         self.keys = keys
     }
@@ -31,8 +33,10 @@ final class RunFeed: Sendable {
             if let known = Self.find(run, in: watched) { return known }
             let new = WatchedRun(run, runs) { [weak self] in self?.forget(run, $0) }
             watched[run] = Watched(run: new, identity: ObjectIdentifier(new))
-            // The name of the channel is part of the store's format, see RunScripts.
-            new.listen(to: subscriber.messages(on: "\(keys.prefix):hf:watch:\(run)"))
+            new.listen { [subscribers, keys] partition in
+                // The name of the channel is part of the store's format, see RunScripts.
+                subscribers[ObjectIdentifier(partition)]?.messages(on: "\(keys.on(partition).prefix):hf:watch:\(run)")
+            }
             return new
         }
         return found.join(wantsText: wantsText)
@@ -54,7 +58,7 @@ final class RunFeed: Sendable {
     }
 
     /// Ends the subscriptions. Readers are woken no more.
-    func close() async { await subscriber.close() }
+    func close() async { for subscriber in subscribers.values { await subscriber.close() } }
 
     // Swift 6.3.1 reads the weak reference of an entry that does not exist if this is an optional chain.
     private static func find(_ run: String, in watched: [String: Watched]) -> WatchedRun? {

@@ -37,8 +37,14 @@ final class WatchedRun: Sendable {
     // Nobody follows the run any more. This also ends the subscription.
     deinit { onEnd(ObjectIdentifier(self)) }
 
-    func listen(to events: AsyncStream<RedisSubscriber.Event>) {
-        let listener = runs.client.runtime.own(on: runs.client.strand.executor) { [weak self] in
+    /// - Parameter subscribe: Gets the client of the run's partition.
+    func listen(_ subscribe: @escaping @Sendable (RedisClient) -> AsyncStream<RedisSubscriber.Event>?) {
+        let listener = runs.client.runtime.own(on: runs.client.strand.executor) { [weak self, runs, run] in
+            var partition: RedisClient? = try? await runs.holding(run).client
+            while partition == nil, (try? await runs.client.runtime.sleep(for: .seconds(1))) != nil {
+                partition = try? await runs.holding(run).client
+            }
+            guard let events = partition.flatMap(subscribe) else { return }
             for await event in events { await self?.receive(event) }
             // The channel was refused. Readers get what there is now, and the rest with each beat.
             if !Task.isCancelled { try? await self?.look() }

@@ -1,0 +1,30 @@
+import HoldfastRedis
+import HoldfastRedisTLS
+import RedisFixture
+import TestWorld
+import Testing
+
+@Suite(.timeLimit(.minutes(2))) struct ClusterTLSTests {
+    @Test func allPartitionsAreReachedWithTLSAndAPassword() async throws {
+        let directory = try TemporaryDirectory().path
+        try await Certificates.make(in: directory)
+        let transport = try NIOTransport(RedisTLS(trust: .authorities(file: directory + "/ca.pem")))
+        let settings = [
+            "--requirepass", "data", "--cluster-enabled", "yes", "--tls-cluster", "yes",
+            "--cluster-port", "\(try freePort())", "--cluster-announce-hostname", "localhost",
+        ]
+        try await RedisServer.with(tls: true, in: directory, Certificates.redisArguments(in: directory) + settings) {
+            let place = "://:data@localhost:\($0.port)"
+            let node = RedisClient(try RedisConfiguration(url: "rediss" + place), transport: transport)
+            try await node.send(RedisCommand("CLUSTER", "ADDSLOTSRANGE", 0, 16_383))
+            await node.close()
+            let client = RedisClient(
+                try RedisConfiguration(url: "rediss+cluster" + place + "?partitions=3"), transport: transport)
+            for partition in client.partitions {
+                let count = RedisCommand("INCR", RedisArgument(partition.configuration.key("n")))
+                #expect(try await partition.send(count).integer == 1)
+            }
+            await client.close()
+        }
+    }
+}
