@@ -58,7 +58,7 @@ chaos-long: setup-tools ## the same over many seeds, for hours
 test: setup ## build, check the model, and run all tests but the slow ones; says at the end how many ran
 	@scripts/test.sh
 
-test-slow: setup ## the rest: chaos, loads under faults, other projects' programs, other versions of Redis
+test-slow: setup ## the rest: chaos, sweeps, loads under faults, other projects' programs, other versions of Redis
 	@scripts/test.sh --slow
 
 test-quick: setup ## for everyday work: the rules for code, parsers, and a few suites of each main part
@@ -98,6 +98,11 @@ search-calls: setup ## search 10,000 seeded trees of runs for a call that breaks
 failovers: setup-tools ## 200 seeded failovers of the store under load, on Redis and Valkey
 	@scripts/build.sh --product holdfast
 	@scripts/failovers.sh
+
+.PHONY: cluster-chaos
+cluster-chaos: setup-tools ## failovers and reshardings of a Redis Cluster under load, over 50 seeds (some 45 minutes)
+	@scripts/build.sh --product holdfast
+	@"$$($(SWIFT) build --show-bin-path)/holdfast" chaos run chaos/cluster-*.yml --seeds 50 --mutants
 
 test-servers: setup ## the tests of all that uses Redis, on other versions of Redis and Valkey (some 20 minutes)
 	@scripts/build.sh --build-tests
@@ -168,7 +173,7 @@ bench-agents: setup-tools ## a step of a durable agent and of a graph beside Lan
 
 .PHONY: bench-report
 bench-report: SECONDS_EACH = 1
-bench-report: setup-tools ## measure locks, jobs and agents, and rewrite the charts and tables of docs/benchmarks.md
+bench-report: setup-tools ## measure locks, jobs, agents and Python, and rewrite docs/benchmarks.md
 	$(SWIFT) build -c release --product holdfast
 	$(SWIFT) build -c release --product holdfast-bench
 	@Benchmarks/report.sh "$$($(SWIFT) build -c release --show-bin-path)" --seconds $(SECONDS_EACH) --rounds $(ROUNDS)
@@ -180,6 +185,11 @@ bench-python: setup-tools ## Python's tools, jobs, steps and locks beside RQ, DB
 bench-waiting: setup-tools ## durable runs that wait: a thousand for a slow model, one for a job at each step
 	$(SWIFT) build -c release --product holdfast
 	@python3 Benchmarks/peers/agents/waiting.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
+
+.PHONY: bench-shards
+bench-shards: setup-tools ## a Redis Cluster with 1, 3 and 6 shards beside a single store
+	$(SWIFT) build -c release --product holdfast
+	@python3 -B Benchmarks/peers/agents/shards.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 
 bench-documents: setup-tools ## search the Cranfield collection (CRANFIELD=folder) beside LlamaIndex and rank-bm25
 	$(SWIFT) build -c release --product holdfast

@@ -49,6 +49,11 @@ start() {
     jobs+=($!)
 }
 
+finish() {
+    for job in "${jobs[@]}"; do wait "$job" || status=$?; done
+    jobs=()
+}
+
 # Most tests wait for servers, leases and timers, so three lanes at a time need little longer than one. The last lane
 # runs what no other lane takes, so that no test is forgotten.
 lanes=('HoldfastCommandsTests|HoldfastChaosTests|HoldfastDocumentsTests|HoldfastRedisTests|HoldfastWorkflowsTests'
@@ -56,12 +61,18 @@ lanes=('HoldfastCommandsTests|HoldfastChaosTests|HoldfastDocumentsTests|Holdfast
 # The two lanes of slow suites: those that run loads under faults, and those that run other projects' programs.
 loads='HoldfastCommandsTests\.Verify[A-Za-z]*Tests|HoldfastChaosTests\.(ChaosCommand|Demo)Tests'
 loads+='|HoldfastLocksTests\.SoakTests|HoldfastCommandsTests\.TutorialTests'
-loads+='|HoldfastCrashTestingTests\.Slow[A-Za-z]*Tests'
+loads+='|(HoldfastCrashTesting|InsuranceClaim)Tests\.Slow[A-Za-z]*Tests'
 peers='HoldfastJobsTests\.(Dashboard|Interop|Producer|RQToday)Tests|HoldfastMCPTests\.PythonPeerTests'
 peers+='|HoldfastAgentFilesTests\.CeleryThrough[A-Za-z]*Tests|HoldfastMCPTests\.ShopExampleTests'
 peers+='|HoldfastGatewayTests\.OpenAPITests/theGatewayDoesWhatTheDocumentSays'
 peers+='|Holdfast(Chaos|Commands|Documents)Tests\.Slow[A-Za-z]*Tests'
-slow="^($loads|$peers)"
+# Searches, sweeps and kills at every moment. They are sensitive to a busy machine, so they run before those two lanes.
+batteries=('HoldfastLocksTests\.(CancellationSweep|ForgettingNodes)Tests|HoldfastResourcesTests\.FileCrashTests'
+    'HoldfastAgentsTests\.(CallSearch|RunCrash)Tests|HoldfastWorkflowsTests\.StepCrashTests'
+    'HoldfastJobsTests\.(BoundedWork|HardJob|Kill|RedisDeath)Tests')
+batteries[0]+='|HoldfastChaosTests\.StoreFaultTests'
+batteries[1]+='|HoldfastGatewayTests\.GatewayLimitTests|HoldfastCommandsTests\.InstallationTests'
+slow="^($loads|$peers|${batteries[0]}|${batteries[1]}|${batteries[2]})"
 
 status=0
 case "$battery" in
@@ -74,15 +85,17 @@ case "$battery" in
         start lane "${#jobs[@]}" --skip "$skipped"
         ;;
     slow)
-        start lane 0 --filter "^($loads)"
-        start lane 1 --filter "^($peers)"
+        for suites in "${batteries[@]}"; do start lane "${#jobs[@]}" --filter "^($suites)"; done
+        finish
+        start lane loads --filter "^($loads)"
+        start lane peers --filter "^($peers)"
         start scripts/api-docs.sh --check >"$output/api" 2>&1
         start scripts/python-tests.sh >"$output/python" 2>&1
         start scripts/other-servers.sh short >"$output/servers" 2>&1
         ;;
     chosen) lane 0 "$@" || status=$? ;;
 esac
-for job in "${jobs[@]}"; do wait "$job" || status=$?; done
+finish
 [[ "$battery" != slow ]] || cat "$output/api" "$output/servers" "$output/python"
 
 # What failed, once more: where it happened is thousands of lines above.

@@ -45,7 +45,15 @@ class Bench:
             finally:
                 process.terminate()
 
-    def request(self, path: str, body: dict[str, str] | None = None) -> Any:
+    def wait_for_gateway(self) -> None:
+        for _ in range(600):
+            with socket.socket() as probe:
+                if probe.connect_ex(("127.0.0.1", self.port)) == 0:
+                    return
+            time.sleep(0.1)
+        sys.exit("the gateway did not start")
+
+    def request(self, path: str, body: dict[str, Any] | None = None) -> Any:
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(
             f"http://127.0.0.1:{self.port}{path}", data, {"Content-Type": "application/json"}
@@ -158,11 +166,7 @@ def main() -> None:
         worker = ["worker", "agents", "--agents", str(agents), "-q"]
         try:
             with bench.running("serve", "--port", str(bench.port), "--agents", str(agents), "--no-worker"):
-                while True:
-                    with socket.socket() as probe:
-                        if probe.connect_ex(("127.0.0.1", bench.port)) == 0:
-                            break
-                    time.sleep(0.1)
+                bench.wait_for_gateway()
                 seconds = many_runs(bench, worker, arguments.runs)
                 print(f"{arguments.runs} runs at once, three answers of 2 s each   {seconds:.1f} s", flush=True)
                 with bench.running("worker", "work", "-q"), bench.running(*worker), bench.running(*worker):
