@@ -4,7 +4,7 @@ import Logging
 
 /// One of the partitions from which a worker takes jobs. A store that is no cluster has one.
 struct WorkerPartition: Sendable {
-    /// What a worker remembers of a partition, beside what its state machine knows.
+    /// The worker keeps this for each partition, outside its state machine.
     struct State {
         /// Takes in a row that brought an error and no job.
         var failedTakes: Int = 0
