@@ -13,23 +13,16 @@ extension Worker {
     private static let bellPatience: Duration = .milliseconds(50)
 
     func waitForBells(in partition: WorkerPartition) async {
+        let bells: [RedisArgument] = allQueues.map { RedisArgument("\(partition.keys.prefix):hf:bell:\($0)") }
         await partition.wasEmpty.wait()
-        while !Task.isCancelled {
-            do {
-                try await partition.client.withBlockingConnection { connection in
-                    while !Task.isCancelled { try await waitForBell(in: partition, on: connection) }
-                }
-            } catch {
-                // The loop reports the error when its own commands fail. Here it is enough to try again.
-                try? await client.runtime.sleep(for: client.runtime.jitter(upTo: .milliseconds(500)))
-                checkQueues(in: partition)
-            }
+        await keepWaiting(in: partition) { connection throws(RedisError) in
+            try await wait(for: bells, in: partition, on: connection)
         }
     }
 
-    private func waitForBell(in partition: WorkerPartition, on connection: BlockingConnection) async throws(RedisError)
-    {
-        let bells: [RedisArgument] = allQueues.map { RedisArgument("\(partition.keys.prefix):hf:bell:\($0)") }
+    private func wait(
+        for bells: [RedisArgument], in partition: WorkerPartition, on connection: BlockingConnection
+    ) async throws(RedisError) {
         if try await connection.send(.blpop(bells, timeout: Self.maximumBlocking)).isNull { return }
         partition.wasEmpty.reset()
         let hasFreeSlot: Bool = state.withLock { $0.machine.hasFreeSlot }

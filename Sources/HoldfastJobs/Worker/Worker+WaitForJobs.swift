@@ -24,15 +24,28 @@ extension Worker {
 
     private func waitForJobs(in queue: WatchedQueue) async {
         await queue.wasEmpty.wait()
+        await keepWaiting(in: partitions[0]) { connection throws(RedisError) in
+            try await takeNextJobs(of: queue, on: connection)
+        }
+    }
+
+    /// Repeats a blocking command until the task is cancelled. While it fails, the worker polls.
+    func keepWaiting(
+        in partition: WorkerPartition, _ wait: @Sendable (BlockingConnection) async throws(RedisError) -> Void
+    ) async {
         while !Task.isCancelled {
             do {
-                try await client.withBlockingConnection { connection in
-                    while !Task.isCancelled { try await takeNextJobs(of: queue, on: connection) }
+                try await partition.client.withBlockingConnection { connection in
+                    while !Task.isCancelled { try await wait(connection) }
                 }
             } catch {
-                // The loop reports the error when its own commands fail. Here it is enough to try again.
+                // The loop reports what its own commands meet. But a server that is full, or an ACL, may refuse only
+                // the blocking command.
+                if let error = error as? RedisError, ["OOM", "NOPERM"].contains(error.serverPrefix) {
+                    emit(.troubled(error))
+                }
                 try? await client.runtime.sleep(for: client.runtime.jitter(upTo: .milliseconds(500)))
-                checkQueues(in: partitions[0])
+                checkQueues(in: partition)
             }
         }
     }
