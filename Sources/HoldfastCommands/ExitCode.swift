@@ -1,4 +1,5 @@
 import HoldfastProcess
+import HoldfastTerminal
 
 /// Ends the command line by a signal instead of an exit status: after control-C a shell ends its loop only then, and
 /// not after an exit status of 130.
@@ -33,5 +34,5 @@ struct ExitCode: RawRepresentable, Sendable, Hashable {
     /// As shells say it: there is no such command.
     static let commandNotFound = ExitCode(rawValue: 127)
     /// Ended by SIGINT or SIGTERM.
-    static let interrupted = ExitCode(rawValue: 130)
+    static let interrupted = ExitCode(rawValue: Interruption.exitStatus)
 }

@@ -17,16 +17,17 @@ extension Queue {
         let named: [JobID] = jobs.compactMap(\.options.id)
         let hashed: String =
             jobs.lazy.compactMap(\.options.group).first?.text ?? named.first?.text ?? client.runtime.randomHex(bytes: 4)
-        var target: RedisClient = required ?? preferred ?? client.partition(hashing: hashed)
+        let usual: RedisClient = preferred ?? client.partition(hashing: hashed)
         // The id of a tool's job derives from that of its run, which is unique. So the run needs no other shard.
         if named.isEmpty || required == nil && preferred != nil {
-            return try await write(jobs, to: target, reservation: nil)
+            return try await write(jobs, to: required ?? usual, reservation: nil)
         }
         let reservation: IDReservation = IDReservation(.job, ids: named.map(\.text), keys: keys, store: client)
         while true {
+            let target: RedisClient = required ?? usual
             let outcome: IDReservation.Outcome<[JobID]> = try await reservation.create(
                 in: target, wrap: JobsError.init, redis: \.redis
-            ) { [target] token throws(JobsError) in try await write(jobs, to: target, reservation: token) }
+            ) { token throws(JobsError) in try await write(jobs, to: target, reservation: token) }
             switch outcome {
             case .created(let ids): return ids
             case .taken(let records):
@@ -34,7 +35,7 @@ extension Queue {
                 guard required == nil, records.allSatisfy({ $0.partition === records[0].partition }) else {
                     throw try await refusal(of: records, isOnce: jobs.contains(where: \.options.isOnce))
                 }
-                (required, target) = (records[0].partition, records[0].partition)
+                required = records[0].partition
             }
         }
     }

@@ -62,14 +62,8 @@ final class Execution: Sendable {
         self.lease = ExecutionLease(deadline: sentAt.advanced(by: lease))
     }
 
-    /// A number in `0..<1` that follows from the id, so a repeated call uses the same one (FNV-1a, finished as in
-    /// SplitMix64).
-    var chance: Double {
-        var hash = id.utf8.reduce(0xcbf2_9ce4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
-        hash = (hash ^ (hash >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        hash = (hash ^ (hash >> 27)) &* 0x94d0_49bb_1331_11eb
-        return Double((hash ^ (hash >> 31)) >> 11) * 0x1p-53
-    }
+    /// A number in `0..<1` that follows from the id, so a repeated call uses the same one.
+    var chance: Double { Double(PartitionLayout.hash(id) >> 11) * 0x1p-53 }
 
     /// The arguments by which scripts identify the execution: queue, job, execution.
     var address: [RedisArgument] { [RedisArgument(queue.text), RedisArgument(job.text), RedisArgument(id)] }
