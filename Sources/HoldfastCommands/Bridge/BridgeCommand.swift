@@ -23,10 +23,11 @@ struct BridgeCommand: AsyncParsableCommand {
 
             Examples:
               holdfast bridge --dir ./cluster
-              holdfast bridge --nodes redis://a,redis://b,redis://c --store redis://s
+              holdfast bridge --nodes redis://a,redis://b,redis://c --store redis://s --keep-for 7d
             """)
 
     @OptionGroup var connection: ConnectionOptions
+    @OptionGroup var retention: RetentionOptions
 
     func run() async throws {
         Interruption.current?.ignore { $0 == .terminate }
@@ -50,7 +51,7 @@ struct BridgeCommand: AsyncParsableCommand {
             return try await LockCluster.connect(
                 LockClusterConfiguration(nodes: nodes),
                 transport: NIOTransport(tls: try connection.tls.provider(for: nodes), group: loop))
-        } runs: { [connection] in
+        } runs: { [connection, retention = retention.retention] in
             let store: RedisConfiguration = try Self.explained { try connection.storeConfiguration() }
             let keys: RQKeys = try RQKeys.configured()
             let client: RedisClient = RedisClient(
@@ -60,7 +61,9 @@ struct BridgeCommand: AsyncParsableCommand {
                 await client.close()
                 throw error
             }
-            return AgentRuns(client, keys: keys)
+            var runs: AgentRuns = AgentRuns(client, keys: keys)
+            runs.workerRetention = retention
+            return runs
         } witness: { [connection] runs, servers in
             let hasNodes: Bool = try Self.explained { try connection.knownServers().nodes != nil }
             let locks: LockCluster? = hasNodes ? try await servers.locks() : nil

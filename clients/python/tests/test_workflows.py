@@ -5,7 +5,7 @@ import threading
 from dataclasses import dataclass
 
 import pytest
-from support import PATIENCE
+from support import PATIENCE, eventually
 
 import holdfast_agents as hf
 
@@ -365,3 +365,30 @@ def test_steps_read_the_context_and_the_journal_has_no_secret(client, name):
     hf.run_sync("context", lambda run: run.step(lambda: seen.append(hf.call().context)), id=name, **options)
     assert seen == [{"customer": "7", "token": "very-secret"}]
     assert "very-secret" not in str(client.journal(name))
+
+
+def test_a_client_keeps_only_so_many_runs(cluster, name):
+    @hf.workflow(name=name)
+    def echo(run, number: int) -> int:
+        return run.step(abs, number)
+
+    with hf.Client(keep_runs=2) as client:
+        for number in range(4):
+            echo.run(number, id=f"{name}-{number}", client=client)
+        assert [client.info(f"{name}-{number}") is not None for number in range(4)] == [False, False, True, True]
+
+
+def test_a_client_keeps_runs_only_so_long(cluster, name):
+    @hf.workflow(name=name)
+    def echo(run, number: int) -> int:
+        return run.step(abs, number)
+
+    with hf.Client(keep_for=1) as client:
+        echo.run(1, id=name, client=client)
+        eventually(lambda: client.info(name) is None)
+
+
+@pytest.mark.parametrize("limit", [{"keep_for": 0}, {"keep_for": "7d"}, {"keep_for": float("nan")}, {"keep_runs": -1}])
+def test_a_wrong_retention_is_refused(limit):
+    with pytest.raises(hf.Invalid, match=next(iter(limit))):
+        hf.Client(**limit)

@@ -133,7 +133,7 @@ def _wake(waiter: asyncio.Future[None]) -> None:
 class Connection:
     """One child. Any thread may send."""
 
-    def __init__(self, program: str, environment: dict[str, str]) -> None:
+    def __init__(self, program: str, environment: dict[str, str], options: list[str]) -> None:
         self._ids = itertools.count(1)
         self._requests: dict[int, Request] = {}
         self._writing = threading.RLock()
@@ -142,7 +142,11 @@ class Connection:
         try:
             # In a session of its own, control-C and control-Z reach only this process.
             self._process = subprocess.Popen(
-                [program, "bridge"], stdin=its_input, stdout=its_output, env=environment, start_new_session=True
+                [program, "bridge", *options],
+                stdin=its_input,
+                stdout=its_output,
+                env=environment,
+                start_new_session=True,
             )
         except OSError as error:
             os.close(self._output)

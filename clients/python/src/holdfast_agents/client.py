@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import threading
 import weakref
@@ -12,6 +13,7 @@ from ._blocking import blocking, finish
 from ._connection import Connection
 from ._program import find_program
 from ._values import from_text, to_json, to_text
+from .errors import Invalid
 from .maps import AsyncMap, Map
 from .reports import Question, RunInfo
 
@@ -22,8 +24,8 @@ _SERVERS = ("HOLDFAST_NODES", "HOLDFAST_STORE", "HOLDFAST_DIR")
 class _Child:
     """Starts `holdfast bridge` when it is first needed, and again after its end or a fork."""
 
-    def __init__(self, program: str | os.PathLike[str] | None, servers: dict[str, str]) -> None:
-        self._program, self._servers = program, servers
+    def __init__(self, program: str | os.PathLike[str] | None, servers: dict[str, str], options: list[str]) -> None:
+        self._program, self._servers, self._options = program, servers, options
         self._connection: Connection | None = None
         self._starting: dict[int, threading.Lock] = {}
 
@@ -35,7 +37,7 @@ class _Child:
             if self._connection is None or not self._connection.is_open:
                 ignored = _SERVERS if self._servers else ()
                 environment = {name: value for name, value in os.environ.items() if name not in ignored}
-                self._connection = Connection(find_program(self._program), environment | self._servers)
+                self._connection = Connection(find_program(self._program), environment | self._servers, self._options)
                 # At the exit, the end of the process does the same, and later handlers can still use the child.
                 weakref.finalize(self, self._connection.release).atexit = False
             return self._connection
@@ -43,6 +45,17 @@ class _Child:
     def close(self) -> None:
         if self._connection is not None and self._connection.is_open:
             self._connection.close()
+
+
+def _retention_options(keep_for: float | None, keep_runs: int | None) -> list[str]:
+    options: list[str] = []
+    for name, value, unit in (("keep_for", keep_for, "s"), ("keep_runs", keep_runs, "")):
+        if value is None:
+            continue
+        if not isinstance(value, (int, float)) or not 1 <= value <= 10**9:
+            raise Invalid(f"{name} must be a number from 1 to 1,000,000,000, not {value!r}")
+        options += ["--" + name.replace("_", "-"), f"{math.ceil(value)}{unit}"]
+    return options
 
 
 class AsyncClient:
@@ -134,7 +147,8 @@ class Client:
     """The way to one cluster. All threads and event loops may share it, and it survives a fork.
 
     Without `nodes`, `store` and `directory`, the servers are those of HOLDFAST_NODES, HOLDFAST_STORE and HOLDFAST_DIR,
-    or of the cluster in `.holdfast`.
+    or of the cluster in `.holdfast`. The runs that this process ends are kept for `keep_for` seconds, 30 days by
+    default, and at most `keep_runs` of each workflow in each state.
     """
 
     def __init__(
@@ -143,10 +157,14 @@ class Client:
         store: str | None = None,
         directory: str | os.PathLike[str] | None = None,
         program: str | os.PathLike[str] | None = None,
+        *,
+        keep_for: float | None = None,
+        keep_runs: int | None = None,
     ) -> None:
         urls = nodes if nodes is None or isinstance(nodes, str) else ",".join(nodes)
         given = (urls, store, None if directory is None else os.path.abspath(directory))
-        self._child = _Child(program, {name: value for name, value in zip(_SERVERS, given, strict=True) if value})
+        servers = {name: value for name, value in zip(_SERVERS, given, strict=True) if value}
+        self._child = _Child(program, servers, _retention_options(keep_for, keep_runs))
         self._twin = AsyncClient(self._child, blocks=True)
         self.aio = AsyncClient(self._child, blocks=False)
 
