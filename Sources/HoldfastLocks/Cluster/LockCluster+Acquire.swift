@@ -53,6 +53,8 @@ extension LockCluster {
     /// Releases the lock at the nodes, and wakes the next task that waits for it.
     private func free(_ lease: Lease) async {
         await submitAndWait(lease.requests.release, to: lease.holders) { localQueue.freed(lease) }
+        guard let handedOver = lease.handedOver else { return }
+        rejoinPause.released(lease.request.text, waited: lease.began.duration(to: handedOver), at: runtime.now)
     }
 
     /// See ``release(_:)-(Lease)``.
@@ -103,7 +105,13 @@ extension LockCluster {
     private func attemptAndWait(
         _ request: LockRequest, _ wait: LockWait, _ began: Instant, _ attempt: @escaping Attempt
     ) async -> Result<Lease, LockError> {
-        let outcome = await attempt(home(of: request), nil)
+        let outcome: Result<Lease, LockError>
+        if let end = rejoinPause.end(for: request.text, after: began) {
+            try? await runtime.sleep(until: end)
+            outcome = .failure(.held(name: request.text, retryAfter: nil, nodes: []))
+        } else {
+            outcome = await attempt(home(of: request), nil)
+        }
         guard case .failure(let refusal) = outcome else { return outcome }
         return await LockWaiter(self, request, wait, began, attempt).run(after: refusal)
     }

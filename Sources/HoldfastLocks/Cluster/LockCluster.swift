@@ -21,6 +21,7 @@ public final class LockCluster: Sendable {
     let firstRenewals: RoundDeadlines
     let releases: ReleaseChannels
     let turns: TurnChannel
+    let rejoinPause: RejoinPause = RejoinPause()
     let localQueue = LocalLockQueue()
     let meters: LockMeters
     let spans: LockSpans

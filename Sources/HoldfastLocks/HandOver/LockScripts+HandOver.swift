@@ -42,16 +42,16 @@ extension LockScripts {
     /// ended, and a request that has used up half of its time is left alone.
     static let handOver: String = """
         local left = redis.call('PTTL', \(standingKey("ticket")))
-        local request = left > 0 and redis.call('LRANGE', \(standingKey("ticket")), 0, -1)
+        local request = left > 0 and redis.call('LRANGE', \(standingKey("ticket")), '0', '-1')
         if request and left * 2 > request[3] + 0 then
             local isDone, token = pcall(function(KEYS, ARGV)
                 \(checkVote)
                 local key, argument, names, mayHaveLine = 0, 0, 1, false
                 \(grantStep)
-            end, {lock, request[2], request[4]}, {request[1], string.format('%.0f', left), request[5]})
+            end, {lock, request[2], request[4]}, {request[1], string.format('%d', left), request[5]})
             if isDone and type(token) == 'number' then
                 redis.call('DEL', \(standingKey("ticket")))
-                message = string.format('%s\\n%s\\n%.0f\\n%s', ticket, request[1], token, request[5])
+                message = string.format('%s\\n%s\\n%d\\n%s', ticket, request[1], token, request[5])
             end
         end
         """

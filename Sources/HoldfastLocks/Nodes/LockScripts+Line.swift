@@ -157,16 +157,22 @@ extension LockScripts {
     ///   the lock does that. Other nodes would count ahead of the holder, and could then no longer store its lease.
     private static func wakeFirst(handsOver: Bool) -> String {
         """
-        \(now)
         local hasWoken = false
         for at = 0, math.huge do
-            local ticket = redis.call('ZRANGE', lock .. \(lineSuffix), at, at)[1]
+            local place = string.format('%d', at)
+            local ticket = redis.call('ZRANGE', lock .. \(lineSuffix), place, place)[1]
             if not ticket then break end
-            if (redis.call('ZSCORE', lock .. \(endsSuffix), ticket) or 0) - now > 0 then
+            local message = ticket
+            \(handsOver ? "if not hasWoken then \(handOver) end" : "")
+            -- A standing request ends no later than its ticket.
+            local isLive = message ~= ticket
+            if not isLive then
+                \(now)
+                isLive = (redis.call('ZSCORE', lock .. \(endsSuffix), ticket) or 0) - now > 0
+            end
+            if isLive then
                 local isReader = \(isReader("ticket"))
-                local message = ticket
                 if isReader or not hasWoken then
-                    \(handsOver ? handOver : "")
                     redis.pcall('PUBLISH', string.match(ticket, '^.([^\\t]*)'), message)
                 end
                 if not isReader then break end

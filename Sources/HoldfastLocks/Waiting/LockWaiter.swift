@@ -19,7 +19,7 @@ struct LockWaiter: Sendable {
         self.wait = wait
         self.began = began
         self.attempt = attempt
-        signal = TurnSignal(cluster.quorum)
+        signal = TurnSignal(cluster.quorum, cluster.strand)
     }
 
     func run(after first: LockError) async -> Result<Lease, LockError> {
@@ -73,7 +73,7 @@ struct LockWaiter: Sendable {
                 if listeners.isEmpty, began.duration(to: runtime.now) >= LockTicket.renewal {
                     listenToReleases(&listeners)
                 }
-                let reports = await signal.wait(atMost: pause, cluster.strand)
+                let reports = await signal.wait(atMost: pause)
                 if let standing, let handOver = reports.handOver,
                     let lease = cluster.accept(handOver, of: standing, with: ticket, for: request)
                 {

@@ -9,22 +9,32 @@ final class TurnSignal: Sendable {
     /// How long to wait for a majority after the first report.
     static let grace: Duration = .milliseconds(5)
 
-    private let quorum: Quorum
-    private let reports: Mutex<TurnReports>
-    private let wakeUp: WakeUp = WakeUp()
-
-    init(_ quorum: Quorum) {
-        self.quorum = quorum
-        reports = Mutex(TurnReports(quorum))
+    private struct State {
+        var reports: TurnReports
+        var grace: (any StrandTimer)?
     }
 
+    private let quorum: Quorum
+    private let strand: any Strand
+    private let state: Mutex<State>
+    private let wakeUp: WakeUp = WakeUp()
+
+    init(_ quorum: Quorum, _ strand: any Strand) {
+        self.quorum = quorum
+        self.strand = strand
+        state = Mutex(State(reports: TurnReports(quorum)))
+    }
+
+    /// The first report only starts a timer: waking a thread for it would delay the other reports.
     func report(_ grant: NodeGrant? = nil, from node: Int) {
-        let wakes = reports.withLock { reports in
-            let wasEmpty = reports.count == 0
-            reports.add(grant, from: node)
-            return wasEmpty && reports.count > 0 || reports.isCalled
+        let isCalled: Bool = state.withLock { state in
+            state.reports.add(grant, from: node)
+            if state.grace == nil, state.reports.count > 0, !state.reports.isCalled {
+                state.grace = strand.schedule(after: Self.grace, wakeUp.signal)
+            }
+            return state.reports.isCalled
         }
-        if wakes { wakeUp.signal() }
+        if isCalled { wakeUp.signal() }
     }
 
     /// A report may have been missed, so the waiter should ask.
@@ -35,15 +45,12 @@ final class TurnSignal: Sendable {
     func reset(owner: String? = nil) {
         // In this order no report is kept without its signal.
         wakeUp.reset()
-        reports.withLock { $0 = TurnReports(quorum, owner: owner) }
+        state.withLock { exchange(&$0, with: State(reports: TurnReports(quorum, owner: owner))) }.grace?.cancel()
     }
 
-    /// Waits for reports, at most `limit` and the ``grace``. A cancelled task stops waiting at once.
-    func wait(atMost limit: Duration, _ strand: any Strand) async -> TurnReports {
+    /// Waits for reports, at most `limit`. A cancelled task stops waiting at once.
+    func wait(atMost limit: Duration) async -> TurnReports {
         await wakeUp.wait(atMost: limit, strand)
-        if current.count > 0, !current.isCalled { await wakeUp.wait(atMost: Self.grace, strand) }
-        return current
+        return state.withLock { $0.reports }
     }
-
-    private var current: TurnReports { reports.withLock { $0 } }
 }

@@ -143,7 +143,7 @@ import Testing
 
     @Test func theGrantOfARestartedNodeOnlyWakes() async throws {
         try await withStage(nodes: 1) { stage in
-            let (locks, signal) = (stage.locks, TurnSignal(stage.locks.quorum))
+            let (locks, signal) = (stage.locks, TurnSignal(stage.locks.quorum, stage.locks.strand))
             let ticket = locks.turns.ticket(.exclusive, label: "", signal: signal)
             func announce(as runID: String) async throws -> TurnReports {
                 signal.reset(owner: "next")
@@ -151,7 +151,7 @@ import Testing
                 let publish = RedisCommand("PUBLISH", RedisArgument(locks.turns.name), message)
                 try await eventually { try await stage.witness.send(0, publish).integer == 1 }
                 while true {
-                    let reports = await signal.wait(atMost: .seconds(1), locks.strand)
+                    let reports = await signal.wait(atMost: .seconds(1))
                     if reports.isCalled { return reports }
                     try Task.checkCancellation()
                 }
