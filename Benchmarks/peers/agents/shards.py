@@ -126,7 +126,7 @@ def runs(on: Store, count: int) -> tuple[list[Meter], float]:
 
 def jobs(on: Store, count: int) -> list[Meter]:
     def work() -> None:
-        on.post(count, "/v1/jobs", lambda _: {"queue": "work", "function": "holdfast.echo", "args": ["hello"]})
+        on.post(count, "/v1/jobs", lambda _: {"queue": "work", "function": "holdfast.echo", "arguments": ["hello"]})
         on.bench.command("worker", "work", "--burst", "--concurrency", "32", "-q")
 
     return on.cost(work)
