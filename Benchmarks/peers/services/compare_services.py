@@ -25,6 +25,7 @@ Contestant = Callable[[Load], dict[str, Any]]
 MEMBERS: int = 5
 PROCESSES: int = 8
 HOLD_SECONDS: float = 0.005
+FLOOR: str = "floor: a synced write, a message"
 # The key, the title and the format of each column.
 FAIRNESS: list[tuple[str, str, Callable[[float], str]]] = [
     ("hand_over_us", "between two holders", lambda us: f"{us / 1000:.2f} ms"),
@@ -113,9 +114,10 @@ def main() -> None:
     show("a lock for each process", SPEED, rows)
     show(f"{PROCESSES} processes, one lock, {HOLD_SECONDS * 1000:.0f} ms each", FAIRNESS, rows)
     floor = statistics.median(floors)
-    print(f"{'floor: a synced write, a message':<36}{floor / 1000:>21.2f} ms")
+    print(f"{FLOOR:<36}{floor / 1000:>21.2f} ms")
     if arguments.json:
-        arguments.json.write_text(json.dumps({"services": rows, "hand_over_floor_us": floor}))
+        rows.append({"name": FLOOR, "figures": {"hand_over_us": floor}})
+        arguments.json.write_text(json.dumps({"services": rows}))
 
 
 if __name__ == "__main__":
