@@ -20,4 +20,6 @@ export HOLDFAST_TEST_INDEX
 if command -v ld.lld >/dev/null || [[ -x "$(dirname "$(realpath "$(command -v "$swift")")")/ld.lld" ]]; then
     flags+=(-Xswiftc -use-ld=lld)
 fi
-exec "$swift" build "${flags[@]}" "$@"
+# This dependency does not exclude its files for CMake, and SwiftPM warns of each in two lines.
+harmless="^warning: 'swift-distributed-tracing': found 1 file(s) which are unhandled"
+{ "$swift" build "${flags[@]}" "$@" 2>&1 >&3 | sed --unbuffered "/$harmless/,+1d" >&2; } 3>&1
