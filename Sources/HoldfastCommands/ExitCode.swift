@@ -1,5 +1,4 @@
 import HoldfastProcess
-import HoldfastTerminal
 
 /// Ends the command line by a signal instead of an exit status: after control-C a shell ends its loop only then, and
 /// not after an exit status of 130.
@@ -33,6 +32,6 @@ struct ExitCode: RawRepresentable, Sendable, Hashable {
     static let notExecutable = ExitCode(rawValue: 126)
     /// As shells say it: there is no such command.
     static let commandNotFound = ExitCode(rawValue: 127)
-    /// Ended by SIGINT or SIGTERM.
-    static let interrupted = ExitCode(rawValue: Interruption.exitStatus)
+    /// Ended by SIGINT or SIGTERM. A literal, because the check of released exit statuses reads it.
+    static let interrupted = ExitCode(rawValue: 130)
 }
