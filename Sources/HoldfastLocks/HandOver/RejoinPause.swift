@@ -10,7 +10,7 @@ final class RejoinPause: Sendable {
 
     private let last: Mutex<(name: String, end: Instant)?> = Mutex(nil)
 
-    /// - Parameter waited: How long the client stood in line. After a short wait, the lock might be free during a pause.
+    /// - Parameter waited: How long the client stood in line. After a short wait, a pause might leave the lock idle.
     func released(_ name: String, waited: Duration, at now: Instant) {
         if waited >= Self.length * 10 { last.withLock { $0 = (name, now.advanced(by: Self.length)) } }
     }
