@@ -7,16 +7,21 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
+# SwiftPM compiles the manifests of all packages again when a variable changes, and these depend on the caller.
+unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES MFLAGS MAKE_TERMERR MAKE_TERMOUT OLDPWD SHLVL
+unset PYTHONDONTWRITEBYTECODE PYTHONPYCACHEPREFIX
 
 if [[ -n "${HOLDFAST_BUILD_FLAGS+set}" ]]; then
     read -ra flags <<<"$HOLDFAST_BUILD_FLAGS"
     exec "$swift" build "${flags[@]}" "$@"
 fi
 
+built="$("$swift" build --show-bin-path)"
 flags=(--disable-index-store -debug-info-format none)
+# With modules, Clang reads BoringSSL's headers once and not for each of its files.
+flags+=(-Xcxx -fmodules -Xcxx "-fmodules-cache-path=$built/ModuleCache")
 # Test targets keep their index; Package.swift says why.
-HOLDFAST_TEST_INDEX="$("$swift" build --show-bin-path)/index/store"
-export HOLDFAST_TEST_INDEX
+export HOLDFAST_TEST_INDEX="$built/index/store"
 if command -v ld.lld >/dev/null || [[ -x "$(dirname "$(realpath "$(command -v "$swift")")")/ld.lld" ]]; then
     flags+=(-Xswiftc -use-ld=lld)
 fi
