@@ -20,8 +20,9 @@ extension Rule {
     }
 
     static let leftover = Rule(name: "leftover") { file in
-        file.lines.enumerated().compactMap { index, line in
-            for mark in ["TO" + "DO", "FIX" + "ME", "XX" + "X"] {
+        let marks = ["TO" + "DO", "FIX" + "ME", "XX" + "X"].filter(file.contains)
+        return file.lines.enumerated().compactMap { index, line in
+            for mark in marks {
                 guard let found = line.range(of: mark) else { continue }
                 let before = found.lowerBound > line.startIndex ? line[line.index(before: found.lowerBound)] : " "
                 let after = found.upperBound < line.endIndex ? line[found.upperBound] : " "
@@ -34,13 +35,15 @@ extension Rule {
 
     /// A trap must say why it can never happen: `fatalError("…")` is a sentence, `try!` needs the comment above it.
     static let trap = Rule(name: "trap") { file in
-        guard file.isSwift else { return [] }
+        let calls = ["fatalError()", "preconditionFailure()", "assertionFailure()"].filter(file.contains)
+        let forces = ["try!", "as!"].filter(file.contains)
+        guard file.isSwift, !(calls + forces).isEmpty else { return [] }
         return file.lines.enumerated().compactMap { index, line in
             let code = SourceFile.code(line)
-            for call in ["fatalError()", "preconditionFailure()", "assertionFailure()"] where code.contains(call) {
+            for call in calls where code.contains(call) {
                 return (index + 1, "\(call) without a sentence that says what was impossible")
             }
-            for force in ["try!", "as!"] where code.contains(force) {
+            for force in forces where code.contains(force) {
                 guard let at = code.range(of: force)?.lowerBound else { continue }
                 let startsWord = at == code.startIndex || !code[code.index(before: at)].isLetter
                 if startsWord, !explained(index, in: file) {
@@ -64,10 +67,11 @@ extension Rule {
 
     /// Clocks, chance and tasks that nobody owns stay behind HoldfastRuntime's seam.
     static let seam = Rule(name: "seam") { file in
-        guard file.isSwift, let module = file.module, module != "HoldfastRuntime" else { return [] }
+        let suspects = banned.filter { file.contains($0.call) }
+        guard file.isSwift, let module = file.module, module != "HoldfastRuntime", !suspects.isEmpty else { return [] }
         return file.lines.enumerated().compactMap { index, line in
             let code = SourceFile.code(line)
-            for (call, instead) in banned where contains(call, in: code) {
+            for (call, instead) in suspects where contains(call, in: code) {
                 // A generator that is passed in has a seed.
                 if call.hasPrefix("."), code.contains("using: &") { continue }
                 return (index + 1, "\(call) outside HoldfastRuntime: \(instead)")

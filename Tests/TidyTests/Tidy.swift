@@ -5,9 +5,11 @@ struct SourceFile {
     /// Path from the repository's root, for example `Sources/HoldfastLocks/Lease.swift`.
     let path: String
     let lines: [Substring]
+    private let text: String
 
     init(path: String, text: String) {
         self.path = path
+        self.text = text
         var lines = text.split(separator: "\n", omittingEmptySubsequences: false)
         if lines.last == "" { lines.removeLast() }
         self.lines = lines
@@ -22,6 +24,9 @@ struct SourceFile {
     }
 
     var isSwift: Bool { path.hasSuffix(".swift") }
+
+    /// Much quicker than a search of each line, so that a rule can skip most files.
+    func contains(_ word: String) -> Bool { strstr(text, word) != nil }
 }
 
 /// What a rule found at a line. Lines count from one.
