@@ -72,6 +72,7 @@ struct Sample: Sendable {
         var configuration = cluster(in: directory)
         for name in (1...nodes).map({ "node-\($0)" }) + ["store-1"] {
             configuration.environment[name] = clock.environment
+            configuration.extraSettings[name] = settings
         }
         let cluster = try await LocalCluster.start(configuration)
         let runtime = ShiftedRuntime(ahead: -age)
@@ -91,6 +92,9 @@ struct Sample: Sendable {
 
     private static let nodes = 3
 
+    /// While the clock is behind, the timed waits of the allocator's thread end at once, and it keeps a processor busy.
+    private static let settings = [ServerSetting("jemalloc-bg-thread", "no")]
+
     private static func cluster(in directory: String) -> ClusterConfiguration {
         ClusterConfiguration(nodes: nodes, stores: 1, directory: "\(directory)/cluster")
     }
@@ -100,6 +104,7 @@ struct Sample: Sendable {
     {
         var configuration = ClusterConfiguration(nodes: 0, directory: "\(directory)/shards")
         (configuration.shards, configuration.partitions, configuration.environment) = (1, 4, ["store-1": clock])
+        configuration.extraSettings["store-1"] = settings
         let new = try await LocalCluster.start(configuration)
         // The workers of the sample were killed. The tests' own workers keep their calls in the store.
         let migrate = ["cluster", "migrate", "--store", old.storeURLs[0], "--to", new.storeURLs[0], "--force"]
