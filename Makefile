@@ -65,18 +65,21 @@ test-quick: setup ## for everyday work: the rules for code, parsers, and a few s
 	@scripts/test.sh $(foreach suites,$(QUICK),--filter '^$(suites)')
 
 # scripts/test.sh makes these side by side, because each leaves a processor idle at times.
-.PHONY: test-programs test-packages test-python-packages test-model
+.PHONY: test-programs test-packages test-slow-packages test-smoke test-model
 test-programs:
 	@scripts/build.sh --build-tests
 
 test-packages:
 	@scripts/rq-venv.sh
-	@scripts/examples-venv.sh
-	@scripts/celery-venv.sh
-	@scripts/api-venv.sh
 
-test-python-packages:
-	@scripts/python-venv.sh
+test-slow-packages: test-packages
+	@nice scripts/examples-venv.sh
+	@nice scripts/celery-venv.sh
+	@nice scripts/api-venv.sh
+	@nice scripts/python-venv.sh
+
+test-smoke: test-programs
+	@scripts/chaos.sh smoke --quiet
 
 test-model:
 	@JOBS=1 docs/model/run.sh --short

@@ -17,8 +17,7 @@ case "${1:-}" in
         ;;
     --slow)
         battery=slow
-        make --no-print-directory --jobs=2 test-programs test-packages test-python-packages
-        scripts/chaos.sh smoke --quiet
+        make --no-print-directory --jobs=2 test-smoke test-slow-packages
         ;;
     *)
         battery=chosen
@@ -56,14 +55,14 @@ finish() {
 
 # Most tests wait for servers, leases and timers, so three lanes at a time need little longer than one. The last lane
 # runs what no other lane takes, so that no test is forgotten.
-lanes=('HoldfastCommandsTests|HoldfastChaosTests|HoldfastDocumentsTests|HoldfastRedisTests|HoldfastWorkflowsTests'
+lanes=('HoldfastCommandsTests|HoldfastDocumentsTests|HoldfastRedisTests'
     'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|HoldfastAgentFilesTests|ReleasedTests')
 # The two lanes of slow suites: those that run loads under faults, and those that run other projects' programs.
 loads='HoldfastCommandsTests\.Verify[A-Za-z]*Tests|HoldfastChaosTests\.(ChaosCommand|Demo)Tests'
 loads+='|HoldfastLocksTests\.SoakTests|HoldfastCommandsTests\.TutorialTests'
 loads+='|(HoldfastCrashTesting|InsuranceClaim)Tests\.Slow[A-Za-z]*Tests'
 peers='HoldfastJobsTests\.(Dashboard|Interop|Producer|RQToday)Tests|HoldfastMCPTests\.PythonPeerTests'
-peers+='|HoldfastAgentFilesTests\.CeleryThrough[A-Za-z]*Tests|HoldfastMCPTests\.ShopExampleTests'
+peers+='|HoldfastAgentFilesTests\.CeleryThrough[A-Za-z]*Tests|HoldfastMCPTests\.(Python|Shop)ExampleTests'
 peers+='|HoldfastGatewayTests\.OpenAPITests/theGatewayDoesWhatTheDocumentSays'
 peers+='|Holdfast(Chaos|Commands|Documents)Tests\.Slow[A-Za-z]*Tests'
 # Searches, sweeps and kills at every moment. They are sensitive to a busy machine, so they run before those two lanes.
