@@ -25,6 +25,20 @@ export HOLDFAST_TEST_INDEX="$built/index/store"
 if command -v ld.lld >/dev/null || [[ -x "$(dirname "$(realpath "$(command -v "$swift")")")/ld.lld" ]]; then
     flags+=(-Xswiftc -use-ld=lld)
 fi
+# The first build of the tests compiles each module in one piece, which is quicker. Later builds compile file by file.
+# The flags for that stand in a file, so that SwiftPM does not see them change.
+mode="$built/compiler-mode"
+flags+=(-Xswiftc "@$mode")
+mkdir -p "$built"
+
 # This dependency does not exclude its files for CMake, and SwiftPM warns of each in two lines.
 harmless="^warning: 'swift-distributed-tracing': found 1 file(s) which are unhandled"
-{ "$swift" build "${flags[@]}" "$@" 2>&1 >&3 | sed --unbuffered "/$harmless/,+1d" >&2; } 3>&1
+build() { { "$swift" build "${flags[@]}" "$@" 2>&1 >&3 | sed --unbuffered "/$harmless/,+1d" >&2; } 3>&1; }
+
+if [[ "${1:-}" == --build-tests && ! -e "$built/holdfastPackageTests.xctest" ]]; then
+    echo "-whole-module-optimization -disable-batch-mode -num-threads $(nproc)" >"$mode"
+    build "$@" | sed --unbuffered '/^remark: Incremental compilation has been disabled/d'
+else
+    : >"$mode"
+    build "$@"
+fi
