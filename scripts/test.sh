@@ -55,22 +55,25 @@ finish() {
 
 # Most tests wait for servers, leases and timers, so three lanes at a time need little longer than one. The last lane
 # runs what no other lane takes, so that no test is forgotten.
-lanes=('HoldfastCommandsTests|HoldfastDocumentsTests|HoldfastRedisTests'
-    'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|HoldfastAgentFilesTests|ReleasedTests')
+lanes=('HoldfastCommandsTests|HoldfastDocumentsTests|HoldfastRedisTests|HoldfastChaosTests|HoldfastAgentFilesTests'
+    'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|ReleasedTests')
 # The two lanes of slow suites: those that run loads under faults, and those that run other projects' programs.
 loads='HoldfastCommandsTests\.Verify[A-Za-z]*Tests|HoldfastChaosTests\.(ChaosCommand|Demo)Tests'
 loads+='|HoldfastLocksTests\.SoakTests|HoldfastCommandsTests\.TutorialTests'
 loads+='|(HoldfastCrashTesting|InsuranceClaim)Tests\.Slow[A-Za-z]*Tests'
-peers='HoldfastJobsTests\.(Dashboard|Interop|Producer|RQToday)Tests|HoldfastMCPTests\.PythonPeerTests'
+peers='HoldfastJobsTests\.(Dashboard|Interop|PlainEnqueue|Producer|RQToday)Tests|HoldfastMCPTests\.PythonPeerTests'
 peers+='|HoldfastAgentFilesTests\.CeleryThrough[A-Za-z]*Tests|HoldfastMCPTests\.(Python|Shop)ExampleTests'
 peers+='|HoldfastGatewayTests\.OpenAPITests/theGatewayDoesWhatTheDocumentSays'
 peers+='|Holdfast(Chaos|Commands|Documents)Tests\.Slow[A-Za-z]*Tests'
-# Searches, sweeps and kills at every moment. They are sensitive to a busy machine, so they run before those two lanes.
+# Searches, sweeps, kills at every moment, and long suites of commands. They are sensitive to a busy machine, so they
+# run before those two lanes.
 batteries=('HoldfastLocksTests\.(CancellationSweep|ForgettingNodes)Tests|HoldfastResourcesTests\.FileCrashTests'
     'HoldfastAgentsTests\.(CallSearch|RunCrash)Tests|HoldfastWorkflowsTests\.StepCrashTests'
     'HoldfastJobsTests\.(BoundedWork|HardJob|Kill|RedisDeath)Tests')
-batteries[0]+='|HoldfastChaosTests\.StoreFaultTests'
-batteries[1]+='|HoldfastGatewayTests\.GatewayLimitTests|HoldfastCommandsTests\.InstallationTests'
+batteries[0]+='|HoldfastChaosTests\.StoreFaultTests|HoldfastCommandsTests\.TroubleMessageTests'
+batteries[1]+='|HoldfastGatewayTests\.GatewayLimitTests'
+batteries[1]+='|HoldfastCommandsTests\.(ClusterDoctor|Installation|JobsOperating)Tests'
+batteries[2]+='|HoldfastCommandsTests\.Bench(Jobs)?CommandTests'
 slow="^($loads|$peers|${batteries[0]}|${batteries[1]}|${batteries[2]})"
 
 status=0
