@@ -65,7 +65,7 @@ test-quick: setup ## for everyday work: the rules for code, parsers, and a few s
 	@scripts/test.sh $(foreach suites,$(QUICK),--filter '^$(suites)')
 
 # scripts/test.sh makes these side by side, because each leaves a processor idle at times.
-.PHONY: test-programs test-packages test-slow-packages test-smoke test-model
+.PHONY: test-programs test-packages test-slow-packages test-python-packages test-smoke test-model
 test-programs:
 	@scripts/build.sh --build-tests
 
@@ -76,6 +76,8 @@ test-slow-packages: test-packages
 	@nice scripts/examples-venv.sh
 	@nice scripts/celery-venv.sh
 	@nice scripts/api-venv.sh
+
+test-python-packages:
 	@nice scripts/python-venv.sh
 
 test-smoke: test-programs

@@ -17,7 +17,7 @@ case "${1:-}" in
         ;;
     --slow)
         battery=slow
-        make --no-print-directory --jobs=2 test-smoke test-slow-packages
+        make --no-print-directory --jobs=3 test-smoke test-slow-packages test-python-packages
         ;;
     *)
         battery=chosen
@@ -71,9 +71,8 @@ batteries=('HoldfastLocksTests\.(CancellationSweep|ForgettingNodes)Tests|Holdfas
     'HoldfastAgentsTests\.(CallSearch|RunCrash)Tests|HoldfastWorkflowsTests\.StepCrashTests'
     'HoldfastJobsTests\.(BoundedWork|HardJob|Kill|RedisDeath)Tests')
 batteries[0]+='|HoldfastChaosTests\.StoreFaultTests|HoldfastCommandsTests\.TroubleMessageTests'
-batteries[1]+='|HoldfastGatewayTests\.GatewayLimitTests'
-batteries[1]+='|HoldfastCommandsTests\.(ClusterDoctor|Installation|JobsOperating)Tests'
-batteries[2]+='|HoldfastCommandsTests\.Bench(Jobs)?CommandTests'
+batteries[1]+='|HoldfastGatewayTests\.GatewayLimitTests|HoldfastCommandsTests\.InstallationTests'
+batteries[2]+='|HoldfastCommandsTests\.(BenchCommand|BenchJobsCommand|ClusterDoctor|JobsOperating)Tests'
 slow="^($loads|$peers|${batteries[0]}|${batteries[1]}|${batteries[2]})"
 
 status=0
