@@ -161,6 +161,8 @@ extension AgentRuns {
         guard let record = try await store.record(of: run) else { throw Self.notFound(run) }
         guard record.status.isOver else { return nil }
         guard case .finished(let end)? = try await store.entries(of: run, after: record.entries - 1).last?.event else {
+            // It may have expired between the two reads.
+            guard try await store.record(of: run) != nil else { throw Self.notFound(run) }
             throw .damaged("the run \(run) has ended, but its journal has no end")
         }
         return end
@@ -177,7 +179,7 @@ extension AgentRuns {
         return try await store.entries(of: run, after: record.entries - 1).last
     }
 
-    static func notFound(_ run: String) -> RunError {
+    package static func notFound(_ run: String) -> RunError {
         .notFound("there is no run \(run): it was never started, has expired or was deleted")
     }
 }

@@ -11,10 +11,15 @@ extension BridgeSession {
         return .string(started.id)
     }
 
-    /// The state of a run, with its end or its questions. Null if there is no such run.
+    /// Null if there is no such run, also if it expires while it is read.
+    func runInfo(_ fields: Fields) async throws -> JSONValue {
+        do { return try await describe(try fields.text("run")) } catch RunError.notFound { return .null }
+    }
+
+    /// The state of a run, with its end or its questions.
     func describe(_ run: String) async throws -> JSONValue {
         let runs: AgentRuns = try await servers.runs()
-        guard let info = try await runs.info(run) else { return .null }
+        guard let info = try await runs.info(run) else { throw AgentRuns.notFound(run) }
         let end: RunEnd? = info.status.isOver ? try await runs.end(of: run) : nil
         return [
             "id": .string(info.id), "name": .string(info.agent), "status": .string(info.status.rawValue),

@@ -127,7 +127,7 @@ package final class BridgeSession: Sendable {
         case "map.read": return try await map(fields).read(fields)
         case "map.range": return try await map(fields).range(fields)
         case "run.start": return try await startRun(fields)
-        case "run.info": return try await describe(try fields.text("run"))
+        case "run.info": return try await runInfo(fields)
         case "run.wait": return try await waitForRun(fields)
         case "run.journal": return try await journal(fields)
         case "run.cancel": return try await cancelRun(fields)

@@ -2,10 +2,11 @@ import asyncio
 import datetime
 import json
 import threading
+import time
 from dataclasses import dataclass
 
 import pytest
-from support import PATIENCE, eventually
+from support import PATIENCE
 
 import holdfast_agents as hf
 
@@ -383,9 +384,14 @@ def test_a_client_keeps_runs_only_so_long(cluster, name):
     def echo(run, number: int) -> int:
         return run.step(abs, number)
 
-    with hf.Client(keep_for=1) as client:
-        echo.run(1, id=name, client=client)
-        eventually(lambda: client.info(name) is None)
+    with hf.Client(keep_for=5) as client:
+        for number in range(10):
+            echo.run(number, id=f"{name}-{number}", client=client)
+        # Without a pause, so that some runs expire while they are being read.
+        deadline = time.monotonic() + PATIENCE
+        for number in range(10):
+            while client.info(f"{name}-{number}") is not None:
+                assert time.monotonic() < deadline
 
 
 @pytest.mark.parametrize("limit", [{"keep_for": 0}, {"keep_for": "7d"}, {"keep_for": float("nan")}, {"keep_runs": -1}])
