@@ -5,12 +5,12 @@ from pathlib import Path
 PATIENCE = 120
 
 
-def eventually(condition):
+def eventually(condition, pause=0.01):
     """Wait for what another process does, and return the condition's value."""
     deadline = time.monotonic() + PATIENCE
     while not (value := condition()):
         assert time.monotonic() < deadline, "the condition never held"
-        time.sleep(0.01)
+        time.sleep(pause)
     return value
 
 

@@ -2,11 +2,10 @@ import asyncio
 import datetime
 import json
 import threading
-import time
 from dataclasses import dataclass
 
 import pytest
-from support import PATIENCE
+from support import PATIENCE, eventually
 
 import holdfast_agents as hf
 
@@ -388,10 +387,7 @@ def test_a_client_keeps_runs_only_so_long(cluster, name):
         for number in range(10):
             echo.run(number, id=f"{name}-{number}", client=client)
         # Without a pause, so that some runs expire while they are being read.
-        deadline = time.monotonic() + PATIENCE
-        for number in range(10):
-            while client.info(f"{name}-{number}") is not None:
-                assert time.monotonic() < deadline
+        eventually(lambda: all(client.info(f"{name}-{number}") is None for number in range(10)), pause=0)
 
 
 @pytest.mark.parametrize("limit", [{"keep_for": 0}, {"keep_for": "7d"}, {"keep_for": float("nan")}, {"keep_runs": -1}])
