@@ -42,6 +42,8 @@ extension LockCluster {
     ///
     /// The lease is no longer valid when this is called. A cancelled task may call it too. Repeating it does no harm.
     public func release(_ lease: Lease) async {
+        // The next holder has the same owner value, so the nodes would free its lock.
+        guard !lease.isPassedOn else { return }
         // First, because another client may hold the lock before the last node has answered.
         let wasHeld = lease.release()
         meters.released(wasHeld: wasHeld)

@@ -26,6 +26,7 @@ public final class Lease: Sendable {
         var validity: Validity
         var lossReason: String?
         var isReleased = false
+        var isPassedOn: Bool = false
         var ended: Instant?
         var renewals = 0
         /// The nodes that may hold it.
@@ -153,6 +154,11 @@ public final class Lease: Sendable {
     }
 
     var isReleased: Bool { state.withLock { $0.isReleased } }
+
+    /// Another task of this process has the lock now.
+    func markPassedOn() { state.withLock { $0.isPassedOn = true } }
+
+    var isPassedOn: Bool { state.withLock { $0.isPassedOn } }
 
     func lost(_ reason: String) -> LockError { .lost(name: request.text, token: token, reason: reason) }
 }

@@ -86,6 +86,7 @@ struct LockLine {
         guard lease.token < reservation.last, next.since <= reservation.began else { return .free }
         tickets.removeFirst()
         let successor = Lease(after: lease, reservation)
+        lease.markPassedOn()
         next.lease.withLock { $0 = successor }
         holder = successor
         return .passed(next)

@@ -60,6 +60,22 @@ import Testing
         }
     }
 
+    @Test(.timeLimit(.minutes(1))) func aRepeatedReleaseLeavesTheNextHolderAlone() async throws {
+        try await withFailureStage(nodes: 1) { stage in
+            let (locks, checked) = (stage.locks, Tally())
+            let last = Mutex<Lease?>(nil)
+            try await crowd(locks, stage.name, until: { checked.value > 0 }) { lease in
+                guard let before = last.withLock({ exchange(&$0, with: lease) }), before.owner == lease.owner else {
+                    return
+                }
+                await locks.release(before)
+                let owner = try await stage.witness.owner(stage.name, at: 0)
+                #expect(owner == lease.owner)
+                checked.add(1)
+            }
+        }
+    }
+
     @Test(.timeLimit(.minutes(1))) func aCancelledTaskPassesTheLockOn() async throws {
         try await withLockCluster { _, locks in
             let name = try LockName("left")
