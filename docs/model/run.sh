@@ -123,6 +123,15 @@ handover-any-run     | long  | exclusive  | -DA=3 -DRESTART -DANY_RUN
 handover-from-news   | long  | exclusive  | -DA=3 -DFROM_NEWS
 handover-extend-one  | long  | exclusive  | -DA=3 -DEXTEND_ONE
 handover-whole-ttl   | long  | bounded    | -DA=3 -DDIES -DWHOLE_TTL
+unsynced             | short | holds      | -DA=3
+unsynced-pass        | long  | holds      | -DA=3 -DPASSES
+unsynced-untimely    | long  | holds      | -DA=3 -DUNTIMELY
+unsynced-count-late  | long  | unique     | -DA=3 -DUNTIMELY -DCOUNT_LATE
+unsynced-any-run     | long  | unique     | -DA=3 -DUNTIMELY -DANY_RUN
+unsynced-pass-kept   | long  | unique     | -DA=3 -DUNTIMELY -DPASSES -DPASS_RESERVED
+unsynced-free-at-once| long  | monotone   | -DA=3 -DFREE_AT_ONCE
+unsynced-any-ttl     | long  | monotone   | -DA=3 -DANY_TTL
+unsynced-renew-ttl   | long  | exclusive  | -DA=3 -DRENEW_TTL
 witness              | short | holds      | -DA=2 -DSTORE_FORGETS=1
 witness-twice        | long  | holds      | -DA=2 -DSTORE_FORGETS=2
 witness-3            | long  | holds      | -DA=3 -DCALLS=1 -DSTORE_FORGETS=1
@@ -162,6 +171,7 @@ model() { # name of a variant
     line*) echo line.pml ;;
     names*) echo names.pml ;;
     readers*) echo readers.pml ;;
+    unsynced*) echo unsynced.pml ;;
     witness*) echo witness.pml ;;
     *) echo holdfast.pml ;;
     esac
