@@ -54,7 +54,7 @@ extension LockCluster {
 
     /// Releases the lock at the nodes, and wakes the next task that waits for it.
     private func free(_ lease: Lease) async {
-        await submitAndWait(lease.requests.release, to: lease.holders) { localQueue.freed(lease) }
+        await submitAndWait(releaseRequest(for: lease), to: lease.holders) { localQueue.freed(lease) }
         guard let handedOver = lease.handedOver else { return }
         rejoinPause.released(lease.request.text, waited: lease.began.duration(to: handedOver), at: runtime.now)
     }

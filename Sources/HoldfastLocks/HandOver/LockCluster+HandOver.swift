@@ -11,7 +11,8 @@ extension LockCluster {
             owner: newOwner(for: request), began: runtime.now, ttl: min(request.ttl, configuration.ticketLifetime))
     }
 
-    /// Makes the lease of a standing request that a majority has granted, and extends it in the background.
+    /// Makes the lease of a standing request that a majority has granted, and extends it in the background. That
+    /// also prepares the next hand-over.
     /// - Returns: nil if the caller has learned of it too late.
     func accept(
         _ handOver: TurnReports.HandOver, of standing: StandingRequest, with ticket: LockTicket,
@@ -28,11 +29,17 @@ extension LockCluster {
             holders: holders, storing: handOver.storing, validity: validity, runtime: runtime,
             handedOver: now)
         rounds.dispatcher.sendSoon(
-            requests.keep(lease.token), for: LeaseExtension(lease, start: now, quorum), to: holders)
+            requests.reserve(after: lease.token), for: LeaseExtension(lease, start: now, quorum), to: holders)
         // Behind a renewal, it would free the lock at a node that the renewal has counted.
         rounds.dispatcher.sendSoon(
             requests.withdraw(ticket), for: IgnoredReplies(mayRepeat: false), to: quorum.all.subtracting(holders))
         return lease
+    }
+
+    /// The request that ends a lease at the nodes.
+    func releaseRequest(for lease: Lease) -> RoundRequest {
+        lease.handedOver == nil
+            ? lease.requests.release : lease.requests.releaseReserved(longest: configuration.ticketLifetime)
     }
 
     /// Takes a standing request back, with whatever the nodes have granted for it. Does not wait for replies.

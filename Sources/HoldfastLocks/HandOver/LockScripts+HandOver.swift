@@ -36,14 +36,23 @@ extension LockScripts {
         end
         """
 
+    /// Lua: reads the standing `request` of `ticket` and the ms `left` of it, and begins a condition. A request that
+    /// has used up half of its time is left alone.
+    static let ifStandingRequest: String = """
+        local left = redis.call('PTTL', \(standingKey("ticket")))
+        local request = left > 0 and redis.call('LRANGE', \(standingKey("ticket")), '0', '-1')
+        if request and left * 2 > request[3] + 0
+        """
+
+    /// Lua: the ``NodeGrant`` of `token` for the standing `request` of `ticket`, an expression.
+    static let grantMessage: String = "string.format('%s\\n%s\\n%d\\n%s', ticket, request[1], token, request[5])"
+
     /// Lua: grants `lock` to the standing request of `ticket`, and adds the ``NodeGrant`` to `message`.
     ///
     /// This is the step of ``grant`` with the request's keys and arguments. The lease ends when the request would have
-    /// ended, and a request that has used up half of its time is left alone.
+    /// ended.
     static let handOver: String = """
-        local left = redis.call('PTTL', \(standingKey("ticket")))
-        local request = left > 0 and redis.call('LRANGE', \(standingKey("ticket")), '0', '-1')
-        if request and left * 2 > request[3] + 0 then
+        \(ifStandingRequest) then
             local isDone, token = pcall(function(KEYS, ARGV)
                 \(checkVote)
                 local key, argument, names, mayHaveLine = 0, 0, 1, false
@@ -51,7 +60,7 @@ extension LockScripts {
             end, {lock, request[2], request[4]}, {request[1], string.format('%d', left), request[5]})
             if isDone and type(token) == 'number' then
                 redis.call('DEL', \(standingKey("ticket")))
-                message = string.format('%s\\n%s\\n%d\\n%s', ticket, request[1], token, request[5])
+                message = \(grantMessage)
             end
         end
         """

@@ -1,7 +1,7 @@
 import HoldfastRuntime
 
 /// A request for a lock that a waiter leaves at the nodes with its ticket. The release before the waiter's turn grants
-/// it, so the lock changes hands in one synced write instead of two.
+/// it, so the lock changes hands in one round instead of two.
 ///
 /// It is an attempt whose grants arrive late: it has an owner value of its own, and its lease counts from before it was
 /// sent. That lease is provisional. It ends no later than the ticket, so a waiter that has died holds up the others no

@@ -12,11 +12,13 @@ extension LockScripts {
         """
         local found = {}
         \(now)
+        \(hasReserved)
         for place = 1, #KEYS, 2 do
             local owner = redis.pcall('GET', KEYS[place])
             local count = redis.pcall('GET', KEYS[place + 1])
             if type(count) ~= 'string' then count = '' end
             if type(owner) == 'string' then
+                if hasReserved(KEYS[place], owner, count) then count = string.format('%.0f', count - 2) end
                 found[#found + 1] = {place, owner, redis.call('PTTL', KEYS[place]), count, 0}
             elseif owner then
                 local readers = redis.pcall('ZRANGEBYSCORE', KEYS[place], '(' .. now, '+inf', 'WITHSCORES')

@@ -34,6 +34,8 @@ package final class LockKeys: Sendable {
     /// competition need not carry them. No name contains a tab.
     static let lineSuffix: String = "\tline"
     static let endsSuffix: String = "\tends"
+    /// The suffix of a lock's key in the key that says who has reserved the next token.
+    static let reservationSuffix: String = "\tnext"
 
     /// The name that stands for a semaphore where a line needs a lock's key. There is no such key.
     func slots(of semaphore: LockName) -> RedisArgument { RedisArgument(ownerPrefix + semaphore.text + "\tslots") }

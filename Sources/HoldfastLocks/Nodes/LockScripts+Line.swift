@@ -115,7 +115,11 @@ extension LockScripts {
     /// Lua: the key that exists while the node has any line. With it a call for many locks need not look for each line.
     static let anyLineKey: String = "KEYS[#KEYS] .. ':lines'"
 
-    private static func literal(_ text: String) -> String {
+    /// Lua: the channel on which the client of `ticket` is woken, an expression.
+    static let turnChannel: String = "string.match(ticket, '^.([^\\t]*)')"
+
+    /// Lua: a text in quotes.
+    static func literal(_ text: String) -> String {
         "'" + text.map { $0 == "\t" ? "\\t" : String($0) }.joined() + "'"
     }
 
@@ -173,7 +177,7 @@ extension LockScripts {
             if isLive then
                 local isReader = \(isReader("ticket"))
                 if isReader or not hasWoken then
-                    redis.pcall('PUBLISH', string.match(ticket, '^.([^\\t]*)'), message)
+                    redis.pcall('PUBLISH', \(turnChannel), message)
                 end
                 if not isReader then break end
                 hasWoken = true

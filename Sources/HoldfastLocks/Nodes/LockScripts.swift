@@ -17,7 +17,7 @@ package import HoldfastRedis
 /// The usual answer is a single integer, which stands for {1, integer}. Creating an array costs the node as much as a
 /// small command.
 package enum LockScripts {
-    static let all = exclusive + shared + line + [vacant, keep, withdraw] + admission
+    static let all = exclusive + shared + line + nextToken + [vacant, keep, withdraw] + admission
     static let exclusive = [grant, confirm, extend, release, together]
 
     /// Grants free locks to one owner, and raises their counters above the node's floor.
@@ -84,7 +84,8 @@ package enum LockScripts {
         return token
         """
 
-    /// Stores the token that the attempt chose, if the node still holds the locks for it.
+    /// Stores the token that the attempt chose, if the node still holds the locks for it. A holder that passes the lock
+    /// on uses the next token itself, so this ends its reservation for a hand-over.
     ///
     /// KEYS: L of each name, C of each name, node.
     /// ARGV: owner value, token, run id.
@@ -103,6 +104,7 @@ package enum LockScripts {
             if tonumber(redis.call('GET', KEYS[names + place]) or 0) > token then return {0, 0} end
         end
         for place = 1, names do redis.call('SET', KEYS[names + place], ARGV[2]) end
+        redis.call('DEL', \(reservationKey("KEYS[1]")))
         \(raiseHigh)
         return token
         """)
@@ -112,7 +114,7 @@ package enum LockScripts {
     ///
     /// A node whose counter is above the token no longer counts, even if it holds the key. It may have granted the lock
     /// to another owner, lost that key, and restored the lock for this owner; and the other owner's token may have been
-    /// issued since.
+    /// issued since. The exception is a counter that the holder has raised itself; see ``reserve``.
     ///
     /// KEYS: L of each name, C of each name, node.
     /// ARGV: owner value, token, TTL in ms, run id.
@@ -125,15 +127,22 @@ package enum LockScripts {
         \(checkVote)
         local names = (#KEYS - 1) / 2
         local token = tonumber(ARGV[2])
-        local complete = true
+        local complete, isReserved = true, false
+        \(hasReserved)
         for place = 1, names do
             local owner = redis.pcall('GET', KEYS[place])
             if not owner then complete = false
             elseif owner ~= ARGV[1] then return {0, redis.call('PTTL', KEYS[place])} end
-            if tonumber(redis.call('GET', KEYS[names + place]) or 0) > token then return {0, -1} end
+            local counter = redis.call('GET', KEYS[names + place])
+            if tonumber(counter or 0) > token then
+                isReserved = owner and hasReserved(KEYS[place], owner, counter)
+                if not isReserved then return {0, -1} end
+            end
         end
         if complete then
-            for place = 1, names do redis.call('PEXPIRE', KEYS[place], ARGV[3]) end
+            \(renewFirstLock)
+            for place = 2, names do redis.call('PEXPIRE', KEYS[place], ARGV[3]) end
+            if isReserved then redis.call('PEXPIRE', \(reservationKey("KEYS[1]")), ARGV[3]) end
             return 0
         end
         if floor > token then return {0, -1} end
@@ -157,8 +166,7 @@ package enum LockScripts {
         name: "keep",
         """
         \(checkVote)
-        if redis.pcall('GET', KEYS[1]) ~= ARGV[1] then return {0, 0} end
-        if tonumber(redis.call('GET', KEYS[2]) or 0) > tonumber(ARGV[2]) then return {0, 0} end
+        \(checkHolder)
         redis.call('PEXPIRE', KEYS[1], ARGV[3])
         return 0
         """)
@@ -195,6 +203,19 @@ package enum LockScripts {
         if not vote or string.sub(vote, 48) ~= ARGV[#ARGV] then return {-1, 0} end
         local floor, high, maximum
         \(readVote)
+        """
+
+    /// Lua: ends the script unless the owner in ARGV[1] holds KEYS[1], and KEYS[2] is not above its token in ARGV[2].
+    static let checkHolder: String = """
+        if redis.pcall('GET', KEYS[1]) ~= ARGV[1] then return {0, 0} end
+        if tonumber(redis.call('GET', KEYS[2]) or 0) > tonumber(ARGV[2]) then return {0, 0} end
+        """
+
+    /// Lua: renews KEYS[1] for ARGV[3] ms. It writes the owner again, because the disk may lack a hand-over. A node
+    /// without memory allows the SET only after another write.
+    static let renewFirstLock: String = """
+        redis.call('PEXPIRE', KEYS[1], ARGV[3])
+        redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[3])
         """
 
     /// Lua: reads the numbers in `vote`. Adding 0 converts a text to a number faster than tonumber.

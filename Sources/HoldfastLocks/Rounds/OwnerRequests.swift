@@ -56,6 +56,20 @@ final class OwnerRequests: Sendable {
         call(LockScripts.keep, allKeys, renewal(of: token), needsVote: true)
     }
 
+    /// Like ``keep(_:)``, and reserves the next token. The lease must then end with ``releaseReserved(longest:)``.
+    func reserve(after token: FencingToken) -> RoundRequest {
+        call(LockScripts.reserve, allKeys, renewal(of: token), needsVote: true)
+    }
+
+    /// - Parameter longest: The longest provisional lease that a node may grant without a sync.
+    func releaseReserved(longest: Duration) -> RoundRequest {
+        var arguments: RedisArguments = RedisArguments()
+        arguments.append(owner)
+        keys.appendAnnouncement(of: request.names[0], to: &arguments)
+        arguments.append(longest.milliseconds)
+        return call(LockScripts.releaseReserved, allKeys, arguments, needsVote: true)
+    }
+
     var release: RoundRequest {
         var arguments = RedisArguments()
         arguments.append(owner)

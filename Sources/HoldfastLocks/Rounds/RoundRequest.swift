@@ -27,6 +27,9 @@ final class RoundRequest: Sendable {
         self.needsVote = needsVote
     }
 
+    /// Whether it takes something back, and so is still of use when its round has ended.
+    var cleansUp: Bool { !needsVote || script === LockScripts.releaseReserved }
+
     /// Whether ``LockScripts/together`` can carry it out with others.
     var travelsTogether: Bool {
         script === LockScripts.grant && keys.count == 2 && arguments.count == 3
