@@ -42,11 +42,12 @@ extension LockCluster {
     ///
     /// The lease is no longer valid when this is called. A cancelled task may call it too. Repeating it does no harm.
     public func release(_ lease: Lease) async {
-        // The next holder has the same owner value, so the nodes would free its lock.
-        guard !lease.isPassedOn else { return }
         // First, because another client may hold the lock before the last node has answered.
         let wasHeld = lease.release()
         meters.released(wasHeld: wasHeld)
+        // Another call may be passing the lock on. The nodes would free the next holder, who has the same owner value.
+        if !wasHeld { localQueue.freed(lease) }
+        guard !lease.isPassedOn else { return }
         if wasHeld, await passOn(lease, released: { notify(.released(lease)) }) { return }
         await free(lease)
         notify(.released(lease))
@@ -54,7 +55,7 @@ extension LockCluster {
 
     /// Releases the lock at the nodes, and wakes the next task that waits for it.
     private func free(_ lease: Lease) async {
-        await submitAndWait(releaseRequest(for: lease), to: lease.holders) { localQueue.freed(lease) }
+        await submitAndWait(prepareRelease(of: lease), to: lease.holders) { localQueue.freed(lease) }
         guard let handedOver = lease.handedOver else { return }
         rejoinPause.released(lease.request.text, waited: lease.began.duration(to: handedOver), at: runtime.now)
     }

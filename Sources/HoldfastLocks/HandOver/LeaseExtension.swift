@@ -4,7 +4,7 @@ import Synchronization
 /// Gives a provisional lease its whole TTL when a majority has extended it. It needs no task, so a holder that blocks
 /// its thread does not delay it. If it fails, the lease's first renewal does the same.
 final class LeaseExtension: ReplyReceiver {
-    private let lease: Lease
+    let lease: Lease
     private let validity: Validity
     private let missing: Atomic<Int>
 

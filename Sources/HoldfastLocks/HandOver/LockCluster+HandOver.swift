@@ -36,10 +36,13 @@ extension LockCluster {
         return lease
     }
 
-    /// The request that ends a lease at the nodes.
-    func releaseRequest(for lease: Lease) -> RoundRequest {
-        lease.handedOver == nil
-            ? lease.requests.release : lease.requests.releaseReserved(longest: configuration.ticketLifetime)
+    /// Returns the request that ends a lease at the nodes.
+    func prepareRelease(of lease: Lease) -> RoundRequest {
+        // A reservation that has not left yet would save no sync, and would leave a whole TTL on the disk.
+        guard lease.handedOver != nil,
+            !rounds.dispatcher.cancel(where: { ($0.receiver as? LeaseExtension)?.lease === lease })
+        else { return lease.requests.release }
+        return lease.requests.releaseReserved(longest: configuration.ticketLifetime)
     }
 
     /// Takes a standing request back, with whatever the nodes have granted for it. Does not wait for replies.

@@ -48,6 +48,11 @@ final class LockNode: Sendable {
         standing.value.withLock { if case .voting(let runID, let encoded) = $0 { (runID, encoded) } else { nil } }
     }
 
+    /// The same of the incarnation to which the client is connected, whether or not it may vote.
+    var presentRunID: (text: String, encoded: [UInt8])? {
+        (try? client.serverInfo().runID).map { ($0, RedisCommand.encodeArgument(RedisArgument($0))) }
+    }
+
     private var isVoting: Bool { standing.value.withLock { if case .voting = $0 { true } else { false } } }
 
     /// Why there is no connection; nil if there is one.

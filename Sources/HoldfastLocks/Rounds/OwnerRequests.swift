@@ -56,7 +56,7 @@ final class OwnerRequests: Sendable {
         call(LockScripts.keep, allKeys, renewal(of: token), needsVote: true)
     }
 
-    /// Like ``keep(_:)``, and reserves the next token. The lease must then end with ``releaseReserved(longest:)``.
+    /// Like ``keep(_:)``, and reserves the next token for ``releaseReserved(longest:)``.
     func reserve(after token: FencingToken) -> RoundRequest {
         call(LockScripts.reserve, allKeys, renewal(of: token), needsVote: true)
     }
@@ -67,7 +67,7 @@ final class OwnerRequests: Sendable {
         arguments.append(owner)
         keys.appendAnnouncement(of: request.names[0], to: &arguments)
         arguments.append(longest.milliseconds)
-        return call(LockScripts.releaseReserved, allKeys, arguments, needsVote: true)
+        return call(LockScripts.releaseReserved, allKeys, arguments, needsVote: false)
     }
 
     var release: RoundRequest {

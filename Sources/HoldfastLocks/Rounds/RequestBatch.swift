@@ -55,14 +55,15 @@ final class RequestBatch: ReplySink {
     /// go to the node in any case.
     private func submit(_ encoded: [UInt8], to node: LockNode, holding: Bool, _ refused: inout [Refusal]) {
         let needsVote = steps.contains(where: \.request.needsVote)
-        let vote = node.votingRunID
+        let namesRun: Bool = needsVote || steps[0].request.namesRun
+        let run = namesRun && !needsVote ? node.presentRunID : node.votingRunID
         let refusal: NodeReply?
-        if needsVote, vote == nil {
+        if namesRun, run == nil {
             refusal = node.connectionError.map { .error($0) } ?? .notVoting
         } else {
-            let suffix = needsVote || steps.count > 1 ? vote?.encoded ?? Self.noRunID : nil
+            let suffix = namesRun || steps.count > 1 ? run?.encoded ?? Self.noRunID : nil
             refusal = node.client.queue(
-                encoded, suffix: suffix, onlyTo: needsVote ? vote?.text : nil, to: self, tag: node.index,
+                encoded, suffix: suffix, onlyTo: namesRun ? run?.text : nil, to: self, tag: node.index,
                 holding: holding
             ).map { .error($0) }
         }

@@ -49,13 +49,23 @@ final class RequestDispatcher: Sendable {
     }
 
     /// Sends a request within a millisecond, and before every later one. So a new holder's housekeeping does not
-    /// compete with its start, and shares a sync with the release if the holder is done by then.
+    /// compete with its start.
     func sendSoon(_ request: RoundRequest, for receiver: any ReplyReceiver, to targets: NodeSet) {
         let isFirst = queue.withLock { queue in
             queue.deferred.append(RequestBatch.Step(receiver, request, to: targets))
             return queue.deferred.count == 1
         }
         if isFirst { _ = strand.schedule(after: .milliseconds(1)) { self.depart(holding: true) } }
+    }
+
+    /// Takes back a request of ``sendSoon(_:for:to:)``.
+    /// - Returns: Whether it had not been sent.
+    func cancel(where isMeant: (RequestBatch.Step) -> Bool) -> Bool {
+        queue.withLock { queue in
+            guard let place = queue.deferred.firstIndex(where: isMeant) else { return false }
+            queue.deferred.remove(at: place)
+            return true
+        }
     }
 
     /// Hands all waiting requests to the connections, and returns when that is done.

@@ -105,10 +105,10 @@ final class Round<Machine: RoundMachine>: ReplyReceiver, Expiring {
 
     /// A request that needs a vote is not repeated after the verdict: a release may be under way then, and a grant
     /// behind it would stay for its whole TTL. A release must arrive in any case.
-    func stillWants(_ request: RoundRequest) -> Bool { request.cleansUp || state.withLock { $0.verdict == nil } }
+    func stillWants(_ request: RoundRequest) -> Bool { !request.needsVote || state.withLock { $0.verdict == nil } }
 
     func wasSent(_ request: RoundRequest, lateTo node: Int) {
-        if !request.cleansUp, let verdict = state.withLock({ $0.verdict }) { afterLateSend([node], verdict) }
+        if request.needsVote, let verdict = state.withLock({ $0.verdict }) { afterLateSend([node], verdict) }
     }
 
     private func advance(_ event: (inout Machine) -> RoundAction<Machine.Verdict>) {

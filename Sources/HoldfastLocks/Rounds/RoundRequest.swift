@@ -27,8 +27,8 @@ final class RoundRequest: Sendable {
         self.needsVote = needsVote
     }
 
-    /// Whether it takes something back, and so is still of use when its round has ended.
-    var cleansUp: Bool { !needsVote || script === LockScripts.releaseReserved }
+    /// Whether it ends with the node's record and a run id. Without a vote, that is the run id of the connection.
+    var namesRun: Bool { needsVote || script === LockScripts.releaseReserved }
 
     /// Whether ``LockScripts/together`` can carry it out with others.
     var travelsTogether: Bool {
@@ -36,14 +36,14 @@ final class RoundRequest: Sendable {
             || script === LockScripts.release && keys.count == 1 && arguments.count == 2
     }
 
-    /// Appends the call to `bytes`, without the last argument, the run id, if it needs a vote.
+    /// Appends the call to `bytes`, without the last argument, the run id, if it names one.
     /// - Parameter record: The encoded key of the node's record.
     func encode(record: RedisArguments, bySource: Bool, in bytes: inout [UInt8]) {
-        let (more, missing) = needsVote ? (record.count, 1) : (0, 0)
+        let (more, missing) = namesRun ? (record.count, 1) : (0, 0)
         script.beginCall(
             keys: keys.count + more, arguments: arguments.count + missing, bySource: bySource, in: &bytes)
         bytes += keys.encoded
-        if needsVote { bytes += record.encoded }
+        if namesRun { bytes += record.encoded }
         bytes += arguments.encoded
     }
 }

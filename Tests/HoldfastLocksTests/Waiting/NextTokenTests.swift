@@ -159,6 +159,42 @@ import Testing
         }
     }
 
+    @Test func theReleaseReachesANodeThatIsNotKnownToVote() async throws {
+        try await withScene { scene in
+            let node = scene.locks.nodes[0]
+            node.settle(.waiting("it is being checked"), runID: try node.client.serverInfo().runID)
+            await scene.release()
+            #expect(try await scene.owner == nil)
+        }
+    }
+
+    @Test func aRequestOfAnEarlierIncarnationGetsNothing() async throws {
+        try await withScene { scene in
+            await scene.queue("next")
+            try await scene.send("LSET", "c\t1\t", 4, "an earlier run id")
+            await scene.release()
+            #expect(try await scene.owner == nil)
+        }
+    }
+
+    @Test func aHolderThatIsDoneAtOnceReservesNothing() async throws {
+        try await withFailureStage(nodes: 1) { stage in
+            let (locks, held) = (stage.locks, try await stage.locks.acquire(stage.name, ttl: Self.ttl))
+            let standing = StandingRequest(owner: held.owner, began: locks.runtime.now, ttl: Self.lifetime)
+            let handOver = TurnReports.HandOver(token: held.token, storing: [0])
+            // On the strand, the timer that sends the reservation cannot fire in between.
+            let release: RoundRequest? = await withCheckedContinuation { continuation in
+                locks.strand.execute {
+                    let lease = locks.accept(handOver, of: standing, with: LockTicket(text: "wc"), for: held.request)
+                    continuation.resume(returning: lease.map(locks.prepareRelease))
+                }
+            }
+            await locks.submitAndWait(try #require(release), to: [0])
+            #expect(try await stage.witness.isFree(stage.name))
+            #expect(try await stage.witness.counter(stage.name, at: 0) == held.token.rawValue)
+        }
+    }
+
     @Test func aNodeWithoutMemoryRenewsAndHandsOver() async throws {
         try await withScene { scene in
             await scene.queue("next")
