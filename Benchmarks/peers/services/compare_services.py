@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import local_servers
-from hand_over_floor import measure_floor, synced_servers
+from hand_over_floor import majority_of_servers, measure_floor
 from lock_clients import Load, etcd_lock, measure, postgresql_lock, zookeeper_lock
 
 Contestant = Callable[[Load], dict[str, Any]]
@@ -25,7 +25,7 @@ Contestant = Callable[[Load], dict[str, Any]]
 MEMBERS: int = 5
 PROCESSES: int = 8
 HOLD_SECONDS: float = 0.005
-FLOOR: str = "floor: a synced write, a message"
+FLOOR: str = "floor: one message"
 # The key, the title and the format of each column.
 FAIRNESS: list[tuple[str, str, Callable[[float], str]]] = [
     ("hand_over_us", "between two holders", lambda us: f"{us / 1000:.2f} ms"),
@@ -100,7 +100,7 @@ def main() -> None:
     with ExitStack() as stack:
         contestants: dict[str, Contestant] = {"Holdfast": partial(holdfast, arguments.holdfast), **start_peers(stack)}
         found: dict[str, list[dict[str, float]]] = {name: [] for name in contestants}
-        redis_ports = stack.enter_context(synced_servers())
+        redis_ports = stack.enter_context(majority_of_servers())
         floors: list[float] = []
         for number in range(arguments.rounds):
             for name, contestant in contestants.items():

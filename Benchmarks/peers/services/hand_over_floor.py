@@ -1,6 +1,6 @@
-"""The least time between two holders on this machine, if a majority syncs the change before the next holder learns it.
+"""The least time between two holders on this machine, if the next holder must hear from a majority.
 
-One process sends a write and a message to three Redis servers. Another process waits for the three messages. There is
+One process sends a message to three Redis servers. Another process waits for the three messages. There is
 no script, no lease and no client library.
 """
 
@@ -18,13 +18,12 @@ MAJORITY: int = 3
 
 
 @contextmanager
-def synced_servers() -> Iterator[list[int]]:
+def majority_of_servers() -> Iterator[list[int]]:
     ports = free_ports(MAJORITY)
     with ExitStack() as stack:
         for port in ports:
             start = ["redis-server", "--bind", HOST, "--port", str(port), "--save", ""]
             start += ["--dir", stack.enter_context(tempfile.TemporaryDirectory())]
-            start += ["--appendonly", "yes", "--appendfsync", "always"]
             stack.enter_context(servers([start], succeeds("redis-cli", "-h", HOST, "-p", str(port), "ping")))
         yield ports
 
@@ -48,11 +47,11 @@ def release(ports: list[int], turns: int, hold: float) -> None:
     with connected(ports) as connections:
         for _ in range(turns):
             time.sleep(hold)
-            request = b"INCR token\r\nPUBLISH turn %d\r\n" % time.monotonic_ns()
+            request = b"PUBLISH turn %d\r\n" % time.monotonic_ns()
             for connection in connections:
                 connection.sendall(request)
             for connection in connections:
-                read_lines(connection, 2)
+                read_lines(connection, 1)
 
 
 def measure_floor(ports: list[int], seconds: float, hold: float) -> float:
