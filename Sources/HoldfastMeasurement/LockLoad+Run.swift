@@ -25,6 +25,7 @@ extension LockLoad {
         for name in Set(wanted[localClients]) {
             await locks.release(try await locks.acquire(name, ttl: ttl, wait: wait))
         }
+        if names == .shared { try await connectForWaiting(locks, wait) }
         let start: Instant = try await ready?() ?? runtime.now
         let (rounds, writes, cpu): (Int, Int, Duration) = (locks.acquisitionRounds, transport.writes, ProcessTime.used)
         var figures: LockFigures = try await drive(
@@ -44,5 +45,16 @@ extension LockLoad {
         figures.writes = transport.writes - writes
         figures.cpu = ProcessTime.used - cpu
         return figures
+    }
+
+    /// A client opens one more connection to each node when it first waits, so this waits for a lock that it holds.
+    private func connectForWaiting(_ locks: LockCluster, _ wait: LockWait) async throws {
+        let name: LockName = try LockName("bench/\(localClients.lowerBound)")
+        let held: Lease = try await locks.acquire(name, ttl: ttl, wait: wait)
+        // It gets the lock only if the TTL is shorter than the wait.
+        if let second = try? await locks.acquire(name, ttl: ttl, wait: .upTo(.milliseconds(100))) {
+            await locks.release(second)
+        }
+        await locks.release(held)
     }
 }
