@@ -178,10 +178,11 @@ bench-agents: setup-tools ## a step of a durable agent and of a graph beside Lan
 
 .PHONY: bench-report
 bench-report: SECONDS_EACH = 1
-bench-report: setup-tools ## measure locks, jobs, agents and Python, and rewrite docs/benchmarks.md
+bench-report: setup-tools ## measure everything in docs/benchmarks.md, and rewrite it (documents need CRANFIELD=folder)
 	$(SWIFT) build -c release --product holdfast
 	$(SWIFT) build -c release --product holdfast-bench
-	@Benchmarks/report.sh "$$($(SWIFT) build -c release --show-bin-path)" --seconds $(SECONDS_EACH) --rounds $(ROUNDS)
+	@Benchmarks/report.sh "$$($(SWIFT) build -c release --show-bin-path)" --seconds $(SECONDS_EACH) --rounds $(ROUNDS) \
+		$(if $(CRANFIELD),--cranfield "$(CRANFIELD)")
 
 bench-python: setup-tools ## Python's tools, jobs, steps and locks beside RQ, DBOS and aioredlock
 	$(SWIFT) build -c release --product holdfast

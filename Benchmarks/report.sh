@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Measures locks, fairness, jobs, agents and Python beside their peers, and rewrites the charts and tables of
-# docs/benchmarks.md, for `make bench-report`. PROGRAMS is the folder of the optimised holdfast and holdfast-bench.
+# Measures every subject of docs/benchmarks.md, and rewrites its charts and tables, for `make bench-report`.
+# PROGRAMS is the folder of the optimised holdfast and holdfast-bench.
 #   report.sh setup      only installs the peers
-#   report.sh PROGRAMS [--seconds S] [--rounds N] [--steps N] [--only SUBJECT …] [--docs FOLDER]
+#   report.sh PROGRAMS [--seconds S] [--rounds N] [--steps N] [--only SUBJECT …] [--cranfield FOLDER] [--docs FOLDER]
 set -euo pipefail
 here="$(cd "$(dirname "$0")" && pwd)"
 for peers in run jobs services agents python; do "$here/peers/$peers.sh" setup; done

@@ -1,6 +1,6 @@
 """The gateway beside the Swift API and a bare Hummingbird route that answers the same bytes, and idle event streams.
 
-usage: compare.py PROGRAMS [--seconds N] [--streams N]
+usage: compare.py PROGRAMS [--seconds N] [--streams N] [--json FILE]
 
 PROGRAMS is the folder of holdfast and holdfast-bench.
 
@@ -98,7 +98,9 @@ def cluster(holdfast: str, folder: str) -> Iterator[dict[str, Any]]:
         subprocess.run([holdfast, "cluster", "down", "--dir", folder, "--quiet"], check=True)
 
 
-def compare(bench: str, url: str, cluster: dict[str, Any], folder: str, seconds: int) -> None:
+def compare(bench: str, url: str, cluster: dict[str, Any], folder: str, seconds: int) -> list[list[str]]:
+    """Print all figures, and return the gateway's as the cells of a table."""
+    table: list[list[str]] = [["request", "clients", "requests/s", "p50", "p99", "of the limit"]]
     run = json.loads(ask(f"{url}/v1/runs", {"agent": "nobody", "input": "Wait."}))["id"]
     lock = ask(f"{url}/v1/locks/sample", {})
     servers = ["--store", cluster["stores"][0], "--nodes", ",".join(cluster["nodes"]), "--id", run]
@@ -121,6 +123,9 @@ def compare(bench: str, url: str, cluster: dict[str, Any], folder: str, seconds:
                 print(f"{name:28}{count:8}{ours.rate:12.0f}{ours.p50:8.2f}{ours.p99:8.2f}")
                 for other, rate in {"Swift API": api, "bare route": http, "both": reachable}.items():
                     print(f"  {other:26}{'':8}{rate:12.0f}{'':16}{ours.rate / rate:9.2f}")
+                latencies = f"{ours.p50:.2f} ms", f"{ours.p99:.2f} ms"
+                table.append([name, str(count), f"{ours.rate:,.0f}", *latencies, f"{ours.rate / reachable:.2f}"])
+    return table
 
 
 def memory(pid: int) -> int:
@@ -128,7 +133,8 @@ def memory(pid: int) -> int:
     return int(Path(f"/proc/{pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
 
 
-async def streams(url: str, gateway: int, count: int) -> None:
+async def streams(url: str, gateway: int, count: int) -> str:
+    """Return a sentence about what so many idle event streams cost."""
     run = json.loads(ask(f"{url}/v1/runs", {"agent": "nobody", "input": "Wait."}))["id"]
     port = int(url.rsplit(":", 1)[1])
     before = memory(gateway)
@@ -139,7 +145,7 @@ async def streams(url: str, gateway: int, count: int) -> None:
         readers.append((reader, writer))
     await asyncio.gather(*(reader.readuntil(b"id: 1\n") for reader, _ in readers))
     await asyncio.sleep(2)
-    print(f"\n{count} idle event streams: {(memory(gateway) - before) / count / 1024:.1f} KiB each")
+    each = (memory(gateway) - before) / count
     delays = []
     for number in range(2, 5):
         waiting = asyncio.gather(*(reader.readuntil(f"id: {number}\n".encode()) for reader, _ in readers))
@@ -148,9 +154,12 @@ async def streams(url: str, gateway: int, count: int) -> None:
         await asyncio.to_thread(ask, f"{url}/v1/runs/{run}/messages", {"text": "news"})
         await waiting
         delays.append(time.monotonic() - begun)
-    print(f"from a message to its last reader, with the time of the readers: {min(delays) * 1000:.0f} ms")
     for _, writer in readers:
         writer.close()
+    return (
+        f"Each of {count:,} open event streams took {each / 1024:.1f} KiB of the gateway's memory.\n"
+        f"A message reached the last reader after {min(delays) * 1000:.0f} ms, with the time of the readers."
+    )
 
 
 def main() -> None:
@@ -158,6 +167,7 @@ def main() -> None:
     options.add_argument("programs")
     options.add_argument("--seconds", type=int, default=3)
     options.add_argument("--streams", type=int, default=10_000)
+    options.add_argument("--json", type=Path, help="also write the table's cells to this file")
     given = options.parse_args()
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
@@ -170,10 +180,13 @@ def main() -> None:
             try:
                 assert server.stdout
                 url = json.loads(server.stdout.readline())["url"]
-                compare(bench, url, servers, folder, given.seconds)
-                asyncio.run(streams(url, server.pid, given.streams))
+                table = compare(bench, url, servers, folder, given.seconds)
+                note = asyncio.run(streams(url, server.pid, given.streams))
             finally:
                 server.terminate()
+    print(f"\n{note}")
+    if given.json:
+        given.json.write_text(json.dumps({"table": table, "note": note}))
 
 
 if __name__ == "__main__":

@@ -32,17 +32,28 @@ class Chart:
 
 @dataclass(frozen=True)
 class Section:
-    chart: Chart
+    chart: Chart | None
     table: str
+
+
+def markdown(cells: list[list[str]]) -> str:
+    """The first row has the titles, and the first column the names."""
+    title, *rows = (f"| {' | '.join(row)} |" for row in cells)
+    return "\n".join([title, "|---|" + "--:|" * (len(cells[0]) - 1), *rows])
+
+
+def plain(result: dict[str, Any]) -> Section:
+    """A subject without a chart, whose benchmark has written a "table" of cells and perhaps a "note"."""
+    return Section(None, "\n\n".join(filter(None, [markdown(result["table"]), result.get("note")])))
 
 
 def table(rows: list[Row], columns: Sequence[tuple[str, str, Format]]) -> str:
     """Each column has a title, the key of its figure, and a format."""
-    lines = ["| contestant | " + " | ".join(title for title, _, _ in columns) + " |", "|---|" + "--:|" * len(columns)]
+    lines = [["contestant", *(title for title, _, _ in columns)]]
     for row in rows:
         cells = [text(row["figures"][key]) if key in row["figures"] else "–" for _, key, text in columns]
-        lines.append(f"| {row['name']} | {' | '.join(cells)} |")
-    return "\n".join(lines)
+        lines.append([row["name"], *cells])
+    return markdown(lines)
 
 
 def bars(rows: list[Row], key: str) -> dict[str, float]:
@@ -133,6 +144,9 @@ def replace(docs: Path, name: str, text: str) -> None:
 
 def write(docs: Path, name: str, section: Section, method: str) -> None:
     """Replace the chart and the table of one subject. `method` is a sentence about the run."""
-    chart, image = section.chart, f"images/bench-{name}.svg"
-    (docs / image).write_text(bar_chart.draw(chart.title, chart.note, chart.bars, chart.text))
-    replace(docs, name, f"![{chart.title}]({image})\n\n{section.table}\n\n{method}")
+    text = f"{section.table}\n\n{method}"
+    if chart := section.chart:
+        image = f"images/bench-{name}.svg"
+        (docs / image).write_text(bar_chart.draw(chart.title, chart.note, chart.bars, chart.text))
+        text = f"![{chart.title}]({image})\n\n{text}"
+    replace(docs, name, text)

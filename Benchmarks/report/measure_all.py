@@ -19,18 +19,27 @@ import docs_page
 ROOT: Path = Path(__file__).resolve().parents[2]
 PEERS: Path = ROOT / "Benchmarks/peers"
 RESULTS: Path = ROOT / ".build/bench-report"
+SUBJECTS: list[str] = [
+    "locks", "fairness", "jobs", "agents", "waiting", "replicas", "shards", "python", "documents", "gateway",
+]  # fmt: skip
+
+
+def result(name: str, *command: object) -> dict[str, Any]:
+    """Run a benchmark, and return what it writes with --json."""
+    path = RESULTS / f"{name}.json"
+    subprocess.run([*map(str, command), "--json", str(path)], check=True)
+    written: dict[str, Any] = json.loads(path.read_text())
+    return written
 
 
 def medians(name: str, table: str, *command: object) -> list[dict[str, Any]]:
     """Run a comparison, and return the rows of one of its tables."""
-    path = RESULTS / f"{name}.json"
-    subprocess.run([*map(str, command), "--json", str(path)], check=True)
-    rows: list[dict[str, Any]] = json.loads(path.read_text())[table]
+    rows: list[dict[str, Any]] = result(name, *command)[table]
     return rows
 
 
 def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], str]]:
-    """For each subject, what measures it and how long a contestant's turn is."""
+    """For each subject, what measures it and its method."""
     holdfast, seconds = options.programs / "holdfast", options.seconds
     length = ["--seconds", seconds, "--rounds", options.rounds]
     bench = [options.programs / "holdfast-bench", "--brief", *length]
@@ -53,12 +62,24 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
         command = [PEERS / "python.sh", holdfast, *length, "--steps", options.steps]
         return docs_page.python(medians("python", "python", *command))
 
+    def plain(name: str, *command: object) -> Callable[[], Any]:
+        return lambda: docs_page.plain(result(name, *command))
+
+    def rounds(turn: str) -> str:
+        return f"medians of {options.rounds} rounds of {turn} each"
+
+    replicas = [PEERS / "store.sh", holdfast, "--steps", options.steps, "--rounds", options.rounds]
     return {
-        "locks": (locks, f"{seconds:g} s"),
-        "fairness": (fairness, f"{3 * seconds:g} s"),
-        "jobs": (jobs, f"about {seconds:g} s"),
-        "agents": (agents, f"{options.steps} steps"),
-        "python": (python, f"50 turns, 2,000 jobs, {2 * options.steps} steps or {seconds:g} s of locks"),
+        "locks": (locks, rounds(f"{seconds:g} s")),
+        "fairness": (fairness, rounds(f"{3 * seconds:g} s")),
+        "jobs": (jobs, rounds(f"about {seconds:g} s")),
+        "agents": (agents, rounds(f"{options.steps} steps")),
+        "waiting": (plain("waiting", sys.executable, PEERS / "agents/waiting.py", holdfast), "one round"),
+        "replicas": (plain("replicas", *replicas), rounds(f"20,000 jobs or {options.steps} steps")),
+        "shards": (plain("shards", sys.executable, PEERS / "agents/shards.py", holdfast), "one round"),
+        "python": (python, rounds(f"50 turns, 2,000 jobs, {2 * options.steps} steps or {seconds:g} s of locks")),
+        "documents": (plain("documents", PEERS / "documents.sh", holdfast, options.cranfield), "one round"),
+        "gateway": (plain("gateway", ROOT / "Benchmarks/gateway/run.sh", options.programs), "one round of 3 s"),
     }
 
 
@@ -79,7 +100,8 @@ def main() -> int:
     parser.add_argument("--seconds", type=float, default=1, help="of each contestant in each round")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--steps", type=int, default=200, help="of each agent")
-    parser.add_argument("--only", nargs="+", choices=["locks", "fairness", "jobs", "agents", "python"])
+    parser.add_argument("--only", nargs="+", choices=SUBJECTS, default=SUBJECTS)
+    parser.add_argument("--cranfield", type=Path, help="the collection's folder; without it documents are left out")
     parser.add_argument("--docs", type=Path, default=ROOT / "docs", help="a copy of docs to rewrite instead")
     options = parser.parse_args()
     for program in ("holdfast", "holdfast-bench"):
@@ -93,13 +115,15 @@ def main() -> int:
     RESULTS.mkdir(parents=True, exist_ok=True)
     docs_page.replace(options.docs, "machine", machine_sentence(machine))
     failed: list[str] = []
-    for name, (measure, turn) in subjects(options).items():
-        if options.only and name not in options.only:
+    for name, (measure, method) in subjects(options).items():
+        if name not in options.only:
+            continue
+        if name == "documents" and not options.cranfield:
+            print("== documents keep their old figures: give the Cranfield collection's folder\n", file=sys.stderr)
             continue
         began = time.monotonic()
         try:
-            method = f"Measured on {machine['date']}: medians of {options.rounds} rounds of {turn} each."
-            docs_page.write(options.docs, name, measure(), method)
+            docs_page.write(options.docs, name, measure(), f"Measured on {machine['date']}: {method}.")
         except subprocess.CalledProcessError:
             failed.append(name)
         print(f"== {name} took {time.monotonic() - began:.0f} s\n", file=sys.stderr)

@@ -65,6 +65,7 @@ def main() -> None:
     parser.add_argument("--steps", type=int, default=500)
     parser.add_argument("--jobs", type=int, default=20_000)
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--json", type=Path, help="also write the table's cells to this file")
     arguments = parser.parse_args()
     holdfast, steps = arguments.holdfast, ["--steps", str(arguments.steps)]
     rounds: list[list[float]] = []
@@ -78,8 +79,15 @@ def main() -> None:
             peer = report(sys.executable, str(HERE / "dbos_steps.py"), "--database", database, *steps)
         rounds.append([*rates, own["step_us"]["p50"], peer["p50_us"]])
     guarded, plain, step, dbos = (statistics.median(column) for column in zip(*rounds, strict=True))
-    print(f"jobs drained per second: {guarded:.0f} with the barrier, {plain:.0f} without: {guarded / plain:.2f}")
-    print(f"a step with an effect: {step:.0f} us with barrier and witness, {dbos:.0f} us in DBOS: {step / dbos:.2f}")
+    table: list[list[str]] = [
+        ["work", "Holdfast", "beside", "ratio"],
+        ["jobs a second, with and without the barrier", f"{guarded:,.0f}", f"{plain:,.0f}", f"{guarded / plain:.2f}"],
+        ["a step with an effect, beside DBOS", f"{step / 1000:.2f} ms", f"{dbos / 1000:.2f} ms", f"{step / dbos:.2f}"],
+    ]
+    for work, *cells in table:
+        print(f"{work:<46}" + "".join(f"{cell:>10}" for cell in cells))
+    if arguments.json:
+        arguments.json.write_text(json.dumps({"table": table}))
 
 
 if __name__ == "__main__":

@@ -163,16 +163,16 @@ def unevenness(shares: list[float]) -> str:
 def measure(on: Store, run_count: int, job_count: int) -> dict[str, str]:
     row: dict[str, str] = {f"idle worker, {n} queues: connections; commands/s": idle(on, n) for n in (2, 20)}
     of_runs, worker_seconds = runs(on, run_count)
-    row[f"page of {run_count:,} runs: commands; time"] = listing(on)
+    row[f"a page of 50 among {run_count:,} runs: commands; time"] = listing(on)
     of_jobs = jobs(on, job_count)
     for name, meters, count in (("run", of_runs, run_count), ("job", of_jobs, job_count)):
         shares = [unevenness([meter.commands for meter in meters]), unevenness([meter.memory for meter in meters])]
-        row[f"{name}s, largest departure from even: commands; memory"] = "; ".join(shares)
+        row[f"unevenness of {name}s: commands; memory"] = "; ".join(shares) if len(meters) > 1 else "–"
         row[f"servers' processor time for a {name}"] = f"{sum(meter.seconds for meter in meters) / count * 1000:.2f} ms"
     row["memory for a run"] = f"{sum(meter.memory for meter in of_runs) / run_count / 1000:.0f} KB"
     row["worker's processor time for a run"] = f"{worker_seconds / run_count * 1000:.0f} ms"
     start_runs(on, run_count, 9 * run_count)
-    row[f"page of {10 * run_count:,} runs: commands; time"] = listing(on)
+    row[f"a page of 50 among {10 * run_count:,} runs: commands; time"] = listing(on)
     return row
 
 
@@ -182,6 +182,7 @@ def main() -> None:
     parser.add_argument("--runs", type=int, default=1000)
     parser.add_argument("--jobs", type=int, default=6000)
     parser.add_argument("--shards", type=int, nargs="+", default=[0, 1, 3, 6], help="0 is a single server")
+    parser.add_argument("--json", type=Path, help="also write the table's cells to this file")
     arguments = parser.parse_args()
     columns: dict[str, dict[str, str]] = {}
     for shards in arguments.shards:
@@ -189,9 +190,12 @@ def main() -> None:
         print(f"measuring {name}", file=sys.stderr)
         with store(os.path.abspath(arguments.holdfast), shards) as started:
             columns[name] = measure(started, arguments.runs, arguments.jobs)
-    print(f"| | {' | '.join(columns)} |\n|---|{'--:|' * len(columns)}")
-    for label in next(iter(columns.values())):
-        print(f"| {label} | {' | '.join(column[label] for column in columns.values())} |")
+    table: list[list[str]] = [["", *columns]]
+    table += [[label, *(column[label] for column in columns.values())] for label in next(iter(columns.values()))]
+    for label, *cells in table:
+        print(f"{label:<52}" + "".join(f"{cell:>15}" for cell in cells))
+    if arguments.json:
+        arguments.json.write_text(json.dumps({"table": table}))
 
 
 if __name__ == "__main__":

@@ -156,7 +156,14 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("holdfast", help="the optimised program")
     parser.add_argument("--runs", type=int, default=1000)
+    parser.add_argument("--json", type=Path, help="also write the table's cells to this file")
     arguments = parser.parse_args()
+    table: list[list[str]] = [["work", "result"]]
+
+    def show(work: str, result: str) -> None:
+        table.append([work, result])
+        print(f"{work:<68}{result:>12}", flush=True)
+
     with tempfile.TemporaryDirectory() as directory:
         bench, model_port = Bench(arguments.holdfast, Path(directory)), free_port()
         agents = bench.folder / "agents"
@@ -168,13 +175,15 @@ def main() -> None:
             with bench.running("serve", "--port", str(bench.port), "--agents", str(agents), "--no-worker"):
                 bench.wait_for_gateway()
                 seconds = many_runs(bench, worker, arguments.runs)
-                print(f"{arguments.runs} runs at once, three answers of 2 s each   {seconds:.1f} s", flush=True)
+                show(f"{arguments.runs} runs at once in one worker, each with three answers of 2 s", f"{seconds:.1f} s")
                 with bench.running("worker", "work", "-q"), bench.running(*worker), bench.running(*worker):
-                    print(f"a job of 50 ms as a tool, beyond the job         {job_overhead(bench):.1f} ms", flush=True)
+                    show("a job of 50 ms as a tool: the median step beyond the job", f"{job_overhead(bench):.1f} ms")
                     few, many = bytes_read(bench, 50), bytes_read(bench, 500)
-                    print(f"bytes read for 500 waits, against 50             {many / few:.1f} times ({many} bytes)")
+                    show("bytes that two workers read for a run with 500 waits, against 50", f"{many / few:.1f} times")
         finally:
             bench.command("cluster", "down")
+    if arguments.json:
+        arguments.json.write_text(json.dumps({"table": table}))
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from importlib.metadata import version
 from pathlib import Path
 
 import cranfield
@@ -58,27 +59,31 @@ def main() -> None:
     parser.add_argument("cranfield", type=Path, help="the folder with the collection")
     parser.add_argument("--copies", type=int, default=1, help="index each abstract so many times")
     parser.add_argument("--words-only", action="store_true", help="leave out those that need the embedding model")
+    parser.add_argument("--json", type=Path, help="also write the table's cells to this file")
     arguments = parser.parse_args()
     folder, copies = arguments.cranfield, arguments.copies
-    print(f"{'contestant':<34}{'recall at 5':>12}{'ms a query':>12}{'s a 10,000':>12}{'MB a 10,000':>13}{'parts':>8}")
+    table: list[list[str]] = []
 
-    def show(name: str, figures: cranfield.Figures) -> None:
+    def show(name: str, *cells: str) -> None:
+        table.append([name, *cells])
+        print(f"{name:<34}" + "".join(f"{cell:>22}" for cell in cells), flush=True)
+
+    def report(name: str, figures: cranfield.Figures) -> None:
         scale = 10_000 / figures["parts"]
-        print(
-            f"{name:<34}{figures['recall']:>12.3f}{figures['query_ms']:>12.2f}{figures['index_s'] * scale:>12.1f}"
-            f"{figures['memory_mb'] * scale:>13.0f}{figures['parts']:>8}",
-            flush=True,
-        )
+        costs = f"{figures['index_s'] * scale:.1f} s", f"{figures['memory_mb'] * scale:.0f} MB"
+        show(name, f"{figures['recall']:.3f}", f"{figures['query_ms']:.1f} ms", *costs)
 
-    show("holdfast, words", holdfast(arguments.holdfast, folder, copies, None))
-    show("rank-bm25", peer("bm25_search.py", folder, copies))
-    if arguments.words_only:
-        return
-    server = serve(MiniLM())
-    url = f"http://127.0.0.1:{server.server_port}"
-    show("holdfast, words and all-MiniLM-L6", holdfast(arguments.holdfast, folder, copies, url))
-    server.shutdown()
-    show("LlamaIndex, all-MiniLM-L6", peer("llamaindex_search.py", folder, copies))
+    show("contestant", "recall", "a question", "indexing 10,000 parts", "memory for them")
+    report("Holdfast, words", holdfast(arguments.holdfast, folder, copies, None))
+    report(f"rank-bm25 {version('rank-bm25')}", peer("bm25_search.py", folder, copies))
+    if not arguments.words_only:
+        server = serve(MiniLM())
+        url = f"http://127.0.0.1:{server.server_port}"
+        report("Holdfast, words and embeddings", holdfast(arguments.holdfast, folder, copies, url))
+        server.shutdown()
+        report(f"LlamaIndex {version('llama-index-core')}, embeddings", peer("llamaindex_search.py", folder, copies))
+    if arguments.json:
+        arguments.json.write_text(json.dumps({"table": table}))
 
 
 if __name__ == "__main__":
