@@ -16,6 +16,7 @@ servers=.build/servers
 # Suites whose scripts use each command of Redis that we need, and those that read what versions tell differently.
 short='^(HoldfastRedisTests\.ServerTests|HoldfastResourcesTests\.(RedisResourceTests|LedgerTests)'
 short+='|HoldfastLocksTests\.(LockNodeTests|ForgetIdleTests|SharedLockTests|SemaphoreTests|HeldLocksTests)'
+short+='|HoldfastLocksTests\.NextTokenTests'
 short+='|HoldfastJobsTests\.(ScriptTests|CompletionTests|TakeTests|LimitTests|UniqueTests|GroupTests|QueueTests)'
 short+='|HoldfastCommandsTests\.ShellUseTests/theDocumentedRightsAreEnough\(\)'
 short+='|HoldfastAgentsTests\.RunStoreTests|HoldfastChaosTests\.InjectorTests/aCutTakesTheNewestWritesOfANode\(\))/'
