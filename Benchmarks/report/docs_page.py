@@ -36,10 +36,10 @@ class Section:
     table: str
 
 
-def markdown(cells: list[list[str]]) -> str:
-    """The first row has the titles, and the first column the names."""
+def markdown(cells: list[list[str]], names: int = 1) -> str:
+    """The first row has the titles. The first `names` columns have names, and the others figures."""
     title, *rows = (f"| {' | '.join(row)} |" for row in cells)
-    return "\n".join([title, "|---|" + "--:|" * (len(cells[0]) - 1), *rows])
+    return "\n".join([title, "|" + "---|" * names + "--:|" * (len(cells[0]) - names), *rows])
 
 
 def plain(result: dict[str, Any]) -> Section:
@@ -119,18 +119,18 @@ def agents(rows: list[Row]) -> Section:
 
 def python(rows: list[Row]) -> Section:
     works = {"tools": "a turn with a tool call", "jobs": "a job", "steps": "a durable step", "locks": "a lock cycle"}
-    lines = ["| work | contestant | time | speed |", "|---|---|--:|--:|"]
+    lines = [["work", "contestant", "time", "speed"]]
     speeds: dict[str, float] = {}
     for work, title in works.items():
         group = [row for row in rows if row["work"] == work]
         for row in group:
             time, speed = milliseconds(row["figures"]["each_us"]), row["figures"]["speed"]
             shown = f"{speed:.{2 if speed >= 0.1 else 3}f}"
-            lines.append(f"| {title if row is group[0] else ''} | {row['name']} | {time} | {shown} |")
+            lines.append([title if row is group[0] else "", row["name"], time, shown])
         if work != "tools":
             speeds[f"Holdfast, {title}, beside {group[0]['name']}"] = group[1]["figures"]["speed"]
     note = "speed as a multiple of the peer's; more is better"
-    return Section(Chart("Holdfast from Python", note, speeds, "{:.1f} times".format), "\n".join(lines))
+    return Section(Chart("Holdfast from Python", note, speeds, "{:.1f} times".format), markdown(lines, names=2))
 
 
 def replace(docs: Path, name: str, text: str) -> None:
