@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Checks the model of the lock protocol in every variant, and prints what came out.
 #
-#   docs/model/run.sh              all variants: about 15 minutes, up to 2 GB of memory
-#   docs/model/run.sh --short      those that together need less than half a minute
+#   docs/model/run.sh              all variants: about 17 minutes, up to 2 GB of memory
+#   docs/model/run.sh --short      those that together need less than a minute
 #   docs/model/run.sh --show NAME  the shortest counterexample of one variant, step by step
 #
 # Fails when a variant does not end as expected: a property that must hold is violated, one that must be violated is
@@ -143,6 +143,50 @@ witness-none         | long  | once       | -DA=2 -DSTORE_FORGETS=1 -DNO_MARKS
 witness-minority     | long  | once       | -DA=2 -DSTORE_FORGETS=1 -DMINORITY
 witness-read-at-take | short | once       | -DA=2 -DSTORE_FORGETS=1 -DREAD_AT_TAKE
 witness-mark-first   | long  | quiet      | -DA=2 -DMARK_FIRST
+versions             | short | holds      | -DCALLS=2
+versions-retries     | long  | holds      | -DCALLS=2 -DTRIES=3
+versions-losses      | long  | holds      | -DLOSSES=ANY -DTRIES=1
+versions-own-loss    | long  | holds      | -DCALLS=2 -DLOSSES=1
+versions-late        | long  | holds      | -DLATE=1
+versions-blind       | long  | holds      | -DBLIND -DLOSSES=ANY -DTRIES=1
+versions-crash       | long  | holds      | -DCRASHES=1 -DCALLS=2
+versions-crashes     | long  | holds      | -DCRASHES=2 -DTRIES=1
+versions-crash-loss  | long  | holds      | -DCRASHES=1 -DLOSSES=1 -DTRIES=1
+versions-pause       | long  | holds      | -DCRASHES=1 -DPAUSES -DTRIES=1
+versions-expiry      | long  | holds      | -DCRASHES=1 -DEXPIRIES=2 -DTRIES=1
+versions-restart     | long  | holds      | -DRESTART -DLOSSES=1 -DTRIES=1
+versions-forget      | long  | holds      | -DRESTART -DFORGETS -DTRIES=1
+versions-skew        | short | holds      | -DNEEDS=2
+versions-skew-loss   | long  | holds      | -DNEEDS=1 -DLOSSES=1
+versions-plain       | short | holds      | -DRUNS=1 -DCALLS=2 -DPLAIN
+versions-plain-late  | long  | holds      | -DRUNS=1 -DCALLS=2 -DPLAIN -DLATE=1
+versions-plain-crash | long  | holds      | -DRUNS=1 -DCALLS=2 -DPLAIN -DCRASHES=1
+versions-look-first  | short | notLost    | -DLOOK_FIRST
+versions-one-match   | long  | notLost    | -DLOSSES=1 -DONE_MATCH
+versions-one-stamp   | long  | notLost    | -DRUNS=1 -DCALLS=2 -DPLAIN -DLATE=1 -DONE_STAMP
+versions-missing     | long  | notLost    | -DEXPIRIES=2 -DTRIES=1 -DMISSING_MATCHES
+versions-any-run     | long  | notLost    | -DRESTART -DLOSSES=1 -DTRIES=1 -DNO_INCARNATION
+versions-fresh-id    | long  | notLost    | -DBLIND -DFRESH_IS_ID
+versions-claim-ends  | long  | notLost    | -DCRASHES=1 -DCLAIM_EXPIRES
+versions-any-owner   | long  | notLost    | -DCRASHES=1 -DPAUSES -DTRIES=1 -DCLOSE_ANY_OWNER
+versions-unchecked   | long  | notSkewed  | -DNEEDS=2 -DREADS_UNCHECKED
+versions-unclaimed   | short | notSkewed  | -DNEEDS=1 -DREADS_UNCLAIMED
+versions-grant-keeps | long  | notLost    | -DRUNS=1 -DCALLS=2 -DPLAIN -DGRANT_KEEPS
+versions-read-held   | long  | notLost    | -DRUNS=1 -DCALLS=2 -DPLAIN -DSTAMP_UNDER_PLAIN
+versions-next-held   | long  | notLost    | -DRUNS=1 -DCALLS=2 -DPLAIN -DNEXT_UNDER_PLAIN
+versions-ignore-next | long  | notLost    | -DRUNS=1 -DCALLS=2 -DPLAIN -DIGNORE_NEXT
+versions-no-lease    | long  | notLost    | -DRUNS=1 -DCALLS=2 -DPLAIN -DNO_LEASE_CHECK
+versions-no-question | long  | truthful   | -DCRASHES=1 -DEXPIRIES=2 -DTRIES=1 -DNO_QUESTION
+versions-close-first | long  | founded    | -DCRASHES=1 -DCLOSE_FIRST
+versions-refusal     | long  | founded    | -DCALLS=2 -DREFUSAL_WRITES
+versions-next-blocked| short | founded    | -DCALLS=2 -DNEXT_WHEN_BLOCKED
+versions-no-own      | long  | founded    | -DCALLS=2 -DNO_OWN_VERSION
+versions-first-two   | long  | founded    | -DFIRST_MAJORITY
+versions-called-first| long  | quiet      | -DCRASHES=1 -DCALLED_FIRST
+versions-keep-left   | short | progress   | -DCRASHES=2 -DTRIES=1 -DKEEP_LEFT
+versions-untimely    | long  | notLost    | -DRUNS=1 -DCALLS=2 -DPLAIN -DUNTIMELY
+versions-lands-late  | long  | notLost    | -DCRASHES=1 -DEXPIRIES=2 -DTRIES=1 -DLANDS_LATE
+versions-two-faults  | long  | notLost    | -DRESTART -DFORGETS -DLOSSES=1 -DTRIES=1
 "
 
 for tool in spin gcc; do
@@ -172,6 +216,7 @@ model() { # name of a variant
     names*) echo names.pml ;;
     readers*) echo readers.pml ;;
     unsynced*) echo unsynced.pml ;;
+    versions*) echo versions.pml ;;
     witness*) echo witness.pml ;;
     *) echo holdfast.pml ;;
     esac
