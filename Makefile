@@ -113,8 +113,9 @@ test-servers: setup ## the tests of all that uses Redis, on other versions of Re
 	@scripts/build.sh --build-tests
 	@scripts/other-servers.sh all
 
-check-released: setup ## fail on a break of what a release has promised (a part of `make test`)
+check-released: setup ## fail on a break of what a release has promised (parts of `make test` and `make test-slow`)
 	@scripts/test.sh --filter '^ReleasedTests\.'
+	@scripts/python-tests.sh -k test_released_
 
 fuzz: SECONDS_EACH = 60
 fuzz: setup-tools ## look for inputs that break a parser: TARGET=agent-file, or all; SECONDS_EACH=60
@@ -123,7 +124,7 @@ fuzz: setup-tools ## look for inputs that break a parser: TARGET=agent-file, or 
 record-release: RELEASE = $(shell git rev-parse --short HEAD)
 record-release: setup ## record what this commit promises in Tests/Released, beside older releases; RELEASE=name
 	@HOLDFAST_RECORD_RELEASE="$(or $(RELEASE),$(error name the release: RELEASE=…))" \
-		scripts/test.sh --filter '^ReleasedTests\.'
+		$(MAKE) --no-print-directory check-released
 
 compare-rq: setup-tools ## the same kills and freezes to workers of Python's rq and to ours, in one table
 	@scripts/rq-venv.sh

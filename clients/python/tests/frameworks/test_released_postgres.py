@@ -1,0 +1,100 @@
+"""The build uses what each release has stored in PostgreSQL: a shared library, and the fences and keys of `guard`."""
+
+import gzip
+import json
+import shutil
+import uuid
+from pathlib import Path
+from types import SimpleNamespace
+
+import psycopg
+import pytest
+import releases
+from releases import holdfast, output
+
+import holdfast_agents as hf
+from holdfast_agents import postgres
+
+NAME = "postgres.sql.gz"
+
+
+def program(name):
+    """That of the server which the fixture `postgresql` starts."""
+    return max(Path("/usr/lib/postgresql").glob(f"*/bin/{name}"), default=shutil.which(name))
+
+
+def holder(token):
+    return SimpleNamespace(name="account/7", token=token, ttl=60)
+
+
+@pytest.fixture
+def database(postgresql):
+    """Makes an empty database, and returns its URL."""
+
+    def make():
+        name = f"released_{uuid.uuid4().hex}"
+        with psycopg.connect(host=postgresql, port=5432, user="postgres", autocommit=True) as connection:
+            connection.execute(f"CREATE DATABASE {name}")
+        return f"postgresql:///{name}?host={postgresql}&port=5432&user=postgres"
+
+    return make
+
+
+def add(url, file, text):
+    file.write_text(text)
+    holdfast("documents", "add", "manuals", file, "--library", url)
+
+
+def search(url, question):
+    """The documents of the passages that are found, by their texts."""
+    found = json.loads(holdfast("documents", "search", "manuals", question, "--library", url, "--json"))
+    return {passage["text"]: passage["document"] for passage in found}
+
+
+def restore(dump, url, directory):
+    script = directory / "dump.sql"
+    script.write_bytes(gzip.decompress(dump.read_bytes()))
+    output(program("psql"), "--no-psqlrc", "--set=ON_ERROR_STOP=1", f"--file={script}", url)
+    return url
+
+
+def check(url, directory):
+    holdfast("documents", "remove", "manuals", search(url, "descaling")["Descale it every month."], "--library", url)
+    add(url, directory / "filter.md", "Rinse it every week.\n")
+    assert set(search(url, "descaling rinsing warranty")) == {"Rinse it every week.", "The warranty lasts two years."}
+    with psycopg.connect(url) as connection:
+        postgres.install(connection)
+        connection.commit()
+        with pytest.raises(hf.StaleToken), connection.transaction():
+            postgres.guard(connection, holder(4))
+        with connection.transaction():
+            assert postgres.guard(connection, holder(6), key="refund", request=[7]) == postgres.Guarded(False, "paid")
+
+
+@pytest.mark.parametrize("dump", releases.files(NAME))
+def test_a_released_database_is_usable(dump, database, tmp_path):
+    check(restore(dump, database(), tmp_path), tmp_path)
+
+
+def test_a_release_of_today_could_be_restored(database, tmp_path):
+    url = database()
+    add(url, tmp_path / "machine.md", "# Machine\n\nDescale it every month.\n")
+    add(url, tmp_path / "terms.txt", "The warranty lasts two years.\n")
+    with psycopg.connect(url) as connection:
+        postgres.install(connection)
+        postgres.guard(connection, holder(5), key="refund", request=[7])
+        postgres.remember(connection, "refund", "paid")
+    lines = output(program("pg_dump"), "--no-owner", url).splitlines(keepends=True)
+    # An older psql does not know these commands.
+    script = "".join(line for line in lines if not line.startswith(("\\restrict", "\\unrestrict")))
+    dump = releases.file_to_record(NAME, otherwise=tmp_path)
+    dump.write_bytes(gzip.compress(script.encode(), mtime=0))
+    check(restore(dump, database(), tmp_path), tmp_path)
+
+
+@pytest.mark.parametrize("dump", releases.files(NAME)[:1])
+def test_a_build_that_forgets_the_fences_is_found(dump, database, tmp_path, monkeypatch):
+    schema = postgres.schema()
+    monkeypatch.setattr(postgres, "schema", lambda: f"DROP SCHEMA holdfast CASCADE; {schema}")
+    with pytest.raises(pytest.fail.Exception, match="DID NOT RAISE"):
+        check(restore(dump, database(), tmp_path), tmp_path)
