@@ -39,18 +39,27 @@ class _View:
     def __init__(self, execution: Execution, client: Client, checkpoints: bool) -> None:
         self._execution, self.client, self.checkpoints = execution, client, checkpoints
         self.id: str = execution.event["run"]
+        """The run's id."""
         self.thread: str | None = execution.event["thread"]
+        """The conversation to which the run belongs, if any."""
         self.token: int = execution.event["token"]
-        """A fencing token. Each later owner of this run, and of its thread, has a larger one."""
+        """A fencing token. Each later owner of this run, and of its thread, has a larger one.
+
+        Do not use it on a resource that also gets the tokens of a lock.
+        """
 
     @property
     def input(self) -> Any:
+        """The run's input, read as JSON if it is JSON."""
         return from_text(self._execution.event["input"])
 
     def patched(self, name: str) -> bool:
         """Whether the run takes the new branch of a change of its code, such as `if run.patched("check stock"):`.
 
         It is false for a run that had passed this line before the change. Every later execution gets the same answer.
+
+        Args:
+            name: Names the change. Use another name for each change.
         """
         return self._execution.patched(name)
 
@@ -92,19 +101,39 @@ class Run(_View):
     @overload
     async def step(self, function: Callable[..., Any], /, *args: Any, returns: Any, **keywords: Any) -> Any: ...
     async def step(self, function: Callable[..., Any], /, *args: Any, **keywords: Any) -> Any:  # type: ignore[misc]
-        """Call a function once, and return its recorded result from then on. Raises `StepFailed`, or `Conflict`.
+        """Call a function once, and return its recorded result from then on.
 
-        The keywords of `Step.options` are options of the step. All others go to the function.
+        If the function itself takes `reads`, `writes`, `recheck`, `must_read`, `turn`, `retry` or `look_up`, it gets
+        that keyword. If it takes the name of another option, the step keeps the keyword and warns. Use `perform` to
+        keep the two apart.
+
+        Args:
+            function: A plain or `async` function. A tool brings its own rules.
+            *args: The function's arguments.
+            **keywords: Those that `Step.options` takes, such as `effect` and `timeout`, are options of the step. All
+                others go to the function.
+
+        Raises:
+            StepFailed: The function has refused or failed for good, or a person has denied the step.
+            Conflict: Another run has changed what this run has read, so the write was not made.
         """
         return await self.perform(step_with_options(function, args, keywords))
 
     async def perform(self, step: Step[T]) -> T:
-        """Like `step`."""
+        """Like `step`, but with the step's options apart from the function's keywords.
+
+        Args:
+            step: Such as `hf.Step(requests.get, url, timeout=5).options(effect="pure")`.
+        """
         result: T = (await self._perform([step]))[0]
         return result
 
     async def all(self, *steps: Step) -> list[Any]:
-        """Execute steps at the same time, up to the run's `width`. Raises the first failure when all have ended."""
+        """Execute steps at the same time, up to the run's `width`. Raises the first failure when all have ended.
+
+        Args:
+            *steps: The steps. Their results come back in this order.
+        """
         return await self._perform(list(steps))
 
     async def _perform(self, steps: list[Step]) -> list[Any]:
@@ -118,12 +147,25 @@ class Run(_View):
     async def ask(
         self, name: str, details: Any = None, *, expires: float | None = None, key: str | None = None
     ) -> Answer:
-        """Ask a person, and wait for the answer without a process. After `expires` seconds it is no."""
+        """Ask a person, and wait for the answer without a process.
+
+        Args:
+            name: The title of the question.
+            details: A JSON value that the person sees, and may change.
+            expires: The seconds after which the answer is no. None waits without a limit.
+            key: Identifies the question in place of its details. Asking again with this key gives the same answer.
+        """
         fields = await self._wait("question", name, key, arguments=to_json(details, "the details"), expires=expires)
         return Answer(**{name: fields[name] for name in Answer.__dataclass_fields__ if name in fields})
 
     async def sleep(self, seconds: float, *, name: str = "sleep", key: str | None = None) -> None:
-        """Wait, without a worker if that takes more than a second. The first execution decides when it ends."""
+        """Wait, without a worker if that takes more than a second. The first execution decides when it ends.
+
+        Args:
+            seconds: How long to wait.
+            name: The name in the journal.
+            key: Tells this sleep from others with the same name, in branches that begin in a random order.
+        """
         await self._wait("sleep", name, key, seconds=max(0.0, seconds))
 
     async def job(
@@ -142,7 +184,23 @@ class Run(_View):
         attempts: int | None = None,
         retry: Retry | None = None,
     ) -> Any:
-        """Enqueue a job with these keyword arguments, and wait for its result without a worker."""
+        """Enqueue a job, and wait for its result without a worker.
+
+        Args:
+            function: The function, or its name as the queue's workers know it, such as "shop.tasks.mail".
+            arguments: The function's keyword arguments, as JSON values.
+            queue: The queue that gets the job.
+            effect: What a second execution would do, as for a step.
+            timeout: The seconds for which the job may execute; 180 by default.
+            key: Identifies the job in place of its arguments. A second job with this key gets the same result.
+            reads: The names of shared state that the job reads. A job that only reads must be pure or idempotent.
+            writes: The names of shared state that the job changes. It does not start if one has changed since the run
+                read it.
+            must_read: Whether a write of a name that the run has not read is refused.
+            turn: The seconds for which the run keeps the names after a conflict; 60 by default.
+            attempts: The most attempts, if the effect allows more than one.
+            retry: The pauses between attempts. It cannot name exceptions, since the job raises in another process.
+        """
         name = function if isinstance(function, str) else f"{function.__module__}.{function.__qualname__}"
         keywords = to_json(arguments or {}, f"the arguments of {name}")
         rules = rule_fields({"reads": reads, "writes": writes, "must_read": must_read, "turn": turn})
@@ -166,7 +224,20 @@ class Run(_View):
         must_read: bool = False,
         turn: float | None = None,
     ) -> Any:
-        """Start a run of an agent or a workflow for the workers, and wait for its result without a worker."""
+        """Start a run of an agent or a workflow for the workers, and wait for its result without a worker.
+
+        The child's own reads count for this run once the child has completed.
+
+        Args:
+            name: The name under which workers serve the agent or the workflow.
+            input: The child's input: a text, or a value that has a JSON form.
+            key: Identifies the child in place of its input. A second child with this key gets the same result.
+            reads: The names of shared state that the child reads.
+            writes: The names of shared state that the child changes. It does not start if one has changed since the run
+                read it.
+            must_read: Whether a write of a name that the run has not read is refused.
+            turn: The seconds for which the run keeps the names after a conflict; 60 by default.
+        """
         arguments = {"input": to_text(input, "the input")}
         rules = rule_fields({"reads": reads, "writes": writes, "must_read": must_read, "turn": turn})
         return from_text(await self._wait("run", name, key, agent=name, arguments=arguments, **rules))
@@ -206,11 +277,22 @@ class SyncRun(_View):
     @overload
     def step(self, function: Callable[..., Any], /, *args: Any, returns: Any, **keywords: Any) -> Any: ...
     def step(self, function: Callable[..., Any], /, *args: Any, **keywords: Any) -> Any:  # type: ignore[misc]
-        """The blocking form of `Run.step`."""
+        """The blocking form of `Run.step`.
+
+        Args:
+            function: A plain or `async` function. A tool brings its own rules.
+            *args: The function's arguments.
+            **keywords: Those that `Step.options` takes, such as `effect` and `timeout`, are options of the step. All
+                others go to the function.
+        """
         return self.perform(step_with_options(function, args, keywords))
 
     def perform(self, step: Step[T]) -> T:
-        """Like `step`."""
+        """Like `step`, but with the step's options apart from the function's keywords.
+
+        Args:
+            step: Such as `hf.Step(requests.get, url, timeout=5).options(effect="pure")`.
+        """
         return finish(self._twin.perform(step))
 
     all = blocking(Run.all)
