@@ -49,6 +49,11 @@ def call() -> Call:
 
 
 def add_step_hook(hook: StepHook) -> Callable[[], None]:
-    """Have `hook` called around each step of this process, for crash tests. Returns the function that removes it."""
+    """Have `hook` called around each step of this process, for crash tests. Returns the function that removes it.
+
+    Args:
+        hook: Gets the moment and the `Call`: "before" and "after" the step's function, and "recorded" once the journal
+            has the result.
+    """
     hooks.append(hook)
     return lambda: hooks.remove(hook)

@@ -15,8 +15,13 @@ from .errors import Unavailable
 class LocalCluster:
     """Starts lock nodes and a store, as `holdfast cluster up` does, for a `with` block.
 
-    The default client uses the cluster inside the block. The data stays in `directory`; without one it is deleted.
-    The wheel brings a server. Without the wheel, `redis-server` or `valkey-server` must be in PATH.
+    The default client uses the cluster inside the block. The wheel brings a server. Without the wheel, `redis-server`
+    or `valkey-server` must be in PATH.
+
+    Args:
+        directory: Where the data stays. Without one, the data is deleted after the block.
+        nodes: The number of lock nodes.
+        program: The path of `holdfast`. By default it is `HOLDFAST_PROGRAM`, the wheel's own, or the one in PATH.
     """
 
     def __init__(

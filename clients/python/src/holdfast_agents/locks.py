@@ -21,7 +21,14 @@ def current_lease() -> Lease | None:
 
 
 class Lease:
-    """The right to use a lock. Send `token` with every write, so that the other side can refuse a former holder."""
+    """The right to use a lock. Send `token` with every write, so that the other side can refuse a former holder.
+
+    Attributes:
+        token: The fencing token, which is larger than that of every earlier holder.
+        names: The names of the locks.
+        name: The first of these names.
+        ttl: The length of the lease, in seconds.
+    """
 
     def __init__(self, request: Request, names: tuple[str, ...], token: int, ttl: float) -> None:
         self._request, self.names, self.name, self.token, self.ttl = request, names, names[0], token, ttl
@@ -32,7 +39,10 @@ class Lease:
         return self._request.is_aborted(0)
 
     def check(self) -> float:
-        """Return the seconds for which the lease is valid without a renewal, or raise `LeaseLost`."""
+        """Return the seconds for which the lease is valid without a renewal, or raise `LeaseLost`.
+
+        Just after a wait for the lock, this is at most 2 s, until the lease has been extended.
+        """
         return finish(self._check(True))
 
     async def acheck(self) -> float:
@@ -40,19 +50,39 @@ class Lease:
         return await self._check(False)
 
     def read(self, name: str | None = None) -> Any:
-        """Read the value with the lock's name, or None, and fence off all earlier holders."""
+        """Read a fenced value, and fence off all earlier holders. Returns None before the first write.
+
+        Args:
+            name: The name of the value; that of the lock by default.
+        """
         return finish(self._read(True, name))
 
     async def aread(self, name: str | None = None) -> Any:
-        """Like `read`."""
+        """Like `read`, for asyncio.
+
+        Args:
+            name: The name of the value; that of the lock by default.
+        """
         return await self._read(False, name)
 
     def write(self, value: Any, name: str | None = None, *, key: str | None = None) -> int:
-        """Replace the value, or raise `StaleToken`. Returns the number of the write; the same `key` writes once."""
+        """Replace a fenced value, or raise `StaleToken`. Returns the number of the write.
+
+        Args:
+            value: A value that has a JSON form.
+            name: The name of the value; that of the lock by default.
+            key: An idempotency key. Another write of the same value with this key changes nothing.
+        """
         return finish(self._write(True, value, name, key))
 
     async def awrite(self, value: Any, name: str | None = None, *, key: str | None = None) -> int:
-        """Like `write`."""
+        """Like `write`, for asyncio.
+
+        Args:
+            value: A value that has a JSON form.
+            name: The name of the value; that of the lock by default.
+            key: An idempotency key. Another write of the same value with this key changes nothing.
+        """
         return await self._write(False, value, name, key)
 
     async def _check(self, blocks: bool) -> float:
@@ -68,11 +98,15 @@ class Lease:
 
 
 class lock:
-    """Holds one or several locks in a `with` or `async with` block. They are not reentrant.
+    """Holds one or several locks in a `with` or `async with` block, which gets a `Lease`. They are not reentrant.
 
-    The lease lasts `ttl` seconds and is renewed while this process runs. If it is lost, an `async with` block is
-    cancelled, and both kinds raise `LeaseLost` at their end. `LockBusy` is raised after `wait` seconds; None waits
-    without a limit.
+    If the lease is lost, an `async with` block is cancelled, and both kinds raise `LeaseLost` at their end.
+
+    Args:
+        *names: Up to 256 names. You get all of them or none.
+        ttl: The length of the lease, in seconds. It is renewed while this process runs.
+        wait: The seconds to wait in line before `LockBusy` is raised. None waits without a limit.
+        client: The client to use; `hf.default_client()` by default.
     """
 
     def __init__(self, *names: str, ttl: float = 10, wait: float | None = 60, client: Client | None = None) -> None:

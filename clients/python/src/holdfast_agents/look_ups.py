@@ -14,7 +14,11 @@ from .errors import Invalid
 
 @dataclass(frozen=True)
 class Found:
-    """A look-up returns this if the call has taken effect. `result` becomes the result of the call."""
+    """A look-up returns this if the call has taken effect.
+
+    Args:
+        result: Becomes the result of the call.
+    """
 
     result: Any = None
 

@@ -22,21 +22,38 @@ class AsyncMap:
         clear: bool = False,
         token: int | None = None,
     ) -> None:
-        """In one step: `clear`, `delete`, `add` the keys that are missing, and `put`.
+        """Change the map in one atomic step, in the order `clear`, `delete`, `add`, `put`.
 
-        With a token, this raises `StaleToken` if a larger one has written, and otherwise fences off smaller ones.
+        Args:
+            put: Entries to set.
+            add: Entries to set only if their keys are missing.
+            delete: Keys to remove.
+            clear: Whether all entries are removed first.
+            token: A fencing token. The write raises `StaleToken` if a larger one has written, and otherwise fences off
+                smaller ones.
         """
         changes = {"put": dict(put or {}), "add": dict(add or {}), "delete": list(delete), "clear": clear}
         await self._call("map.write", name=self.name, token=token, **changes)
 
     async def read(self, keys: Iterable[str]) -> list[str | None]:
-        """Return the value of each key, or None."""
+        """Return the value of each key, or None.
+
+        Args:
+            keys: The keys, in the order in which you want their values.
+        """
         return list(await self._call("map.read", name=self.name, keys=list(keys)))
 
     async def range(
         self, prefix: str = "", *, before: str | None = None, reverse: bool = False, limit: int | None = None
     ) -> list[tuple[str, str]]:
-        """Return the entries whose keys begin with `prefix` and are below `before`, in the order of their bytes."""
+        """Return entries in the order of their keys' bytes.
+
+        Args:
+            prefix: Selects the keys that begin with it.
+            before: Selects the keys that are below it.
+            reverse: Whether the largest key comes first.
+            limit: The most entries to return. None returns all.
+        """
         entries: list[tuple[str, str]] = []
         bounds = {"before": before}
         while True:

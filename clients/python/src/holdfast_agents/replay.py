@@ -46,7 +46,9 @@ def check_replay(
     """Execute the workflows' code against journals, and return the runs that it would stop. No step is called.
 
     Args:
+        *workflows: The workflows, with their new code.
         exported: A file from `holdfast agent export`. Without it, the store's runs that have not ended are checked.
+        client: The client to use; `hf.default_client()` by default.
     """
     refuse_running_loop("check_replay", "check_replay_async")
     return asyncio.run(check_replay_async(*workflows, exported=exported, client=client))
@@ -55,7 +57,13 @@ def check_replay(
 async def check_replay_async(
     *workflows: Workflow[..., Any], exported: str | os.PathLike[str] | None = None, client: Client | None = None
 ) -> list[StoppedRun]:
-    """Like `check_replay`."""
+    """Like `check_replay`, for asyncio.
+
+    Args:
+        *workflows: The workflows, with their new code.
+        exported: A file from `holdfast agent export`. Without it, the store's runs that have not ended are checked.
+        client: The client to use; `hf.default_client()` by default.
+    """
     return (await _check_all(workflows, exported, client or default_client()))[1]
 
 

@@ -35,7 +35,13 @@ _COMMON_WORDS = ("name", "key", "timeout")
 
 
 class Step(Generic[T]):
-    """A function with its arguments. A tool brings its own rules. `T` is the type of the result."""
+    """A function with its arguments, for `run.perform` and `run.all`. `T` is the type of the result.
+
+    Args:
+        function: A plain or `async` function. A tool brings its own rules.
+        *args: The function's arguments.
+        **kwargs: The function's keywords. The step keeps none of them for itself.
+    """
 
     _identity: Identity | None = None
     _is_undo: bool = False
@@ -72,13 +78,50 @@ class Step(Generic[T]):
         retry: Retry | None = None,
         look_up: LookUp | None = None,
     ) -> Step[T]:
-        """Return the step with these options. docs/reference/python.md describes them."""
+        """Return the step with these options. An option that you leave out keeps its value.
+
+        The names in `lock`, `reads` and `writes` may contain `{argument}` and `{context.name}`. The step fails if such
+        a value is missing or None.
+
+        Args:
+            name: The name in the journal; the function's by default.
+            key: Identifies the step in place of its arguments, so a second step with this name and key gets the same
+                result. This is not the idempotency key, which is `hf.call().key`.
+            effect: Decides what follows an unknown outcome. A "pure" or "idempotent" step is repeated. For
+                "unprotected", the default, a person is asked. "unprotected-fail" fails the step instead, and
+                "unprotected-repeat" repeats it, so its effect may happen twice.
+            arguments: Replaces the function's arguments in the journal and in questions, and identifies the step.
+            approve: True if a person must permit the step, or rules such as `{"cents": {"minimum": 10_000}}`. A rule
+                takes `minimum`, `maximum`, `minLength`, `maxLength`, `minItems`, `maxItems`, `enum` and `properties`.
+                The step needs permission if all rules fit. A value that is missing, or that a rule cannot judge, fits.
+            lock: Locks such as "order/{order}", which are held during each attempt.
+            timeout: The seconds after which the outcome of an attempt is unknown; 600 by default. An `async` function
+                is then cancelled. A blocking one runs on and keeps the step's locks, so another attempt waits for it.
+                If it returns while a person is asked about it, its result answers the question; a late exception does
+                not.
+            attempts: The most attempts, if the effect allows more than one. By default there are three, and an
+                idempotent step is tried for at least two minutes.
+            undo: Is called with the same arguments if the run later fails or is cancelled. It reads the step's result
+                from `hf.call().result`. Declare it with `@hf.tool` to give it an effect.
+            returns: The type of the result; the function's return hint by default.
+            reads: The names of shared state that a pure step reads. For a step with an effect, further names that must
+                be unchanged.
+            writes: The names that the step changes and locks. It raises `Conflict` if one has changed since the run
+                read it.
+            recheck: Repeats this read before a write, and compares these fields of its result, or all of it if True.
+            must_read: Whether a write of a name that the run has not read is refused.
+            turn: The seconds for which the run keeps the names after a conflict, to read and write again; 60 by
+                default.
+            retry: The pauses between attempts, their total time, and the exceptions that they follow.
+            look_up: Asks the other side about an unknown outcome, before a person is asked.
+        """
         given = (name, key, effect, arguments, approve, lock, timeout, attempts, undo, returns)
         later = (reads, writes, recheck, must_read, turn, retry, look_up)
         return copy.copy(self)._set(zip(_OPTIONS + _LATER_OPTIONS, given + later, strict=True))
 
     @property
     def name(self) -> str:
+        """The name in the journal."""
         return str(self._options["name"])
 
     @property

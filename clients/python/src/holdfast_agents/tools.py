@@ -18,13 +18,14 @@ from .retries import Retry
 P = ParamSpec("P")
 T = TypeVar("T")
 Effect = Literal["pure", "idempotent", "unprotected", "unprotected-fail", "unprotected-repeat"]
+"""Tells Holdfast whether it may repeat a call whose outcome is unknown."""
 _RULES: tuple[str, ...] = (
     "name", "approve", "timeout", "reads", "writes", "recheck", "must_read", "turn", "attempts", "retry", "look_up",
 )  # fmt: skip
 
 
 class Tool(Generic[P, T]):
-    """A function with its rules. Calling it directly calls only the function, and follows none of them."""
+    """A function with its rules, made by `@hf.tool`. Calling it directly follows none of the rules."""
 
     def __init__(
         self,
@@ -120,12 +121,17 @@ def tool(
 def tool(function: Callable[..., Any] | None = None, /, **rules: Any) -> Any:
     """Declare a tool. Its docstring and type hints tell the model what it does and takes.
 
+    In an agent file, each argument needs a type hint, and wrong values are refused before the call. Describe an
+    argument with `Annotated[str, "text"]`. A direct call of the function follows none of these rules.
+
     Args:
+        function: A plain or `async` function.
         name: The name that the model sees; the function's by default.
-        effect: What a second call does.
+        effect: Decides what follows an unknown outcome. A "pure" or "idempotent" call is repeated. For "unprotected" a
+            person is asked. "unprotected-fail" fails instead, and "unprotected-repeat" may repeat the effect.
         lock: Locks such as "order/{order}", which are held during the call.
         approve: True, or rules such as {"cents": {"minimum": 10_000}} for the calls that need a person's permission.
-        timeout: The seconds after which the outcome of an attempt is unknown.
+        timeout: The seconds after which the outcome of an attempt is unknown; 600 as a step, 60 in an agent file.
         reads: The names that a pure call reads. For a call with an effect, further names that must be unchanged.
         writes: The names that a call changes. It is not made if one has changed since the run read it.
         recheck: Repeats this read before a write, and compares these fields of its result, or all of it if True.

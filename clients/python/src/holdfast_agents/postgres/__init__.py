@@ -49,6 +49,8 @@ class Holder(Protocol):
 
 @dataclass(frozen=True)
 class Guarded:
+    """The answer of `guard`. It is true if the effect is still to be made."""
+
     is_first: bool
     """False if a transaction with this key has committed. Then skip the effect."""
     result: Any
@@ -65,21 +67,33 @@ def schema() -> str:
 
 
 def install(connection: Any) -> None:
-    """Creates or updates the schema `holdfast` in the connection's transaction. You commit it."""
+    """Creates or updates the schema `holdfast` in the connection's transaction. You commit it.
+
+    Args:
+        connection: A connection of psycopg, or a connection or session of SQLAlchemy.
+    """
     execute(connection, Statement(schema()))
 
 
 async def ainstall(connection: Any) -> None:
-    """`install` for an asynchronous connection."""
+    """`install` for an asynchronous connection.
+
+    Args:
+        connection: A connection of psycopg, or a connection or session of SQLAlchemy.
+    """
     await aexecute(connection, Statement(schema()))
 
 
 def guard(connection: Any, lease: Holder | None = None, *, key: str | None = None, request: object = None) -> Guarded:
     """Checks the lease's token and records the key. Call it first in your transaction, before you read.
 
-    `connection` is a connection of psycopg, or a connection or session of SQLAlchemy. `request` is any JSON value that
-    describes the effect; the same key with another one raises `KeyReused`. A former holder gets `hf.StaleToken`.
     PostgreSQL closes the connection if the transaction idles for longer than the lease's ttl, or 10 s without a lease.
+
+    Args:
+        connection: A connection of psycopg, or a connection or session of SQLAlchemy.
+        lease: The lease whose token is checked. A former holder gets `hf.StaleToken`.
+        key: The idempotency key, of at most 1,024 bytes. Give a lease, a key, or both.
+        request: A JSON value that describes the effect. The same key with another one raises `KeyReused`.
     """
     return _guarded(execute(connection, _guard(lease, key, request)))
 
@@ -87,17 +101,36 @@ def guard(connection: Any, lease: Holder | None = None, *, key: str | None = Non
 async def aguard(
     connection: Any, lease: Holder | None = None, *, key: str | None = None, request: object = None
 ) -> Guarded:
-    """`guard` for an asynchronous connection or session."""
+    """`guard` for an asynchronous connection or session.
+
+    Args:
+        connection: A connection of psycopg, or a connection or session of SQLAlchemy.
+        lease: The lease whose token is checked. A former holder gets `hf.StaleToken`.
+        key: The idempotency key, of at most 1,024 bytes. Give a lease, a key, or both.
+        request: A JSON value that describes the effect. The same key with another one raises `KeyReused`.
+    """
     return _guarded(await aexecute(connection, _guard(lease, key, request)))
 
 
 def remember(connection: Any, key: str, result: object) -> None:
-    """Stores a JSON value, which `guard` returns to repeats of the key. Call it in the transaction of the effect."""
+    """Stores a JSON value, which `guard` returns to repeats of the key. Call it in the transaction of the effect.
+
+    Args:
+        connection: A connection of psycopg, or a connection or session of SQLAlchemy.
+        key: The key that this transaction gave to `guard`.
+        result: The JSON value that repeats get.
+    """
     execute(connection, _remember(key, result))
 
 
 async def aremember(connection: Any, key: str, result: object) -> None:
-    """`remember` for an asynchronous connection or session."""
+    """`remember` for an asynchronous connection or session.
+
+    Args:
+        connection: A connection of psycopg, or a connection or session of SQLAlchemy.
+        key: The key that this transaction gave to `guard`.
+        result: The JSON value that repeats get.
+    """
     await aexecute(connection, _remember(key, result))
 
 
