@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
-from . import calls, runs
+from . import _tracing, calls, runs
 from ._blocking import finish
 from ._causes import record_origin
 from ._connection import result
@@ -17,6 +17,7 @@ from ._values import to_text
 from .client import Client, OnBusy, default_client
 from .costs import Budget
 from .errors import LeaseLost, RunFailed, RunWaiting, Suspended, describe
+from .limits import Limits
 from .reports import RunInfo
 from .runs import Run, SyncRun
 
@@ -38,6 +39,7 @@ async def run_async(
     width: int | None = None,
     labels: Mapping[str, str] | None = None,
     budget: Budget | None = None,
+    limits: Limits | None = None,
 ) -> Any:
     """Execute `function` as the run `id`, and return its result as JSON. The same call after a crash takes it up.
 
@@ -45,8 +47,9 @@ async def run_async(
     seconds, `LeaseLost`, `RunFailed`, and what `function` raises.
     """
     order = Order(
-        name, input, id, thread, on_busy, context, secrets, patience, reopen, checkpoints, client, width, labels, budget
-    )
+        name, input, id, thread, on_busy, context, secrets, patience, reopen, checkpoints, client, width, labels,
+        budget, limits,
+    )  # fmt: skip
     return (await attach(order, function, blocks=False)).result
 
 
@@ -67,11 +70,13 @@ def run_sync(
     width: int | None = None,
     labels: Mapping[str, str] | None = None,
     budget: Budget | None = None,
+    limits: Limits | None = None,
 ) -> Any:
     """Like `run_async`, for blocking code."""
     order = Order(
-        name, input, id, thread, on_busy, context, secrets, patience, reopen, checkpoints, client, width, labels, budget
-    )
+        name, input, id, thread, on_busy, context, secrets, patience, reopen, checkpoints, client, width, labels,
+        budget, limits,
+    )  # fmt: skip
     return finish(attach(order, function, blocks=True)).result
 
 
@@ -91,6 +96,7 @@ class Order:
     width: int | None
     labels: Mapping[str, str] | None = None
     budget: Budget | None = None
+    limits: Limits | None = None
 
 
 async def attach(order: Order, function: Callable[[Any], Any], blocks: bool) -> RunInfo:
@@ -107,6 +113,8 @@ async def attach(order: Order, function: Callable[[Any], Any], blocks: bool) -> 
         secrets=dict(order.secrets or {}),
         labels=dict(order.labels or {}),
         budget=order.budget and asdict(order.budget),
+        limits=order.limits and order.limits._fields(),
+        trace=_tracing.carrier(),
         patience=order.patience,
         reopen=order.reopen,
         checkpoints=order.checkpoints,
