@@ -23,6 +23,8 @@ public struct JobOptions: Sendable {
     public var unique: UniqueKey?
     /// Whether a job that has ended keeps its id too; see ``Queue/enqueueOnce(_:beside:)``.
     var isOnce: Bool = false
+    /// The function of an outside caller's job. The store refuses the job if that function stands behind an approval.
+    package var functionToCheck: String?
     /// The token of the ``IDReservation`` of its id.
     var reservation: String?
     /// With ``Queue/enqueueOnce(_:beside:)``, the job replaces one of a lower generation that has ended without

@@ -48,6 +48,7 @@ extension Queue {
         }
         guard !jobs.isEmpty else { return [] }
         try await JobsError.wrapping { () async throws(RedisError) in _ = try await client.recordLayout() }
+        let jobs: [NewJob] = try await checkFunctionsAhead(of: jobs)
         if client.isPartitioned { return try await place(jobs, preferring: partition) }
         return try await write(jobs, ids: jobs.map { $0.options.id ?? .fresh(client.runtime) })
     }
@@ -66,11 +67,14 @@ extension Queue {
             throw Self.alreadyLive(live)
         }
         if !jobs.contains(where: \.options.isNamed), try await copy(sections) { return ids }
-        let arguments = EnqueueSection.arguments(prefix: keys.prefix, queue: name, sections)
+        var arguments: RedisArguments = EnqueueSection.arguments(prefix: keys.prefix, queue: name, sections)
+        let function: String? = jobs.first?.options.functionToCheck
+        if let function { arguments.append(function) }
         let reply = try await JobsError.wrapping { () async throws(RedisError) in
             try await client.run(JobScripts.enqueue, keys: [], arguments: arguments)
         }
         let parts = (reply.array ?? []).compactMap(\.text)
+        if let function, parts.first == "guarded" { throw .guarded(function) }
         let answered = parts.dropFirst().map { JobID(unchecked: $0) }
         guard parts.first == "live" else { return answered.isEmpty ? ids : answered }
         throw Self.alreadyLive(answered)

@@ -16,9 +16,11 @@ extension JobScripts {
     ///     and `tolerant` (their failure is fine too); `group`; `limit` (a key); `once` (a job with this id that has
     ///     ended counts as live); `reservation` (the token of an ``IDReservation``).
     ///   - The script itself sets the fields `status`, `created_at` and `enqueued_at`, by the server's clock.
+    ///   - One more argument may follow the sections: a function that must not be in ``RQKeys/guarded``.
     /// - Returns: `{'ok'}`. Or `{'ok', id, …}` with one id per job, if live jobs were adopted in place of some. Or
-    ///   `{'live', id, …}`: the live jobs (created, waiting, running, deferred or scheduled) that prevent it. Or an
-    ///   error that names a key of the wrong type, or a reservation that has lapsed. Then no job is written.
+    ///   `{'live', id, …}`: the live jobs (created, waiting, running, deferred or scheduled) that prevent it. Or
+    ///   `{'guarded'}`. Or an error that names a key of the wrong type, or a reservation that has lapsed. Then no job
+    ///   is written.
     ///
     /// Atomic: no other client sees a record that is not in its queue yet, or takes an id or a unique key between the
     /// test and the write. The id of a job that has ended (finished, failed, stopped, canceled) can be used again: its
@@ -27,7 +29,7 @@ extension JobScripts {
     /// Most jobs have new ids and go to the end of the queue. They cost one command each.
     static let enqueue = RedisScript(
         name: "enqueue",
-        Lua.prelude + Lua.lenient + Lua.append + readSections(from: 3) + enqueuePlainly + Lua.limits
+        Lua.prelude + Lua.lenient + Lua.append + readSections(from: 3) + refuseGuarded + enqueuePlainly + Lua.limits
             + Lua.standing + Lua.create + judgeSections() + """
                 local out = { 'ok' }
                 for index, job in ipairs(jobs) do
@@ -37,6 +39,12 @@ extension JobScripts {
                 flush()
                 return next(renamed) and out or { 'ok' }
                 """)
+
+    /// After the sections have been read, `at` is the place of the argument that follows them.
+    private static let refuseGuarded: String = """
+        if ARGV[at] and call('SISMEMBER', P .. ':hf:guarded', ARGV[at]) == 1 then return { 'guarded' } end
+
+        """
 
     /// Reads the sections that begin at `ARGV[start]`, and the ids of their jobs.
     static func readSections(from start: Int) -> String {
