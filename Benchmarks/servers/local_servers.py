@@ -1,4 +1,4 @@
-"""Starts other projects' servers on free ports of this machine, and stops them afterwards.
+"""Starts servers on free ports of this machine, and stops them afterwards.
 
 As a program it runs a command beside an etcd cluster, whose URLs are in HOLDFAST_NODES:
 
@@ -18,9 +18,11 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager, suppress
+from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 HOST: str = "127.0.0.1"
 ZOOKEEPER_JAR: Path = Path("/usr/share/java/zookeeper.jar")
@@ -68,6 +70,35 @@ def succeeds(*command: str) -> Callable[[], bool]:
 def free_ports(count: int) -> list[int]:
     with ExitStack() as stack:
         return [stack.enter_context(socket.create_server((HOST, 0))).getsockname()[1] for _ in range(count)]
+
+
+@dataclass(frozen=True)
+class Cluster:
+    directory: str
+    nodes: list[str]
+    store: str
+
+
+@contextmanager
+def holdfast(program: str, *options: str) -> Iterator[Cluster]:
+    """Give the servers that `holdfast cluster up` starts with these options."""
+    with tempfile.TemporaryDirectory() as folder:
+        report = json.loads(subprocess.check_output([program, "cluster", "up", "--dir", folder, "--json", *options]))
+        try:
+            yield Cluster(folder, report["nodes"], report["stores"][0])
+        finally:
+            subprocess.run([program, "cluster", "down", "--dir", folder, "--quiet"], check=True)
+
+
+@contextmanager
+def delayed(program: str, delay: str, urls: list[str]) -> Iterator[list[str]]:
+    """Give URLs that reach the same local servers through the proxy of `holdfast bench --delay`."""
+    ports = [str(urlsplit(url).port) for url in urls]
+    command = [program, "bench", "proxy", "--delay", delay, *ports]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as proxy:
+        if not proxy.stdout or not (line := proxy.stdout.readline()):
+            sys.exit(f"the proxy does not run: {shlex.join(command)}")
+        yield [url.replace(f":{old}", f":{new}") for url, old, new in zip(urls, ports, json.loads(line), strict=True)]
 
 
 def postgresql_programs() -> Path | None:
