@@ -1,4 +1,6 @@
-"""Runs Python functions under locks of Holdfast. Copy this file into your project.
+"""Runs Python functions under locks of Holdfast. This file stays only for programs that use it already.
+
+In new code, write `with hf.lock(name) as lease:` with the package holdfast_agents; see docs/locks.md.
 
 It needs Python 3.11 and the program `holdfast`, which finds its servers as always: HOLDFAST_NODES or HOLDFAST_DIR.
 """

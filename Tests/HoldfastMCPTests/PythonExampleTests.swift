@@ -16,7 +16,8 @@ enum Examples {
     static let areInstalled = FileManager.default.fileExists(atPath: python)
 }
 
-/// Runs Examples/python with the real frameworks. This server plays the model, and the service that is deployed.
+/// Programs that use the released holdfast_lock.py keep working, with the real frameworks.
+/// This server plays the model, and the service that is deployed.
 @Suite(.timeLimit(.minutes(3)), .enabled(if: Examples.areInstalled, "run scripts/examples-venv.sh"))
 struct PythonExampleTests {
     private static let arguments: JSONValue = #"{"service":"shop"}"#
@@ -57,14 +58,6 @@ struct PythonExampleTests {
             : completion(["role": "assistant", "content": .null, "tool_calls": [call]], "tool_calls")
     }
 
-    @Test func theGuideShowsTheExample() throws {
-        let guide = try String(contentsOfFile: "\(Examples.package)/docs/python.md", encoding: .utf8)
-        let example = try String(
-            contentsOfFile: "\(Examples.package)/Examples/python/openai_agent.py", encoding: .utf8)
-        let block = try #require(guide.components(separatedBy: "```").first { $0.contains("@locked(") })
-        #expect(example.contains(block.dropFirst("python\n".count)))
-    }
-
     @Test(arguments: ["openai_agent", "langgraph_agent"])
     func aToolRunsUnderItsLock(_ example: String) async throws {
         try await TestCluster.with { servers in
@@ -87,6 +80,7 @@ struct PythonExampleTests {
                 try await Self.run(
                     example,
                     [
+                        "PYTHONPATH": "\(Examples.package)/Examples/python",
                         "HOLDFAST_NODES": servers.nodeURLs.joined(separator: ","),
                         "DEPLOY_HOOK": "\(server.url)/deploy", "OPENAI_BASE_URL": "\(server.url)/v1",
                         "OPENAI_API_KEY": "none", "OPENAI_AGENTS_DISABLE_TRACING": "1", "LANGSMITH_TRACING": "false",
@@ -104,7 +98,7 @@ struct PythonExampleTests {
         let programs = URL(filePath: PythonMCP.holdfast).deletingLastPathComponent().path
         let path = ProcessInfo.processInfo.environment["PATH"] ?? ""
         var command = Command(
-            Examples.python, ["\(Examples.package)/Examples/python/\(example).py", "Deploy the shop."])
+            Examples.python, ["\(Examples.package)/Tests/LockFile/\(example).py", "Deploy the shop."])
         command.environment = .inheritAnd(variables.merging(["PATH": "\(programs):\(path)"]) { own, _ in own })
         command.output = .pipe
         let child = try await ChildProcess.start(command)
