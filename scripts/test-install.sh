@@ -17,7 +17,7 @@ umask 022
 # The systems have no network, so they get all that they install as files.
 given="$work/given"
 mkdir -p "$given/wheels"
-cp dist/holdfast*"$version"* README.md Tests/Install/as_user.py "$given"
+cp dist/holdfast*"$version"* README.md docs/agent-files.md Tests/Install/as_user.py "$given"
 python3 -m pip --quiet --disable-pip-version-check download --dest "$given/wheels" pytest hatchling
 git init --quiet "$given/repository"
 git ls-files -z --cached --others --exclude-standard clients/python Sources/HoldfastCommands/VERSION |

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("The guide to clusters")
 struct GuideTests {
-    /// The example of docs/cluster.md.
+    /// The example of Tests/README.md.
     @Test func example() async throws {
         // begin
         try await withTemporaryCluster(nodes: 3, stores: 1) { cluster in
@@ -27,7 +27,7 @@ struct GuideTests {
         }
         let root = URL(filePath: #filePath)
             .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        let guide = try String(contentsOf: root.appending(path: "docs/cluster.md"), encoding: .utf8)
+        let guide = try String(contentsOf: root.appending(path: "Tests/README.md"), encoding: .utf8)
             .split(separator: "\n", omittingEmptySubsequences: false)
         let here = try String(contentsOfFile: #filePath, encoding: .utf8)
             .split(separator: "\n", omittingEmptySubsequences: false)

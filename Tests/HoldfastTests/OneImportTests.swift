@@ -2,7 +2,7 @@ import Holdfast
 import HoldfastCluster
 import Testing
 
-/// Jobs and agents work with the one import, beside the locks of the README and the guide.
+/// Jobs and agents work with the one import, beside the locks of the guides.
 @Suite struct OneImportTests {
     @Test func modelsAreMade() {
         let url = "http://localhost/v1"

@@ -17,7 +17,6 @@ import time
 from pathlib import Path
 
 GIVEN = Path(__file__).parent
-README = (GIVEN / "README.md").read_text()
 SOURCE = sys.argv[1]
 HOME = Path.home() / f"from {SOURCE}"
 PIP = ("pip", "install", "--quiet", "--no-index", "--find-links", GIVEN / "wheels")
@@ -47,8 +46,8 @@ def run(*command, status=0):
     return ended.stdout
 
 
-def block(language):
-    return re.search(rf"```{language}\n(.*?)```", README, re.DOTALL)[1]
+def block(language, page="README.md"):
+    return re.search(rf"```{language}\n(.*?)```", (GIVEN / page).read_text(), re.DOTALL)[1]
 
 
 @contextlib.contextmanager
@@ -125,8 +124,8 @@ with step("from pip install to the first result"):
     python_example()
     assert SOURCE != "wheel" or time.monotonic() - start < 20
 with step("an agent file"):
-    output = run("bash", "-c", block("sh"))
-    assert all(line in output for line in block("text").splitlines()), output
+    output = run("bash", "-c", block("sh", "agent-files.md"))
+    assert all(line in output for line in block("text", "agent-files.md").splitlines()), output
 https()
 with step("a time zone"):
     run("holdfast", "cluster", "up")

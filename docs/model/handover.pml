@@ -18,6 +18,29 @@
  *   FROM_NEWS   the lease counts from the nodes' messages instead of the request
  *   EXTEND_ONE  one node's extension gives the lease its whole TTL
  *   WHOLE_TTL   a node grants the whole TTL at once
+ *
+ * The steps of the real protocol:
+ * 1. Each renewal of the ticket withdraws the last request, and stores one with a new owner value.
+ * 2. A node grants a request once, and only in the first half of its time. The lease is provisional: it ends with the
+ *    request, 2 s after that was stored, or sooner if the TTL is shorter.
+ * 3. The waiter has the lock when a majority has sent the same token. In every other case it withdraws the request and
+ *    attempts as usual.
+ * 4. Within a millisecond the new holder asks these nodes for the whole TTL, reserves the next token, and leaves the
+ *    line. It does not wait for the answers. Its first renewal follows after 50 ms.
+ * 5. If it has waited for 10 ms or more, and wants the lock again right after its release, it pauses for a millisecond
+ *    and joins the line without an attempt. So it does not compete with the next holder's start.
+ *
+ * The rules and their reasons:
+ * - The lease counts from before the request was sent, because a message may be late by any time.
+ * - Only grants for the present request count, because earlier ones have been released.
+ * - A majority must send the same token, because the next majority must meet a node that stores it.
+ * - Only the incarnation that stored the request counts, because a node may restart from a snapshot that has the
+ *   request and lacks later grants.
+ * - The whole TTL counts when a majority has answered, because the other nodes still free the lock after 2 s.
+ * - The lease is provisional, because a waiter that has died delays the others no longer than its ticket does.
+ *
+ * Clients of earlier versions see an ordinary holder, but list it with the reserved token. Their releases hand nothing
+ * over.
  */
 #define PER_NODE OF_NODE(holder) OF_NODE(counter) OF_BOTH(got) IN_SETS(kept) IN_SETS(whole) \
     IN_SETS(sent) IN_SET(restarted)

@@ -36,6 +36,25 @@
  *   PASS_ANY        nodes that were not known to store the holder's token count, too
  *   ORDER           check the order of tenures too
  *   ONLY_X          leave all properties out except X, to see the counterexample to that one
+ *
+ * The properties, with their letters for ONLY_X. names.pml and readers.pml use them too:
+ *   U unique              no token is issued twice
+ *   M monotone            a token is larger than every token that was issued before its attempt began
+ *   S notStale, ownFence  once the resource has accepted a write of an attempt that began after a writer had its token,
+ *                         it accepts no more writes of that writer. It never accepts one token from two attempts
+ *   E continuous          an extension succeeds only if no later token had been issued when its round began
+ *   O ordered             if two tokens were stored, the locks were granted in the order of the tokens
+ *   R steady              a writer from before a reader's tenure cannot change what the reader has read
+ *   X exclusive           no two clients believe at the same time that they hold the lock, unless both read
+ *   K lasting             a holder that has lost no key can extend its lease at a majority
+ *
+ * With several names, each name has its own tokens, and U, M and O apply to one name. With readers, M allows equal
+ * tokens. U, S and O apply to two writers, or to a writer and a reader. For a reader, E concerns only the tokens of
+ * later writers. K is about runs without faults.
+ *
+ * Nodes are alike. So they are sorted after each step, and states that differ only in the nodes' numbers become one
+ * (`common.pml`). `-DNAMED` switches this off. It made up to 77 times as many states, with the same results where it
+ * was tried.
  */
 #ifndef FORGETS
 #define FORGETS 0

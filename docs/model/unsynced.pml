@@ -17,6 +17,23 @@
  *   ANY_TTL        the lease on the disk may end before the provisional one
  *   RENEW_TTL      a renewal syncs the TTL, but not the owner
  *   PASS_RESERVED  passing the lock on leaves the reservation in place
+ *
+ * The rules and their reasons:
+ * - The counter is raised and synced beforehand, because a restarted node must not issue the token again.
+ * - Only the incarnation that stored the reservation hands its token out, because a restarted node may have done so
+ *   already.
+ * - A restarted node keeps the lock for 2 s after the release, because the release may be a repetition, and the next
+ *   holder may count on this node.
+ * - The node syncs if the old lease would end before the provisional one, because the lease on the disk stands in for
+ *   the new one.
+ * - Every renewal writes the owner value again, because the disk must name the holder before a longer lease counts.
+ * - Passing the lock on within the process ends the reservation, because the next task uses that token.
+ *
+ * If no standing request waits at the release, the reserved token is skipped. A holder that is done within the first
+ * millisecond reserves nothing, and its release is synced.
+ *
+ * The price is paid by a node that stops in the millisecond between a hand-over and the next reservation. It comes back
+ * with the old holder's lease and keeps that until its TTL is over, like a node that was down during a release.
  */
 #define PER_NODE OF_NODE(holder) OF_NODE(saved) OF_NODE(counter) OF_NODE(savedCounter) OF_NODE(outlasts) OF_BOTH(got) \
     IN_SETS(whole) IN_SET(reserved) IN_SET(restarted) IN_SET(confirmed)

@@ -13,7 +13,47 @@
  *   TRIES     how many claims a worker may send   BLIND     run 1 writes without a read
  *
  * Assumptions that can be taken away: UNTIMELY (beside a plain holder, a request lands after its lease); LANDS_LATE (a
- * request lands after its call was settled). The rules that can be taken away are explained in README.md.
+ * request lands after its call was settled).
+ *
+ * Each node keeps a random stamp for a name, and a run reads the stamps before its tool reads. A call that writes first
+ * stores a claim on the nodes. It goes on only if it meets no claim of another call, and a majority still has the
+ * stamps that its run read. Once the journal has the end of the call, any run may close the claim. The stamp then
+ * becomes the claim's id, if the mark that the claim left beside the stamp is still there. Any run may also close a
+ * claim that no journal has, once its worker has lost the run. A plain holder only takes the lock, and its grant
+ * deletes the stamp and the marks.
+ *
+ *   notLost    no effect rests on a read of its name that another's effect has overtaken
+ *   notSkewed  the same for a name that the call only needs unchanged
+ *   truthful   a call never reports a conflict without an effect if an earlier attempt had one
+ *   founded    a conflict has a cause: another's write, or a fault. A refused attempt, the run's own write and a crash
+ *              after `called` are none
+ *   quiet      a person is asked only if an attempt was allowed to act
+ *   progress   two calls never wait for each other's claims
+ *
+ * Rules that can be taken away:
+ *   LOOK_FIRST         the tool reads before the version is read
+ *   ONE_MATCH          one matching node is enough
+ *   ONE_STAMP          a stamp from one node counts at any node
+ *   MISSING_MATCHES    a missing stamp matches
+ *   NO_INCARNATION     the version lacks the node's incarnation
+ *   FRESH_IS_ID        a claim gives its own id to a name without a stamp
+ *   CLAIM_EXPIRES      a claim ends with its worker, although the outcome is unknown
+ *   CLOSE_ANY_OWNER    a run closes a claim that its worker may still record
+ *   READS_UNCHECKED    the `reads` of a writing call are not checked
+ *   READS_UNCLAIMED    they are checked, but not claimed
+ *   GRANT_KEEPS        a plain grant keeps the stamp
+ *   STAMP_UNDER_PLAIN  a node answers a stamp while a plain holder has the lock
+ *   MARK_UNDER_PLAIN   a claim leaves its mark while a plain holder has the lock
+ *   IGNORE_MARK        a close sets the stamp although the mark is gone
+ *   NO_LEASE_CHECK     the caller does not check its lease after the claim
+ *   NO_QUESTION        a conflict of a second attempt counts as "nothing happened"
+ *   CLOSE_FIRST        the claim is closed before the journal has the end
+ *   REFUSAL_WRITES     a refused attempt changes the stamp
+ *   ONE_MARK           a claim replaces the marks of other claims
+ *   NO_OWN_VERSION     a run keeps its old version after its own write
+ *   FIRST_MAJORITY     reads and claims use only the first majority of answers
+ *   CALLED_FIRST       the journal has `called` before the claim
+ *   KEEP_LEFT          nobody closes the claims that a lost worker never recorded
  */
 #define N 3
 #define Q 2

@@ -11,6 +11,9 @@
  *
  * Rules that can be taken away: NO_MARKS; MINORITY (one answer too few); READ_AT_TAKE (marks are read when the run is
  * taken, and written blindly); MARK_FIRST (the mark is written before the journal).
+ *
+ *   once   no call has its effect twice without a question
+ *   quiet  the witness asks nothing while the store forgets nothing
  */
 #ifndef N
 #define N 3

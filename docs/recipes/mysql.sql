@@ -4,6 +4,8 @@
 --   CALL fenced_apply('page', 'value', 7, 'key', 604800);
 -- Each procedure is a transaction of its own: do not call it inside another, whose START TRANSACTION it would commit.
 -- A call that ends with a deadlock or lock wait timeout (1213, 1205) has changed nothing: repeat it.
+-- Names and keys are VARBINARY, because the collation of a text would treat 'a' and 'A' as one key.
+-- Keep innodb_flush_log_at_trx_commit=1, the default.
 CREATE TABLE IF NOT EXISTS fenced (
     name VARBINARY(512) NOT NULL PRIMARY KEY,
     fence BIGINT NOT NULL DEFAULT 0,

@@ -3,6 +3,8 @@
 --   SELECT * FROM fenced_read('page', 7);
 --   SELECT * FROM fenced_apply('page', 'value'::bytea, 7, 'key', interval '7 days');
 -- Works at READ COMMITTED, the default. At REPEATABLE READ and above, repeat a call that fails with 40001.
+-- Write to your own tables in the same transaction, after the check. Delete expired keys from time to time:
+--   DELETE FROM fenced_once WHERE expires < now();
 BEGIN;
 
 CREATE TABLE IF NOT EXISTS fenced (

@@ -3,7 +3,7 @@ import HoldfastRedis
 @testable import HoldfastAgents
 @testable import HoldfastJobs
 
-/// The rules that hold for a whole tree of runs, see docs/calls.md.
+/// The rules that hold for a whole tree of runs, see Tests/README.md.
 enum SearchRule: Sendable, Hashable { case once, cancel, budget, input, progress, truth, shutdown, fresh }
 
 struct SearchViolation: Sendable, CustomStringConvertible {

@@ -1,4 +1,4 @@
-"""The code of docs/python.md."""
+"""The Python code of the guides."""
 
 import re
 from concurrent.futures import ThreadPoolExecutor
@@ -6,26 +6,27 @@ from pathlib import Path
 
 from support import PATIENCE
 
-GUIDE = (Path(__file__).parents[3] / "docs/python.md").read_text()
+DOCS = Path(__file__).parents[3] / "docs"
 
 
-def code(heading):
-    return re.search(rf"^## {heading}\n.*?```python\n(.*?)```", GUIDE, re.DOTALL | re.MULTILINE)[1]
+def code(page, heading):
+    text = (DOCS / page).read_text()
+    return re.search(rf"^##+ {heading}\n.*?```python\n(.*?)```", text, re.DOTALL | re.MULTILINE)[1]
 
 
 def test_the_lock(client):
-    exec(code("Locks"), {})
+    exec(code("locks.md", "In Python"), {})
     assert client.read("stock/chairs") == 9
 
 
 def test_the_workflow(client, capsys):
-    exec(code("Workflows"), {})
+    exec(code("workflows.md", "Steps"), {})
     assert capsys.readouterr().out == "reserved\ncharged with the key order-7:3:0\nreceipt\n"
 
 
 def test_shared_state(client):
     names = {}
-    exec(code("Shared state"), names)
+    exec(code("shared-state.md", "In Python"), names)
     with ThreadPoolExecutor(4) as threads:
         list(threads.map(names["deposit"].run, ["ann"] * 4, [1, 2, 4, 8], timeout=PATIENCE))
     assert names["balances"] == {"ann": 15}
@@ -33,5 +34,5 @@ def test_shared_state(client):
 
 def test_the_tool():
     names = {}
-    exec(code("Tools for agents"), names)
+    exec(code("agent-files.md", "Python functions"), names)
     assert [parameter["name"] for parameter in names["refund"]._describe()["parameters"]] == ["order", "cents"]

@@ -44,13 +44,13 @@ class Bank:
 @pytest.fixture
 def guide():
     """The guide's blocks of code, and the names after its first one."""
-    code, names = blocks("python-frameworks.md"), {"bank": Bank(), "orders": {}}
+    code, names = blocks("python-frameworks.md") + blocks("testing.md"), {"bank": Bank(), "orders": {}}
     assert len(code) == 6, "a block of the guide has no test"
     exec(code[0], names)
     return code, names
 
 
-@pytest.mark.parametrize("block", [1, 2, 3], ids=["pydantic_ai", "langgraph", "openai_agents"])
+@pytest.mark.parametrize("block", [1, 2, 3], ids=["langgraph", "pydantic_ai", "openai_agents"])
 def test_the_guide_makes_an_agent_survive_a_crash_in_three_lines(holdfast, guide, capsys, block):  # noqa: F811
     code, names = guide
     assert len(re.findall("# (new|changed)", code[block])) == 3

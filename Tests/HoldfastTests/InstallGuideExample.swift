@@ -1,4 +1,4 @@
-// README begin
+// GUIDE begin
 import Holdfast
 
 /// Replaces the text of a shared page. One process at a time writes, and a write that comes too late is refused.
@@ -13,4 +13,4 @@ func publish(_ text: String, edit: String, nodes: [String], store: String) async
     await locks.close()
     await client.close()
 }
-// README end
+// GUIDE end

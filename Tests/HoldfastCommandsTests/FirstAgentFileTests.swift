@@ -1,9 +1,9 @@
 import Testing
 
-/// The agent of README.md does what the page shows.
-@Suite(.timeLimit(.minutes(5))) struct ReadmeAgentTests {
+/// The first agent of docs/agent-files.md does what the page shows.
+@Suite(.timeLimit(.minutes(5))) struct FirstAgentFileTests {
     @Test func itIsKilledAndPaysOnce() async throws {
-        let session = try await PageSession(page: "README.md")
+        let session = try await PageSession(page: "docs/agent-files.md")
         #expect(session.missingLines == [], "\(session.output)")
         #expect(session.failures == [128 + 9], "\(session.output)")
     }

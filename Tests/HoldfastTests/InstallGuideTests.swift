@@ -3,16 +3,16 @@ import Holdfast
 import HoldfastCluster
 import Testing
 
-/// The README's example is this target's own code, and it runs.
-@Suite struct ReadmeTests {
+/// The example of docs/install.md is this target's own code, and it runs.
+@Suite struct InstallGuideTests {
     @Test func theExampleIsTheOneThatRuns() throws {
         let here = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        let source = try String(contentsOf: here.appendingPathComponent("ReadmeExample.swift"), encoding: .utf8)
-        let readme = try String(contentsOf: here.appendingPathComponent("../../README.md"), encoding: .utf8)
-        let begin = try #require(source.range(of: "// README begin\n"))
-        let end = try #require(source.range(of: "// README end"))
+        let source = try String(contentsOf: here.appendingPathComponent("InstallGuideExample.swift"), encoding: .utf8)
+        let guide = try String(contentsOf: here.appendingPathComponent("../../docs/install.md"), encoding: .utf8)
+        let begin = try #require(source.range(of: "// GUIDE begin\n"))
+        let end = try #require(source.range(of: "// GUIDE end"))
         let code = source[begin.upperBound..<end.lowerBound]
-        #expect(readme.contains("```swift\n\(code)```"), "copy the example into README.md")
+        #expect(guide.contains("```swift\n\(code)```"), "copy the example into docs/install.md")
     }
 
     @Test(.timeLimit(.minutes(2))) func theExampleDoesWhatItSays() async throws {
