@@ -144,7 +144,10 @@ compare-rq: setup-tools ## the same kills and freezes to workers of Python's rq 
 model: setup-tools ## check the lock protocol in a model checker, with every rule and without each
 	@docs/model/run.sh
 
-.PHONY: api-docs
+.PHONY: docs api-docs
+docs: ## the manual as a site with search and the Python reference, in .build/site; fails on a broken link
+	@scripts/docs.sh
+
 api-docs: setup-program ## the API reference of the Swift libraries, by DocC; fails on a broken link
 	@scripts/build.sh
 	@scripts/api-docs.sh

@@ -1,0 +1,147 @@
+# The manual as a site: `make docs`. Each page in docs needs a line in `nav`.
+site_name: Holdfast
+site_dir: .build/site
+strict: true
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+not_in_nav: /repository/
+
+theme:
+  name: material
+  font: false  # Fonts would come from the internet.
+  icon: {logo: material/anchor}
+  features: [navigation.tabs, navigation.sections, navigation.footer, content.code.copy, search.highlight, toc.follow]
+  palette:
+    - {media: "(prefers-color-scheme: light)", scheme: default, primary: indigo}
+    - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: indigo}
+extra_css: [assets/manual.css]
+extra:
+  # offline_search.py writes it. With this name, the theme does not load its own from a CDN.
+  polyfills: [assets/no-iframe-worker.js]
+
+hooks: [scripts/site/repository_links.py, scripts/site/offline_search.py]
+markdown_extensions:
+  - toc: {permalink: true}
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - pymdownx.tasklist: {custom_checkbox: true}
+plugins:
+  - search: {separator: '[\s\-,:!=\[\]()"`/.]+'}
+  - offline
+  - mkdocstrings:
+      handlers:
+        python:
+          paths: [clients/python/src]
+          options:
+            extensions: [scripts/site/python_reference.py]
+            # test_docstrings.py checks the parameters, also those behind `**options`.
+            docstring_options: {warn_unknown_params: false, warn_missing_types: false}
+            docstring_section_style: list
+            filters: ["!^_"]
+            inherited_members: true
+            members_order: source
+            merge_init_into_class: true
+            separate_signature: true
+            line_length: 88
+            show_signature_annotations: true
+            signature_crossrefs: true
+            show_overloads: false
+            show_bases: false
+            show_attribute_values: false
+            show_source: false
+            show_root_heading: true
+            show_root_full_path: false
+
+nav:
+  - Start:
+      - Overview: README.md
+      - install.md
+      - python.md
+      - concepts.md
+      - tutorial.md
+      - Examples: repository/Examples/README.md
+  - Build:
+      - Agents and workflows:
+          - Your framework's agent: python-frameworks.md
+          - workflows.md
+          - shared-state.md
+          - look-ups.md
+          - customers.md
+          - testing.md
+      - Jobs and locks:
+          - jobs.md
+          - moving-from-rq.md
+          - locks.md
+          - postgresql.md
+      - In any language:
+          - agent-files.md
+          - services.md
+          - mcp.md
+          - celery.md
+          - documents.md
+          - memory.md
+          - gateway.md
+      - In Swift:
+          - agents.md
+          - swift-workflows.md
+          - resources.md
+  - Operate:
+      - production.md
+      - dashboard.md
+      - cluster.md
+      - store.md
+      - redis-cluster.md
+      - retention.md
+      - jobs-operations.md
+      - gateway-operations.md
+      - Changes and upgrades: repository/CHANGELOG.md
+  - Verify:
+      - Your system:
+          - verify-agent.md
+          - verify-races.md
+          - ci.md
+          - other-locks.md
+      - Holdfast itself:
+          - other-agents.md
+          - benchmarks.md
+          - chaos.md
+          - histories.md
+          - lock-protocol.md
+          - Its model: model/README.md
+  - Reference:
+      - Python:
+          - api/workflows.md
+          - api/steps.md
+          - api/frameworks.md
+          - api/client.md
+          - api/locks.md
+          - api/testing.md
+          - api/errors.md
+          - Rules of the package: reference/python.md
+          - Rules of the adapters: reference/python-frameworks.md
+      - Agents:
+          - Runs: reference/runs.md
+          - Agent files: reference/agent-files.md
+          - Models: reference/models.md
+          - Documents: reference/documents.md
+      - Jobs and locks:
+          - Jobs: reference/jobs.md
+          - Commands for jobs: reference/job-commands.md
+          - Sharing queues with RQ: reference/rq.md
+          - Locks: reference/locks.md
+          - Fenced resources: reference/resources.md
+      - Operation:
+          - Redis servers: reference/servers.md
+          - Cluster commands: reference/cluster.md
+          - reference/partitions.md
+          - The gateway: reference/gateway.md
+          - Metrics and traces: reference/telemetry.md
+      - Tests and development:
+          - reference/crash-files.md
+          - Chaos scenarios: reference/chaos.md
+          - Benchmarks: reference/benchmarks.md
+          - reference/bridge.md
+          - Contributing: repository/CONTRIBUTING.md
