@@ -15,7 +15,7 @@ from collections.abc import Callable
 from types import FrameType
 from typing import Any
 
-from . import calls
+from . import _emitter, calls
 from ._blocking import awaited
 from ._connection import Message, encode, result
 from ._process import close_old_connections, worker_signals
@@ -41,7 +41,8 @@ class Host:
             os.dup2(nothing.fileno(), 0)
         os.dup2(2, 1)
         sys.stdout.reconfigure(line_buffering=True)  # type: ignore[union-attr]
-        self._asking = threading.Lock()
+        self._asking = threading.RLock()
+        self._call: calls.Call | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self._tools: dict[str, Tool[..., Any]] = {}
         self._run_job: Callable[[Message], Message] | None = None
@@ -115,6 +116,8 @@ class Host:
             tool.name, event["key"], event["attempt"], event["run"], event["token"], arguments, None, context
         )
         calls.current.set(call)
+        self._call = call
+        _emitter.current.set((call, _emitter.Emitter(lambda message: self._emit(call, message))))
 
         def record(value: Any) -> Message:
             return {"ok": to_json(value, f"the result of {tool.name}")}
@@ -127,6 +130,15 @@ class Host:
             return look_up_answer(self.resolved(tool.look_up.function(call)), record)
         except Exception as error:
             return {"error": failure_answer(error, tool.retry)}
+        finally:
+            with self._asking:
+                self._call = None
+
+    def _emit(self, call: calls.Call, message: Message) -> None:
+        with self._asking:
+            # A thread may outlive its call, and the next call may belong to another run.
+            if self._call is call:
+                self.request(**message)
 
     def _send(self, line: bytes) -> None:
         rest = memoryview(line)

@@ -51,6 +51,10 @@ class LockBusy(Error, TimeoutError):
     """Another client still holds the lock."""
 
 
+class ReceiveTimeout(Error, TimeoutError):
+    """No event has come in time for `run.receive`. The run keeps one that comes later."""
+
+
 class LeaseLost(Error):
     """The lease of a lock, a run or a job has ended. Another process may have it now."""
 

@@ -11,9 +11,9 @@ from . import calls
 from ._blocking import blocking, finish
 from ._execution import Execution
 from ._rules import Names, rule_fields
-from ._values import from_text, to_json, to_text
+from ._values import Mismatch, from_json, from_text, to_json, to_text
 from .client import Client
-from .errors import Diverged, Invalid
+from .errors import Diverged, Invalid, ReceiveTimeout
 from .reports import Answer
 from .retries import Retry
 from .steps import Step, step_with_options
@@ -168,6 +168,33 @@ class Run(_View):
         """
         await self._wait("sleep", name, key, seconds=max(0.0, seconds))
 
+    @overload
+    async def receive(
+        self, name: str, *, timeout: float | None = None, returns: type[T], key: str | None = None
+    ) -> T: ...
+    @overload
+    async def receive(
+        self, name: str, *, timeout: float | None = None, returns: Any = None, key: str | None = None
+    ) -> Any: ...
+    async def receive(
+        self, name: str, *, timeout: float | None = None, returns: Any = None, key: str | None = None
+    ) -> Any:
+        """Wait without a worker for the next event with this name, and return its data. Earlier events have been kept.
+
+        Args:
+            name: The name that the sender gives to `send`. `holdfast agent say` sends "message".
+            timeout: Seconds after which this raises `ReceiveTimeout`. None sets no limit.
+            returns: The type to build from the data. Data that does not fit raises `Invalid`, and is used up.
+            key: Tells this wait from others with the same name, in branches that begin in a random order.
+        """
+        received: dict[str, Any] = await self._wait("receive", name, key, timeout=timeout and max(0.0, timeout))
+        if "data" not in received:
+            raise ReceiveTimeout(f"the run {self.id} has got no event {name!r} within {timeout} seconds")
+        try:
+            return from_json(returns or Any, received["data"], f"the event {name}")
+        except Mismatch as error:
+            raise Invalid(str(error)) from None
+
     async def job(
         self,
         function: str | Callable[..., Any],
@@ -294,6 +321,16 @@ class SyncRun(_View):
             step: Such as `hf.Step(requests.get, url, timeout=5).options(effect="pure")`.
         """
         return finish(self._twin.perform(step))
+
+    @overload
+    def receive(self, name: str, *, timeout: float | None = None, returns: type[T], key: str | None = None) -> T: ...
+    @overload
+    def receive(
+        self, name: str, *, timeout: float | None = None, returns: Any = None, key: str | None = None
+    ) -> Any: ...
+    def receive(self, name: str, *, timeout: float | None = None, returns: Any = None, key: str | None = None) -> Any:
+        """The blocking form of `Run.receive`."""
+        return finish(self._twin.receive(name, timeout=timeout, returns=returns, key=key))
 
     all = blocking(Run.all)
     ask = blocking(Run.ask)
