@@ -1,4 +1,5 @@
 import ArgumentParser
+import HoldfastAgentFiles
 import HoldfastAgents
 
 /// `holdfast agent resume`
@@ -23,7 +24,7 @@ struct AgentResume: AsyncParsableCommand {
     @Flag(help: "Leave the run to your workers. Needed for the workflows and agents of a Swift program.")
     var detach = false
 
-    @Option(help: AgentHost.filesHelp, completion: .file())
+    @Option(help: .agentFilesOfRun, completion: .file())
     var agents: String?
 
     @OptionGroup var connection: ConnectionOptions
@@ -137,7 +138,7 @@ struct AgentFork: AsyncParsableCommand {
     @Flag(help: "Only start the run and print its id. A worker with --agents executes it.")
     var detach = false
 
-    @Option(help: AgentHost.filesHelp, completion: .file())
+    @Option(help: .agentFilesOfRun, completion: .file())
     var agents: String?
 
     @OptionGroup var connection: ConnectionOptions
@@ -164,4 +165,9 @@ struct AgentFork: AsyncParsableCommand {
         }
         if let outcome { try outcome.check() }
     }
+}
+
+extension ArgumentHelp {
+    fileprivate static let agentFilesOfRun: ArgumentHelp = ArgumentHelp(
+        "Where the agent file of the run is now, or its folder. Default: where the run began.", valueName: "path")
 }

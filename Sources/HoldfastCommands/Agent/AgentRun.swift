@@ -1,5 +1,6 @@
 import ArgumentParser
 import Glibc
+import HoldfastAgentFiles
 import HoldfastAgents
 import HoldfastJobs
 import HoldfastProcess

@@ -53,14 +53,6 @@ struct AgentServers {
 }
 
 extension AgentHost {
-    /// The concurrency of the worker and the parallel calls of each run limit the requests. With a lower limit here, a
-    /// tool's request would wait behind those to slow models.
-    static var httpConfiguration: HTTPConfiguration {
-        var configuration: HTTPConfiguration = HTTPConfiguration()
-        configuration.maxConcurrent = 10_000
-        return configuration
-    }
-
     /// Runs `body` with what agents need beside the store.
     // The optimiser of Swift 6.3.1 crashes when it specialises this function.
     @_optimize(none)
@@ -75,7 +67,8 @@ extension AgentHost {
             result = .success(
                 try await body(
                     AgentHost(
-                        store: store, keys: .configured(), locks: locks, http: http, who: "agent-\(getpid())")))
+                        store: store, keys: .configured(), locks: locks, http: http, who: "agent-\(getpid())",
+                        apiKey: ModelChoice.key)))
         } catch {
             result = .failure(error)
         }
@@ -83,4 +76,20 @@ extension AgentHost {
         await locks.close()
         return try result.get()
     }
+
+    /// Executes the runs of other agents while `body` runs. Nobody else does so on servers that end with a command.
+    func servingOthers<Value: Sendable>(
+        _ isWanted: Bool, _ body: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value {
+        guard isWanted else { return try await body() }
+        let runs: AgentRuns = try witnessedRuns()
+        var handlers = HandlerRegistry()
+        runs.serve(in: &handlers, agent: agent)
+        let worker = try Worker(queues: [runs.queue], client: store, handlers: handlers, keys: keys)
+        return try await worker.run(while: body)
+    }
+}
+
+extension AgentHost.Refusal: ExplainedFailure {
+    var exitCode: ExitCode { .usage }
 }

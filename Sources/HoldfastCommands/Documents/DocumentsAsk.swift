@@ -1,4 +1,5 @@
 import ArgumentParser
+import HoldfastAgentFiles
 import HoldfastAgents
 import HoldfastDocuments
 import HoldfastHTTP
@@ -50,7 +51,8 @@ struct DocumentsAsk: AsyncParsableCommand {
         let http = HTTPClient()
         let described = CommandAgent(source: source, ledger: "", instructions: "", maxTurns: 1, approvals: [])
         let question = question.joined(separator: " ")
-        let answer = try await collection.ask(question, of: try described.model(http), limit: limit)
+        let answer = try await collection.ask(
+            question, of: try described.model(http, key: ModelChoice.key), limit: limit)
         await http.close()
         guard let answer else { throw CommandFailure("nothing in \(collection.name) fits the question") }
         try report(answer)

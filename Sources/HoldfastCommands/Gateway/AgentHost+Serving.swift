@@ -1,3 +1,4 @@
+import HoldfastAgentFiles
 import HoldfastAgents
 import HoldfastJobs
 

@@ -158,7 +158,9 @@ struct ServeStart: AsyncParsableCommand {
     private func execute(_ store: RedisClient, _ locks: LockCluster) async throws {
         let files = try agents.map { try AgentCatalogue(path: $0) }
         let http = HTTPClient(AgentHost.httpConfiguration)
-        var host = AgentHost(store: store, keys: try .configured(), locks: locks, http: http, who: "serve-\(getpid())")
+        var host = AgentHost(
+            store: store, keys: try .configured(), locks: locks, http: http, who: "serve-\(getpid())",
+            apiKey: ModelChoice.key)
         (host.library.location, host.library.isStoreTemporary) = (library, servers.areTemporary)
         host.retention = retention.retention
         host = host.serving(files)

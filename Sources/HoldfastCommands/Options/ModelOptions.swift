@@ -1,4 +1,5 @@
 import ArgumentParser
+import HoldfastAgentFiles
 import HoldfastAgents
 
 /// Which model a command asks, and how to reach it.

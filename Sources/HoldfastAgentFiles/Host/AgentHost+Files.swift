@@ -1,15 +1,10 @@
-import ArgumentParser
 import Foundation
-import HoldfastAgentFiles
-import HoldfastAgents
+package import HoldfastAgents
 import HoldfastJobs
 
 /// Runs that began with an agent file.
 extension AgentHost {
-    static let filesHelp = ArgumentHelp(
-        "Where the agent file of the run is now, or its folder. Default: where the run began.", valueName: "path")
-
-    func serving(_ files: AgentCatalogue?) -> AgentHost {
+    package func serving(_ files: AgentCatalogue?) -> AgentHost {
         var host = self
         host.files = files
         host.workshop = AgentWorkshop(store: store, keys: keys, locks: locks, http: http, who: who)
@@ -22,21 +17,22 @@ extension AgentHost {
     /// - Parameters:
     ///   - path: Where to look for the file; nil looks where it was.
     ///   - secrets: In addition to those that the run still has.
-    /// - Throws: `CommandFailure` if this process cannot continue the run.
-    func serving(filesOf run: String, _ path: String?, secrets: [String: String] = [:]) async throws -> AgentHost {
+    /// - Throws: ``Refusal`` if this process cannot continue the run.
+    package func serving(filesOf run: String, _ path: String?, secrets: [String: String] = [:]) async throws
+        -> AgentHost
+    {
         guard var request = try await created(run) else { return self }
         guard let agent = try AgentDescription(settings: request.settings) else {
             guard request.agent == CommandAgent.name else {
-                throw CommandFailure(
-                    "the run \(run) is one of the agent \(request.agent), which only its own program's workers know",
-                    code: .usage)
+                throw Refusal(
+                    "the run \(run) is one of the agent \(request.agent), which only its own program's workers know")
             }
             return self
         }
         let path = path ?? agent.path
         guard FileManager.default.fileExists(atPath: path) else {
-            throw CommandFailure(
-                "the run \(run) began with \(path), which is not here; name its place with --agents", code: .usage)
+            throw Refusal(
+                "the run \(run) began with \(path), which is not here; name its place with --agents")
         }
         let host = serving(try AgentCatalogue(path: path))
         request.context.secrets = try await runs.secrets(of: run).merging(secrets) { $1 }
@@ -58,10 +54,10 @@ extension AgentHost {
     }
 
     /// Says before a run starts here what would keep it from running.
-    func check(_ request: RunRequest) async throws {
+    package func check(_ request: RunRequest) async throws {
         guard let files else { return }
         do { _ = try await agent(of: files, for: request) } catch let error as RetryLater {
-            throw CommandFailure(error.description, code: .usage)
+            throw Refusal(error.description)
         }
     }
 
@@ -81,7 +77,8 @@ extension AgentHost {
 
     /// The request as it was recorded, if the run exists and only its agent file has changed since: a run keeps the
     /// version that it began with.
-    func recorded(_ request: RunRequest, id: String?, _ say: (String) throws -> Void) async throws -> RunRequest {
+    package func recorded(_ request: RunRequest, id: String?, _ say: (String) throws -> Void) async throws -> RunRequest
+    {
         guard let id, let now = try AgentDescription(settings: request.settings), let old = try await created(id),
             let before = try AgentDescription(settings: old.settings), before.path == now.path, before != now
         else { return request }
@@ -90,17 +87,5 @@ extension AgentHost {
         var kept: RunRequest = old
         kept.context = request.context
         return kept
-    }
-
-    /// Executes the runs of other agents while `body` runs. Nobody else does so on servers that end with a command.
-    func servingOthers<Value: Sendable>(
-        _ isWanted: Bool, _ body: @escaping @Sendable () async throws -> Value
-    ) async throws -> Value {
-        guard isWanted else { return try await body() }
-        let runs: AgentRuns = try witnessedRuns()
-        var handlers = HandlerRegistry()
-        runs.serve(in: &handlers, agent: agent)
-        let worker = try Worker(queues: [runs.queue], client: store, handlers: handlers, keys: keys)
-        return try await worker.run(while: body)
     }
 }
