@@ -13,7 +13,15 @@ import Testing
             for module in package.modules { graphs[module] = try await modules.graphs(of: module, in: directory) }
             let aliases = Array(graphs.values.joined()).aliases
             for area in package.modules.union(Baseline.areas(in: "API")).sorted() {
-                let own = graphs[area] ?? []
+                var own = graphs[area] ?? []
+                for type in own.isEmpty ? [] : try Package.exportedTypes(of: area) {
+                    for var graph in graphs[type.module] ?? [] {
+                        graph.symbols.removeAll { $0.pathComponents.first != type.name }
+                        let kept = Set(graph.symbols.map(\.identifier.precise))
+                        graph.relationships.removeAll { !kept.contains($0.source) }
+                        own.append(graph)
+                    }
+                }
                 let exported = package.exported[area] ?? []
                 var present = Interface(own)
                 var reachable = Interface(own, exporting: exported.flatMap { graphs[$0] ?? [] })

@@ -1,5 +1,5 @@
 import ArgumentParser
-import HoldfastMCP
+import HoldfastAgents
 
 /// The exceptions to the rule that clients reach no internal jobs.
 struct JobGuardOptions: ParsableArguments {

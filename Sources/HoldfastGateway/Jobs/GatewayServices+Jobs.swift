@@ -1,7 +1,6 @@
 import HTTPTypes
 import HoldfastAgents
 import HoldfastJobs
-import HoldfastMCP
 import HoldfastRuntime
 import Hummingbird
 

@@ -27,7 +27,7 @@ extension Call {
             if let id = body["id"]?.string { return id }
             guard let key = try idempotencyKey else { return nil }
             let owner: String = ([caller.name] + caller.limits.contextPairs).joined(separator: " ")
-            return "http-" + AccessToken.digest(of: "\(owner)\n\(key.text)").prefix(32)
+            return RunNames.id(forKey: key.text, of: owner)
         }
     }
 

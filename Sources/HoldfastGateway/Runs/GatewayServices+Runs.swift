@@ -2,7 +2,6 @@ import Foundation
 import HTTPTypes
 import HoldfastAgents
 import HoldfastJobs
-import HoldfastMCP
 import HoldfastRedis
 import HoldfastRuntime
 import Hummingbird
@@ -157,7 +156,7 @@ extension GatewayServices {
     /// that run from starting.
     func check(runID id: String?) async throws {
         guard let id else { return }
-        var isReserved: Bool = JobGuard.isDerived(id: id)
+        var isReserved: Bool = RunNames.isDerived(id: id)
         if !isReserved, let parent = AgentRuns.run(ofCall: id) { isReserved = try await runs.info(parent) != nil }
         if isReserved {
             throw Refusal(.forbidden, "internal", "Holdfast gives ids like \(id) to its own runs: choose another id")

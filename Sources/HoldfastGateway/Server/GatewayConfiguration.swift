@@ -1,5 +1,5 @@
+public import HoldfastAgents
 public import HoldfastDocuments
-public import HoldfastMCP
 
 /// Where a gateway listens, who may use it, and its bounds.
 public struct GatewayConfiguration: Sendable {

@@ -24,13 +24,20 @@ struct Package: Sendable {
         exported = known
     }
 
+    /// The single types of other modules that come with a module's import.
+    static func exportedTypes(of module: String) throws -> [(module: String, name: String)] {
+        try sources(of: module).flatMap { $0.matches(of: /@_exported public import struct (\w+)[.](\w+)/) }
+            .map { (String($0.output.1), String($0.output.2)) }
+    }
+
     private static func directExports(of module: String) throws -> Set<String> {
-        let sources = Baseline.root.appending(path: "Sources/\(module)")
-        let names = try FileManager.default.subpathsOfDirectory(atPath: sources.path).filter { $0.hasSuffix(".swift") }
-        return try Set(
-            names.flatMap { name in
-                try String(contentsOf: sources.appending(path: name), encoding: .utf8)
-                    .matches(of: /@_exported public import (\w+)/).map { String($0.output.1) }
-            })
+        let found = try sources(of: module).flatMap { $0.matches(of: /@_exported public import (\w+)\n/) }
+        return Set(found.map { String($0.output.1) })
+    }
+
+    private static func sources(of module: String) throws -> [String] {
+        let folder = Baseline.root.appending(path: "Sources/\(module)")
+        return try FileManager.default.subpathsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".swift") }
+            .map { try String(contentsOf: folder.appending(path: $0), encoding: .utf8) }
     }
 }

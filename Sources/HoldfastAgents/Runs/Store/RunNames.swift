@@ -1,14 +1,56 @@
 import HoldfastDigest
+import HoldfastJobs
 
 /// Names that are derived from the id of a run. The id may contain any character.
-enum RunNames {
+package enum RunNames {
+    private static let stemPrefix: String = "run-"
+    private static let stemDigits: Int = 12
+    private static let keyedPrefix: String = "http-"
+    private static let keyedDigits: Int = 32
+    private static let queuePrefix: String = "\(QueueName.agents)-"
+    private static let queueDigits: Int = 12
+
     /// The beginning of the ids of a run's jobs: readable, and unique to the run.
     static func stem(of run: String) -> String {
         let readable = run.unicodeScalars.prefix(40).map { scalar in
             let isPlain = scalar.isASCII && (scalar.properties.isAlphabetic || scalar.properties.numericType != nil)
             return isPlain || scalar == "-" || scalar == "_" ? Character(scalar) : "-"
         }
-        return "run-\(String(readable))-\(digest(run).prefix(12))"
+        return "\(stemPrefix)\(String(readable))-\(digest(run).prefix(stemDigits))"
+    }
+
+    /// The id of the run or the job that a client starts under an idempotency key.
+    package static func id(forKey key: String, of owner: String) -> String {
+        keyedPrefix + digest("\(owner)\n\(key)").prefix(keyedDigits)
+    }
+
+    /// Whether Holdfast may derive this id from a run, from one of its calls, or from an idempotency key.
+    package static func isDerived(id: String) -> Bool {
+        isOfRun(id: id) || id.hasPrefix(keyedPrefix) && isHex(id.dropFirst(keyedPrefix.count), count: keyedDigits)
+    }
+
+    /// Whether an id is a ``stem(of:)``, perhaps with the one or two numbers that tell the jobs of a run apart. A
+    /// letter beside a number says what the job is for.
+    static func isOfRun(id: String) -> Bool {
+        guard id.hasPrefix(stemPrefix) else { return false }
+        let parts: [Substring] = id.dropFirst(stemPrefix.count).split(separator: "-", omittingEmptySubsequences: false)
+        for part in parts.dropFirst().suffix(3).reversed() {
+            if isHex(part, count: stemDigits) { return true }
+            guard part.contains(where: \.isNumber), part.allSatisfy({ $0.isNumber || "jtw".contains($0) }) else {
+                break
+            }
+        }
+        return false
+    }
+
+    /// Whether this is the queue of all runs, or one that is private to a process.
+    static func isOfRuns(queue: String) -> Bool {
+        queue == QueueName.agents.text
+            || queue.hasPrefix(queuePrefix) && isHex(queue.dropFirst(queuePrefix.count), count: queueDigits)
+    }
+
+    private static func isHex(_ text: Substring, count: Int) -> Bool {
+        text.utf8.count == count && text.allSatisfy("0123456789abcdef".contains)
     }
 
     /// SHA-256 in hexadecimal digits.

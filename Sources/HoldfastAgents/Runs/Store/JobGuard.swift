@@ -1,4 +1,3 @@
-import HoldfastAgents
 package import HoldfastJobs
 package import HoldfastRedis
 
@@ -43,25 +42,18 @@ public struct JobGuard: Sendable {
     }
 
     /// Whether a job is one of a run, or is in an internal queue, so that its result is not for callers.
-    func hides(_ id: String, in queue: String) -> Bool {
-        id.hasPrefix("run-") && Self.isDerived(id: id)
-            || Self.isInternal(queue: queue) && !allowedQueues.contains(queue)
+    package func hides(_ id: String, in queue: String) -> Bool {
+        RunNames.isOfRun(id: id) || Self.isInternal(queue: queue) && !allowedQueues.contains(queue)
     }
 
     /// The queues of webhooks, of callbacks, and of runs, with those that are private to one process.
     private static func isInternal(queue: String) -> Bool {
-        queue.utf8.starts(with: "holdfast.".utf8) || queue.hasSuffix(".callbacks")
-            || queue.wholeMatch(of: /agents(-[0-9a-f]{12})?/) != nil
-    }
-
-    /// The ids that Holdfast derives from a run, from one of its calls, or from a client's idempotency key.
-    package static func isDerived(id: String) -> Bool {
-        id.wholeMatch(of: /run-.*-[0-9a-f]{12}(-[tjw]?\d+(-\d+w?)?)?|http-[0-9a-f]{32}/) != nil
+        queue.utf8.starts(with: "holdfast.".utf8) || queue.hasSuffix(".callbacks") || RunNames.isOfRuns(queue: queue)
     }
 
     /// A job that has taken the id of a coming cron job would be executed in its place.
     private static func isReserved(id: String, store: RedisClient, keys: RQKeys) async throws -> Bool {
-        if isDerived(id: id) { return true }
+        if RunNames.isDerived(id: id) { return true }
         guard let entry = id.wholeMatch(of: /(.+)-\d{10}/)?.output.1 else { return false }
         return try await CronTable(client: store, keys: keys).contains(String(entry))
     }

@@ -1,0 +1,2 @@
+// Earlier releases declared this type here.
+@_exported public import struct HoldfastAgents.JobGuard
