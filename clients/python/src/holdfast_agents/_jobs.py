@@ -13,7 +13,7 @@ import time
 import traceback
 import zlib
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import Any, NoReturn
 from urllib.parse import unquote, urlsplit
 
 import redis
@@ -23,12 +23,10 @@ from rq.serializers import DefaultSerializer, JSONSerializer
 from rq.timeouts import JobTimeoutException
 
 from . import calls
+from ._channel import Channel
 from ._connection import Message
 from ._passwords import StorePassword
 from .errors import to_answer
-
-if TYPE_CHECKING:
-    from ._host import Host
 
 _LARGEST_RESULT = 16 << 20
 
@@ -80,7 +78,7 @@ class _Job(rq.job.Job):
             super().refresh()  # type: ignore[no-untyped-call]
             return
         self.connection  # noqa: B018 (Loads the defaults, which the record must overwrite.)
-        parts = [base64.b64decode(part) for part in self._jobs.host.request("job.read", job=self.id)]
+        parts = [base64.b64decode(part) for part in self._jobs.channel.request("job.read", job=self.id)]
         if not parts:
             raise NoSuchJobError(f"No such job: {self.key!r}")
         fields = dict(zip(parts[::2], parts[1::2], strict=True))
@@ -91,7 +89,7 @@ class _Job(rq.job.Job):
         if self._jobs is None or not self._is_running:
             super().save_meta()  # type: ignore[no-untyped-call]
             return
-        self._jobs.host.request("job.meta", meta=base64.b64encode(self.serializer.dumps(self.meta)).decode())
+        self._jobs.channel.request("job.meta", meta=base64.b64encode(self.serializer.dumps(self.meta)).decode())
 
     def save(self, *args: Any, **kwargs: Any) -> None:
         if self._is_running:
@@ -103,8 +101,8 @@ class _Job(rq.job.Job):
 
 
 class Jobs:
-    def __init__(self, host: Host, store: str) -> None:
-        self.host, self._store, self._allows_pickle = host, store, False
+    def __init__(self, channel: Channel, modules: list[str], store: str) -> None:
+        self.channel, self._modules, self._store, self._allows_pickle = channel, modules, store, False
         self._functions: dict[str, Callable[..., Any]] = {}
 
     @functools.cached_property
@@ -141,9 +139,9 @@ class Jobs:
                 is_trusted = serializer is DefaultSerializer
                 function = self._function(name, is_trusted) if instance is None else getattr(instance, name)
                 if event["callback"]:
-                    self.host.resolved(function(*self._callback_arguments(kwargs)))
+                    self.channel.resolved(function(*self._callback_arguments(kwargs)))
                     return {}
-                value = self.host.resolved(function(*args, **kwargs))
+                value = self.channel.resolved(function(*args, **kwargs))
                 return _later(job, value) if isinstance(value, rq.job.Retry) else _stored(value, name, serializer)
         except _Unsuited as error:
             return {"error": {"code": "refused", "message": str(error)}}
@@ -154,11 +152,11 @@ class Jobs:
     @contextlib.contextmanager
     def _running(self, job: _Job, event: Message) -> Iterator[None]:
         """Let `get_current_job()` find the job, and the end of its time limit raise RQ's exception."""
-        usual, limit = self.host.interruption, event["timeout"]
+        usual, limit = self.channel.interruption, event["timeout"]
         if limit is not None:
             deadline = time.monotonic() + limit - min(1.0, limit / 2)
             exceeded = f"Task exceeded maximum timeout value ({round(limit)} seconds)"
-            self.host.interruption = lambda: JobTimeoutException(exceeded) if time.monotonic() >= deadline else usual()
+            self.channel.interruption = lambda: JobTimeoutException(exceeded) if time.monotonic() >= deadline else usual()
         module: Any = rq.job
         # RQ 2 has a stack, and RQ 3 a context variable.
         if hasattr(module, "_current_job"):
@@ -170,7 +168,7 @@ class Jobs:
             yield
         finally:
             leave()
-            self.host.interruption, job._is_running, job._jobs = usual, False, None
+            self.channel.interruption, job._is_running, job._jobs = usual, False, None
 
     def _function(self, name: str, is_trusted: bool) -> Callable[..., Any]:
         """Find a function by its dotted name. `shop.tasks.os.system` must not count as a function of `shop`."""
@@ -184,12 +182,12 @@ class Jobs:
             is_module = hasattr(found, "__path__") and not hasattr(found, part)
             found = importlib.import_module(".".join(parts[:count])) if is_module else getattr(found, part)
         home = f"{getattr(found, '__module__', None)}."
-        if any(home.startswith(f"{module}.") for module in self.host.modules):
+        if any(home.startswith(f"{module}.") for module in self._modules):
             self._functions[name] = found
         elif not is_trusted:
             raise _Unsuited(
                 f"this worker has no handler for the function {name}, which is defined in {home[:-1]}: it runs those "
-                f"of {', '.join(self.host.modules)}"
+                f"of {', '.join(self._modules)}"
             )
         return found  # type: ignore[no-any-return]
 

@@ -5,12 +5,10 @@ from __future__ import annotations
 import shlex
 import traceback
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ._frames import from_own_frame
-
-if TYPE_CHECKING:
-    from .reports import Question
+from .questions import Question
 
 _LONGEST_TRACEBACK = 16_000
 

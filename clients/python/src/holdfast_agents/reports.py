@@ -6,25 +6,7 @@ from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from ._values import from_text
-
-
-@dataclass(frozen=True)
-class Question:
-    """A question that waits for a person."""
-
-    id: str
-    run: str
-    tool: str
-    arguments: Any
-    reason: Literal["permission", "unknown"]
-    """Whether the call needs permission, or has begun and may have taken effect."""
-    message: str
-    asked: int
-    """Microseconds since 1970. An answer counts for this question only, and for no later one about the same call."""
-
-    @classmethod
-    def _read(cls, fields: dict[str, Any]) -> Question:
-        return cls(**{name: fields[name] for name in cls.__dataclass_fields__})
+from .questions import Question as Question  # Earlier releases had it here.
 
 
 @dataclass(frozen=True)

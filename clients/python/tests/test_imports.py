@@ -1,0 +1,46 @@
+"""The modules of the package import each other in one direction only."""
+
+import ast
+import graphlib
+from pathlib import Path
+
+import pytest
+
+PACKAGE = Path(__file__).parents[1] / "src" / "holdfast_agents"
+# These imports only name a type, and the other module is the one that uses this one. Add none.
+ONLY_FOR_TYPES = {("_typing", "workflows"), ("serving", "workflows"), ("_step_request", "_execution")}
+
+
+def imports(package):
+    """The modules that each module imports, also in functions and for type checkers."""
+    paths = {path.relative_to(package.parent).with_suffix("").parts: path for path in package.rglob("*.py")}
+    names = {parts: ".".join(parts).removesuffix(".__init__") for parts in paths}
+    graph = {name: set() for name in names.values()}
+    for parts, path in paths.items():
+        for node in ast.walk(ast.parse(path.read_text())):
+            if isinstance(node, ast.Import):
+                graph[names[parts]] |= {alias.name for alias in node.names}
+            elif isinstance(node, ast.ImportFrom):
+                origin = ".".join(filter(None, [*(parts[: -node.level] if node.level else ()), node.module]))
+                members = (f"{origin}.{alias.name}" for alias in node.names)
+                graph[names[parts]] |= {member if member in graph else origin for member in members}
+    return graph
+
+
+def test_the_package_has_no_circle_of_imports():
+    graph = imports(PACKAGE)
+    for module, other in ONLY_FOR_TYPES:
+        graph[f"{PACKAGE.name}.{module}"].discard(f"{PACKAGE.name}.{other}")
+    order = list(graphlib.TopologicalSorter(graph).static_order())
+    assert order.index("holdfast_agents.errors") < order.index("holdfast_agents.client")
+
+
+@pytest.mark.parametrize(
+    "back", ["from . import a", "import shop.a", "def late():\n from .a import x", "if False:\n from shop.a import x"]
+)
+def test_each_form_of_a_circle_is_found(tmp_path, back):
+    (package := tmp_path / "shop").mkdir()
+    (package / "a.py").write_text("from .b import y")
+    (package / "b.py").write_text(back)
+    with pytest.raises(graphlib.CycleError):
+        graphlib.TopologicalSorter(imports(package)).prepare()
