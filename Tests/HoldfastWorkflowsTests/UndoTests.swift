@@ -33,7 +33,9 @@ import Testing
             #expect(log.all == ["HOTEL r:4:0", "FLIGHT r:5:0"])
 
             // The run does not go forward again, and a copy does not undo what it has not done.
-            try await fixture.runs.reopen("r")
+            let batch = try await fixture.runs.apply(.continue, to: ["r"], by: "ann")
+            #expect(batch.done == [] && batch.refused.first?.reason.contains("were undone") == true)
+            try await fixture.runs.reactivate("r", by: "ann")
             #expect(try await fixture.runs.resume("r", workflow).status == .failed)
             let fork = try await fixture.runs.fork("r", at: 2, adding: [])
             try await fixture.runs.start(fork.request, id: "copy")

@@ -33,11 +33,21 @@ extension AgentRuns {
         return !status.isOver
     }
 
-    /// Continues a run that failed, was cancelled, or reached a limit, and the runs that it was waiting for.
+    /// Continues a run that failed, was cancelled, or reached a limit, and the runs that it was waiting for. If an
+    /// undo has failed, the run only continues to undo its steps.
     ///
     /// - Parameter turns: How many more answers the model may give.
-    /// - Throws: ``RunError``: `notFound`, `wrongState`, `threadBusy`, `store`.
+    /// - Throws: ``RunError``: `notFound`, `threadBusy`, `store`; `wrongState`, also for a run that was undone.
     public func reopen(_ run: String, turns: Int = AgentLimits().turns, by: String = "") async throws(RunError) {
+        if try await entries(of: run).undoProgress == .finished {
+            throw .wrongState("the steps of the run \(run) were undone, so it cannot go on: start a new run")
+        }
+        try await reactivate(run, turns: turns, by: by)
+    }
+
+    /// Like ``reopen(_:turns:by:)``, for a caller that executes the run and so sees its end. The code of a run that was
+    /// undone then fails as before, and the caller gets that error.
+    package func reactivate(_ run: String, turns: Int = AgentLimits().turns, by: String) async throws(RunError) {
         let data = RunEvent.reopened(turns: turns, by: by).json.text
         let store: RunStore = try await store.holding(run)
         let reply: RedisReply

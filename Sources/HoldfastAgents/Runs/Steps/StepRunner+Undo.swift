@@ -12,7 +12,7 @@ extension StepRunner {
     /// Executes the undos that the journal does not have yet, and adds to `end` what became of them.
     /// - Returns: how the worker leaves the run if it cannot end it now.
     mutating func undo(_ end: inout RunEnd) async throws(RunError) -> RunExit? {
-        let finished: [(place: CallPlace, call: ToolCall, result: JSONValue)] = undoable
+        let finished: [(place: CallPlace, call: ToolCall, result: JSONValue)] = executor.state.undoable
         guard !finished.isEmpty else { return nil }
         let first: Int = executor.state.forward.count
         for (number, step) in finished.enumerated() {
@@ -59,18 +59,6 @@ extension StepRunner {
         }
     }
 
-    /// The steps that have succeeded and can be undone, the last one first.
-    private var undoable: [(place: CallPlace, call: ToolCall, result: JSONValue)] {
-        var found: [(place: CallPlace, call: ToolCall, result: JSONValue)] = []
-        for (position, calls) in executor.state.forward.enumerated() {
-            for (index, call) in calls.enumerated() where call.wanted.isUndoable {
-                guard case .succeeded(let result)? = call.outcome else { continue }
-                found.append((CallPlace(step: position + 1, index: index), call.wanted, result))
-            }
-        }
-        return found.reversed()
-    }
-
     /// The steps with an undo whose outcome nobody knows.
     private var uncertain: [String] {
         executor.state.forward.joined().filter { call in
@@ -89,7 +77,38 @@ extension StepRunner {
     }
 }
 
+extension StepState {
+    /// The steps that have succeeded and can be undone, the last one first.
+    fileprivate var undoable: [(place: CallPlace, call: ToolCall, result: JSONValue)] {
+        var found: [(place: CallPlace, call: ToolCall, result: JSONValue)] = []
+        for (position, calls) in forward.enumerated() {
+            for (index, call) in calls.enumerated() where call.wanted.isUndoable {
+                guard case .succeeded(let result)? = call.outcome else { continue }
+                found.append((CallPlace(step: position + 1, index: index), call.wanted, result))
+            }
+        }
+        return found.reversed()
+    }
+}
+
+/// How far the steps of a run were undone. After the first undo, the run never goes forward again.
+package enum UndoProgress: Sendable {
+    case notBegun, unfinished, finished
+}
+
 extension [RunEntry] {
+    /// These must be all entries of a journal.
+    package var undoProgress: UndoProgress {
+        guard haveUndoableSteps else { return .notBegun }
+        var state: StepState = StepState()
+        for entry in self { state.apply(entry) }
+        guard let first = state.undoing?.firstPosition else { return .notBegun }
+        let undone: Int = state.calls.steps[first...].joined().count { call in
+            if case .succeeded? = call.outcome { true } else { false }
+        }
+        return undone < state.undoable.count ? .unfinished : .finished
+    }
+
     var haveUndoableSteps: Bool {
         contains { entry in
             switch entry.event {

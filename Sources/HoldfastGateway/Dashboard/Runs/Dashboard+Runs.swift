@@ -69,7 +69,7 @@ extension Dashboard {
             <ol class="steps" start="\((number - 1) * Self.stepsOnPage + 1)">\(Markup(shown, view.markup))</ol>
             \(.pages("/runs/\(id.inPath)?page=", number, hasNext: number < pages))
             \(.when(isCut, "<p class=\"quiet\">Show the later steps with: holdfast agent show \(id.shellWord)</p>"))
-            \(call.caller.scopes.contains(.run) ? Self.controls(run) : "")
+            \(call.caller.scopes.contains(.run) ? Self.controls(run, isCut ? [] : entries) : "")
             """)
     }
 
@@ -142,7 +142,7 @@ extension Dashboard {
             """
     }
 
-    private static func controls(_ run: RunInfo) -> Markup {
+    private static func controls(_ run: RunInfo, _ entries: [RunEntry]) -> Markup {
         let path = "/runs/\(run.id.inPath)"
         guard run.status.isOver else {
             return """
@@ -155,10 +155,20 @@ extension Dashboard {
                 """
         }
         guard run.status != .completed else { return "" }
+        let (button, effect): (String, String)
+        switch entries.undoProgress {
+        case .notBegun:
+            (button, effect) = (
+                "Continue the run", "It goes on after its last step, and repeats no call that has ended."
+            )
+        case .unfinished: (button, effect) = ("Continue undoing", "It undoes its remaining steps, and then ends again.")
+        case .finished:
+            return "<h2>Repair</h2><p class=\"sheet\">Its steps were undone, so it cannot go on. Start a new run.</p>"
+        }
         return """
             <h2>Repair</h2>
-            <form class="sheet row" method="post" action="\(path)/continue"><button>Continue the run</button>
-            <span class="quiet grow">It goes on after its last step, and repeats no call that has ended.</span></form>
+            <form class="sheet row" method="post" action="\(path)/continue"><button>\(button)</button>
+            <span class="quiet grow">\(effect)</span></form>
             """
     }
 }
