@@ -23,16 +23,20 @@ package struct PythonJobs: Sendable {
         handlers.interpreter = Interpreter(modules: modules, allowsPickle: allowsPickle, body: run)
     }
 
-    @Sendable private func run(_ payload: JobPayload, _ context: JobContext) async throws -> [UInt8]? {
-        let event: JSONValue = [
+    private func event(_ payload: JobPayload, _ context: JobContext) -> JSONValue {
+        [
             "event": "job", "job": .string(context.jobID.text), "data": .base64(payload.json),
             "callback": .bool(context.queue.isForCallbacks), "pickle": .bool(allowsPickle),
             "key": .string(context.idempotencyKey(step: "run")), "attempt": .integer(Int64(context.attempt)),
-            "token": .integer(context.token),
+            "token": .integer(context.token), "measure": .bool(pool.limits.memory != nil),
             "timeout": context.deadline.map { .number(context.runtime.now.duration(to: $0).seconds) } ?? .null,
         ]
+    }
+
+    @Sendable private func run(_ payload: JobPayload, _ context: JobContext) async throws -> [UInt8]? {
         let answer: Fields
-        do { answer = try await pool.call(event) { try await Self.serve($0, context) } } catch let error
+        do { answer = try await pool.call(event(payload, context)) { try await Self.serve($0, context) } } catch let
+            error
             as WarmPool.NotStarted
         {
             throw RetryLater(after: .seconds(5), error.description)

@@ -3,8 +3,8 @@ package import HoldfastProcess
 package import HoldfastRuntime
 import Synchronization
 
-/// Processes that stay alive between calls. One that has died, or whose call was cancelled, is replaced by the next
-/// call. All of them die with this process.
+/// Processes that stay alive between calls. One that has died, has reached a limit, or whose call was cancelled, is
+/// replaced by the next call. All of them die with this process.
 package final class WarmPool: Sendable {
     /// No function has been called.
     package struct NotStarted: Error, CustomStringConvertible {
@@ -16,8 +16,22 @@ package final class WarmPool: Sendable {
         let description: String
     }
 
+    /// A process that has reached one of these ends after its call. Nil means no limit.
+    package struct Limits: Sendable {
+        let calls: Int?
+        /// Resident memory, in bytes.
+        let memory: Int?
+
+        package init(calls: Int? = nil, memory: Int? = nil) { (self.calls, self.memory) = (calls, memory) }
+
+        func areReached(by process: WarmProcess) -> Bool {
+            process.calls >= calls ?? .max || process.memory > memory ?? .max
+        }
+    }
+
     private static let longestStart: Duration = .seconds(120)
 
+    let limits: Limits
     private let command: Command
     private let killAfter: Duration
     private let runtime: any Runtime
@@ -29,7 +43,11 @@ package final class WarmPool: Sendable {
     /// - Parameters:
     ///   - size: The most processes. Further calls wait.
     ///   - killAfter: How long a function may clean up after SIGTERM.
-    package init(_ command: Command, size: Int, killAfter: Duration, guardian: GroupGuard, runtime: any Runtime) {
+    package init(
+        _ command: Command, size: Int, killAfter: Duration, limits: Limits = Limits(), guardian: GroupGuard,
+        runtime: any Runtime
+    ) {
+        self.limits = limits
         (self.command, self.killAfter, self.guardian, self.runtime) = (command, killAfter, guardian, runtime)
         places = AsyncSemaphore(permits: size)
     }
@@ -41,9 +59,10 @@ package final class WarmPool: Sendable {
         return try await withProcess { $0.greeting }
     }
 
+    /// - Parameter event: Is made when a process is ready, which may take the time of a start.
     /// - Throws: ``NotStarted``, ``Crash``, `CancellationError`.
-    func call(_ event: JSONValue, serve: (Fields) async throws -> JSONValue) async throws -> Fields {
-        try await withProcess { try await $0.call(event, serve: serve) }
+    func call(_ event: @autoclosure () -> JSONValue, serve: (Fields) async throws -> JSONValue) async throws -> Fields {
+        try await withProcess { try await $0.call(event(), serve: serve) }
     }
 
     /// Lets the idle processes end in order, so that they can flush what they have buffered.
@@ -51,10 +70,12 @@ package final class WarmPool: Sendable {
         let processes: [WarmProcess] = idle.withLock { exchange(&$0, with: []) }
         for process in processes { process.child.input?.close() }
         let deadline: Instant = runtime.now.advanced(by: killAfter)
-        for process in processes {
-            _ = await runtime.race(until: deadline) { try? await process.child.waitUnlessCancelled() }
-            await end(process.child)
-        }
+        for process in processes { await collect(process.child, until: deadline) }
+    }
+
+    private func collect(_ child: ChildProcess, until deadline: Instant) async {
+        _ = await runtime.race(until: deadline) { try? await child.waitUnlessCancelled() }
+        await end(child)
     }
 
     private func withProcess<Value>(_ body: (inout WarmProcess) async throws -> Value) async throws -> Value {
@@ -63,6 +84,11 @@ package final class WarmPool: Sendable {
         var process: WarmProcess = try await take()
         do {
             let value: Value = try await body(&process)
+            if limits.areReached(by: process) {
+                // It ends in order by itself. The next call collects it, so that this result does not wait.
+                process.child.input?.close()
+                process.endsBy = runtime.now.advanced(by: killAfter)
+            }
             idle.withLock { [process] in $0.append(process) }
             return value
         } catch {
@@ -74,8 +100,8 @@ package final class WarmPool: Sendable {
 
     private func take() async throws(NotStarted) -> WarmProcess {
         while let process = idle.withLock({ $0.popLast() }) {
-            if process.child.isRunning { return process }
-            await end(process.child)
+            if process.endsBy == nil, process.child.isRunning { return process }
+            await collect(process.child, until: process.endsBy ?? runtime.now)
         }
         let child: ChildProcess
         do { child = try await guardian.start(command) } catch {

@@ -12,6 +12,11 @@ struct WarmProcess: Sendable {
     let child: ChildProcess
     /// What it said at its start: its version and its tools.
     private(set) var greeting: Fields = Fields(.null)
+    private(set) var calls: Int = 0
+    /// Its resident bytes after the last call, if it was asked. It measures them itself, since `child` may be a wrapper.
+    private(set) var memory: Int = 0
+    /// Set once it was told to end.
+    var endsBy: Instant?
     private var splitter: LineSplitter = LineSplitter(limit: Fields.longestMessage)
     private var lines: ArraySlice<[UInt8]> = []
 
@@ -30,7 +35,10 @@ struct WarmProcess: Sendable {
         try await send(event)
         while true {
             let message: Fields = try await receive()
-            if message["op"] == "answer" { return message }
+            if message["op"] == "answer" {
+                (calls, memory) = (calls + 1, Int(message["memory"]?.integer ?? 0))
+                return message
+            }
             let reply: JSONValue
             do { reply = ["ok": try await serve(message)] } catch { reply = ["error": BridgeError(error).json] }
             try await send(reply)

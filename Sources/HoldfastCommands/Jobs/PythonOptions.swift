@@ -20,7 +20,20 @@ struct PythonOptions: ParsableArguments {
                 + "anything as this user."))
     var allowPickle: Bool = false
 
+    @Option(help: ArgumentHelp("Replace a Python process after this many jobs, such as 1000.", valueName: "count"))
+    var pythonMaxJobs: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "Replace a Python process that has more resident memory than this after a job, such as 500MB. "
+                + "No job is interrupted.", valueName: "size"), transform: SizeArgument.init(written:))
+    var pythonMaxMemory: SizeArgument?
+
     func validate() throws {
+        if modules.isEmpty, pythonMaxJobs != nil || pythonMaxMemory != nil {
+            throw ValidationError("Give --python-max-jobs and --python-max-memory together with --python.")
+        }
+        if let pythonMaxJobs, pythonMaxJobs < 1 { throw ValidationError("--python-max-jobs must be at least 1.") }
         if allowPickle, modules.isEmpty { throw ValidationError("Give --allow-pickle together with --python.") }
         if let wrong = modules.first(where: { !PythonCommand.isModule($0) }) {
             throw ValidationError("--python takes the name of a module, such as shop.tasks, and not '\(wrong)'.")
@@ -28,7 +41,12 @@ struct PythonOptions: ParsableArguments {
     }
 
     /// The same options again, for a worker process.
-    var arguments: [String] { modules.flatMap { ["--python", $0] } + (allowPickle ? ["--allow-pickle"] : []) }
+    var arguments: [String] {
+        var arguments: [String] = modules.flatMap { ["--python", $0] } + (allowPickle ? ["--allow-pickle"] : [])
+        if let pythonMaxJobs { arguments += ["--python-max-jobs", "\(pythonMaxJobs)"] }
+        if let pythonMaxMemory { arguments += ["--python-max-memory", pythonMaxMemory.written] }
+        return arguments
+    }
 
     /// Runs `body` with handlers that pass the jobs of the modules to Python, and ends its processes afterwards.
     func serving(
@@ -44,7 +62,9 @@ struct PythonOptions: ParsableArguments {
         }
         let pool: WarmPool = WarmPool(
             PythonCommand.host(modules: modules, variables: variables), size: max(1, worker.concurrency),
-            killAfter: worker.killAfter.duration, guardian: GroupGuard(), runtime: LiveRuntime())
+            killAfter: worker.killAfter.duration,
+            limits: WarmPool.Limits(calls: pythonMaxJobs, memory: pythonMaxMemory?.bytes), guardian: GroupGuard(),
+            runtime: LiveRuntime())
         var handlers: HandlerRegistry = handlers
         do {
             try await PythonJobs(pool, modules: modules, allowsPickle: allowPickle).register(in: &handlers)

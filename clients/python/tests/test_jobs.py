@@ -160,3 +160,27 @@ def test_a_workflow_waits_for_jobs(worker, name):
         return [failed.value.may_have_taken_effect, run.job("shop.tasks.add", {"a": 1, "b": 2}, queue=name)]
 
     assert hf.run_sync("jobs", code) == [False, 3]
+
+
+@pytest.mark.parametrize("limit", [("--python-max-jobs", "2"), ("--python-max-memory", "0.15GB")])
+def test_a_process_at_its_limit_ends_in_order_and_fails_no_job(queue, worker, effects, limit):
+    jobs = [queue.enqueue("shop.tasks.leak", megabytes) for megabytes in (0, 160, 0, 160)]
+    worker(*limit)
+    pids = [ended(job) for job in jobs]
+    assert pids[0] == pids[1] != pids[2] == pids[3]
+    assert state(pids[0]) == "X"
+    # The last process frees its memory although no job follows.
+    eventually(lambda: state(pids[3]) in "ZX")
+    assert effects.lines("flushed") == [f"flushed {pid}" for pid in pids]
+
+
+def test_the_limits_reach_each_worker_process(queue, worker):
+    worker("--processes", "2", "--python-max-memory", "1MB")
+    assert len({int(ended(queue.enqueue("shop.tasks.pid"))) for _ in range(3)}) == 3
+
+
+@pytest.mark.parametrize(("option", "value"), [("jobs", "0"), ("memory", "500"), ("memory", "9" * 30 + "GB")])
+def test_a_limit_without_sense_is_refused(worker, option, value):
+    process = worker(f"--python-max-{option}", value)
+    assert "at least 1" in process.communicate(timeout=PATIENCE)[0]
+    assert process.returncode == 2

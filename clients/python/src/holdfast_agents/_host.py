@@ -63,6 +63,8 @@ class Host:
         close_old_connections()
         answer = self._run_job(event) if self._run_job else self._call_tool(event)
         close_old_connections()
+        if event.get("measure"):
+            answer["memory"] = _resident_bytes()
         try:
             return encode({"op": "answer", **answer})
         except NotStorable as error:
@@ -100,6 +102,15 @@ class Host:
             # A thread may outlive its call, and the next call may belong to another run.
             if self._call is call:
                 self._channel.request(**message)
+
+
+def _resident_bytes() -> int:
+    try:
+        with open("/proc/self/statm", "rb") as pages:
+            return int(pages.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+    except OSError:
+        # The jobs have used up the descriptors. The result must not be lost, and a new process helps here too.
+        return sys.maxsize
 
 
 def main() -> None:

@@ -156,7 +156,9 @@ class Jobs:
         if limit is not None:
             deadline = time.monotonic() + limit - min(1.0, limit / 2)
             exceeded = f"Task exceeded maximum timeout value ({round(limit)} seconds)"
-            self.channel.interruption = lambda: JobTimeoutException(exceeded) if time.monotonic() >= deadline else usual()
+            self.channel.interruption = lambda: (
+                JobTimeoutException(exceeded) if time.monotonic() >= deadline else usual()
+            )
         module: Any = rq.job
         # RQ 2 has a stack, and RQ 3 a context variable.
         if hasattr(module, "_current_job"):

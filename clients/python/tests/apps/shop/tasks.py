@@ -1,5 +1,6 @@
 """Jobs as an application of RQ has them."""
 
+import atexit
 import os
 import signal
 import time
@@ -106,3 +107,18 @@ def follow_up():
     job.meta["step"] = "saved"
     job.save()
     Queue("later", connection=job.connection, serializer="json").enqueue("shop.tasks.pid")
+
+
+def leak(megabytes):
+    atexit.register(lambda _: Ledger().add(f"flushed {os.getpid()}"), b"x" * (megabytes << 20))
+    return os.getpid()
+
+
+def echo(*args, **kwargs):
+    Ledger().add("echo")
+    return [args, kwargs]
+
+
+def flaky():
+    if Ledger().first_time("flaky"):
+        raise ConnectionError
