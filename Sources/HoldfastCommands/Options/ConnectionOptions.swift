@@ -59,9 +59,8 @@ struct ConnectionOptions: ParsableArguments {
     /// - Throws: `RedisError` for an invalid URL, `CommandFailure` when the nodes are not given.
     func nodeConfigurations(variable: (String) -> String? = GivenVariable.text) throws -> [RedisConfiguration] {
         let servers: [RedisConfiguration] = try nodeURLs(variable: variable).map { try RedisConfiguration(url: $0) }
-        // The servers of a directory have no password.
-        guard given(nodes, "HOLDFAST_NODES", variable) != nil else { return servers }
-        return try passwords.nodes.applied(to: servers, variable: variable)
+        let areLocal: Bool = given(nodes, "HOLDFAST_NODES", variable) == nil
+        return try passwords.nodes.applied(to: servers, areLocal: areLocal, variable: variable)
     }
 
     /// The lock nodes' URLs.
@@ -87,8 +86,8 @@ struct ConnectionOptions: ParsableArguments {
     /// - Throws: `RedisError` for an invalid URL, `CommandFailure` when the store is not given.
     func storeConfiguration(variable: (String) -> String? = GivenVariable.text) throws -> RedisConfiguration {
         let server: RedisConfiguration = try RedisConfiguration(url: requiredStoreURL(variable: variable))
-        guard storeURL(variable: variable) != nil else { return server }
-        return try passwords.store.applied(to: [server], variable: variable)[0]
+        let isLocal: Bool = storeURL(variable: variable) == nil
+        return try passwords.store.applied(to: [server], areLocal: isLocal, variable: variable)[0]
     }
 
     /// - Throws: `CommandFailure` when the store is not given.
