@@ -152,8 +152,8 @@ let package = Package(
         module(
             "HoldfastBridge",
             [
-                "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
+                "HoldfastAgents", "HoldfastDocuments", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess",
+                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
             ]),
         module(
             "HoldfastCelery",

@@ -50,6 +50,8 @@ package struct BridgeError: Error, Sendable, CustomStringConvertible {
         case RunError.otherRequest: .otherRequest
         case RunError.threadBusy: .threadBusy
         case is RedisError, LockError.unavailable, ResourceError.unavailable, RunError.store: .unavailable
+        case let error as JobsError where error.code == .noSuchJob: .notFound
+        case let error as JobsError where error.code == .wrongState: .wrongState
         case let error as JobsError: error.redis == nil ? .invalid : .unavailable
         default: .failed
         }

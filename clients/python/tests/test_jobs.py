@@ -174,8 +174,8 @@ def test_a_process_at_its_limit_ends_in_order_and_fails_no_job(queue, worker, ef
     assert effects.lines("flushed") == [f"flushed {pid}" for pid in pids]
 
 
-def test_the_limits_reach_each_worker_process(queue, worker):
-    worker("--processes", "2", "--python-max-memory", "1MB")
+def test_the_limits_reach_each_worker_of_a_pool(queue, launch, name):
+    launch(find_program(), "pool", name, "--python", "shop", "--concurrency", "1", "--python-max-memory", "1MB")
     assert len({int(ended(queue.enqueue("shop.tasks.pid"))) for _ in range(3)}) == 3
 
 

@@ -58,7 +58,7 @@ def test_an_undone_run_is_refused_and_a_half_undone_one_goes_on(client, name, ga
     assert gateway(f"/v1/runs/{undone}/continue", {}).startswith("409")
     command = launch(find_program(), "agent", "resume", "--detach", undone)
     assert "were undone" in command.communicate(timeout=PATIENCE)[0]
-    assert command.returncode == 1
+    assert command.returncode == 75
     with pytest.raises(hf.WrongState, match="start a new run"):
         client.reopen(undone)
     assert client.journal(undone) == journal

@@ -11,6 +11,7 @@ from .errors import (
     Disconnected,
     Error,
     Invalid,
+    JobFailed,
     LeaseLost,
     LockBusy,
     NotFound,
@@ -18,6 +19,7 @@ from .errors import (
     OtherRequest,
     ProgramNotFound,
     Refused,
+    ResultTimeout,
     RunBusy,
     RunFailed,
     RunWaiting,
@@ -29,10 +31,13 @@ from .errors import (
     VersionMismatch,
     WrongState,
 )
+from .handles import AsyncRunHandle, RunHandle
+from .job_handles import AsyncJobHandle, JobHandle, JobStatus
+from .limits import Limits, Rate
 from .locks import Lease, current_lease, lock
 from .look_ups import NOT_FOUND, Found, LookUp
 from .maps import AsyncMap, Map
-from .reports import Answer, Question, RunInfo
+from .reports import Answer, Erasure, ListedRun, Question, RunInfo, RunPage, RunStatus, Schedule
 from .retries import Retry
 from .runs import Run, SyncRun, current_run
 from .serving import serve, serve_async
@@ -45,18 +50,26 @@ __all__ = [
     "NOT_FOUND",
     "Answer",
     "AsyncClient",
+    "AsyncJobHandle",
     "AsyncMap",
+    "AsyncRunHandle",
     "Budget",
     "Call",
     "Client",
     "Conflict",
     "Disconnected",
     "Effect",
+    "Erasure",
     "Error",
     "Found",
     "Invalid",
+    "JobFailed",
+    "JobHandle",
+    "JobStatus",
     "Lease",
     "LeaseLost",
+    "Limits",
+    "ListedRun",
     "LocalCluster",
     "LockBusy",
     "LookUp",
@@ -68,13 +81,19 @@ __all__ = [
     "Price",
     "ProgramNotFound",
     "Question",
+    "Rate",
     "Refused",
+    "ResultTimeout",
     "Retry",
     "Run",
     "RunBusy",
     "RunFailed",
+    "RunHandle",
     "RunInfo",
+    "RunPage",
+    "RunStatus",
     "RunWaiting",
+    "Schedule",
     "StaleToken",
     "Step",
     "StepFailed",

@@ -4,31 +4,32 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-if not TYPE_CHECKING:
-    from typing import ParamSpec, TypeVar
+from ._variables import P as P
+from ._variables import T as T
 
-    P, T = ParamSpec("P"), TypeVar("T")
+if not TYPE_CHECKING:
 
     def starts(method):
         return method
 
-    runs = runs_async = starts
+    runs = runs_async = starts_async = starts
 else:
     from collections.abc import Callable, Coroutine, Mapping
     from typing import Generic, Protocol, TypedDict, overload
 
-    from typing_extensions import ParamSpec, TypeVar, TypeVarTuple, Unpack
+    from typing_extensions import TypeVar, TypeVarTuple, Unpack
 
+    from ._requests import Delay
     from ._rules import Approve, Names, Recheck
     from .client import Client, OnBusy
+    from .costs import Budget
+    from .handles import AsyncRunHandle, RunHandle
+    from .limits import Limits
     from .look_ups import LookUp
     from .retries import Retry
     from .tools import Effect
     from .workflows import Workflow
 
-    # With these defaults, `hf.Step` and `hf.Workflow` are complete annotations.
-    P = ParamSpec("P", default=...)
-    T = TypeVar("T", default=Any)
     Positional = TypeVarTuple("Positional")
     A = TypeVar("A")
     B = TypeVar("B")
@@ -61,6 +62,10 @@ else:
         client: Client | None
         patience: float
         reopen: bool
+        labels: Mapping[str, str] | None
+        limits: Limits | None
+        budget: Budget | None
+        delay: Delay | None
 
     class _Takes(Protocol[Unpack[Positional]]):
         def _takes(self, /, *args: Unpack[Positional]) -> None: ...
@@ -91,7 +96,12 @@ else:
         def __call__(self, /, *args: Any, **keywords: Any) -> Any: ...  # type: ignore[misc]
 
     class _Starts(Protocol):
-        def __get__(self, workflow: Workflow[P, Any], owner: Any) -> _Entry[P, str]: ...
+        def __get__(self, workflow: Workflow[P, T], owner: Any) -> _Entry[P, RunHandle[T]]: ...
+
+    class _StartsAsync(Protocol):
+        def __get__(
+            self, workflow: Workflow[P, T], owner: Any
+        ) -> _Entry[P, Coroutine[Any, Any, AsyncRunHandle[T]]]: ...
 
     class _Runs(Protocol):
         def __get__(self, workflow: Workflow[P, T], owner: Any) -> _Entry[P, T]: ...
@@ -101,5 +111,6 @@ else:
 
     # These decorators give the methods of `Workflow` the parameters of its function.
     def starts(method: Callable[..., Any]) -> _Starts: ...  # type: ignore[empty-body]
+    def starts_async(method: Callable[..., Any]) -> _StartsAsync: ...  # type: ignore[empty-body]
     def runs(method: Callable[..., Any]) -> _Runs: ...  # type: ignore[empty-body]
     def runs_async(method: Callable[..., Any]) -> _RunsAsync: ...  # type: ignore[empty-body]

@@ -90,7 +90,7 @@ def _converted(value: Any, what: Place, lenient: bool, dump: Writer, depth: int)
     if isinstance(value, enum.Enum):
         return part(value.value)
     if isinstance(value, str) and _is_unicode(value):
-        return value
+        return str.__str__(value)  # A subclass, such as a handle, must fit the hint `str`.
     if isinstance(value, int) and -(2**63) <= value < 2**63 or isinstance(value, float) and math.isfinite(value):
         return value
     if isinstance(value, Mapping):

@@ -6,19 +6,29 @@ import math
 import os
 import threading
 import weakref
-from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
-from typing import Any, Literal
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Generator, Iterator, Mapping, Sequence
+from dataclasses import asdict
+from typing import Any
 
 from ._blocking import blocking, finish
 from ._connection import Connection
+from ._job_requests import _JobRequests
 from ._program import find_program
+from ._record_requests import _RecordRequests
+from ._requests import Delay, seconds
+from ._requests import OnBusy as OnBusy
+from ._schedule_requests import _ScheduleRequests
+from ._tracing import carrier
 from ._values import from_text, to_json, to_text
-from .costs import Price
+from .costs import Budget, Price
 from .errors import Invalid
+from .handles import AsyncRunHandle, RunHandle
+from .job_handles import JobHandle
+from .limits import Limits
 from .maps import AsyncMap, Map
 from .reports import Question, RunInfo
+from .streams import StreamEvent
 
-OnBusy = Literal["reject", "queue", "interrupt", "replace"]
 _SERVERS = ("HOLDFAST_NODES", "HOLDFAST_STORE", "HOLDFAST_DIR")
 _PASSWORDS = tuple(f"HOLDFAST_{of}_PASSWORD_{kind}" for of in ("STORE", "NODES") for kind in ("FILE", "COMMAND"))
 
@@ -68,14 +78,11 @@ def _password_options(servers: str, file: str | os.PathLike[str] | None, command
     return [] if command is None else [f"--{servers}-password-command={command}"]
 
 
-class AsyncClient:
+class AsyncClient(_RecordRequests, _ScheduleRequests, _JobRequests):
     """The methods of `Client` as coroutines. Get it as `client.aio`."""
 
     def __init__(self, child: _Child, blocks: bool) -> None:
-        self._child, self._blocks = child, blocks
-
-    async def _call(self, op: str, /, **fields: Any) -> Any:
-        return await self._child.connection().call(self._blocks, op, **fields)
+        super().__init__(child.connection, blocks)
 
     async def start(
         self,
@@ -88,11 +95,47 @@ class AsyncClient:
         context: Mapping[str, str] | None = None,
         secrets: Mapping[str, str] | None = None,
         labels: Mapping[str, str] | None = None,
-    ) -> str:
-        """Start a run of an agent or a workflow for the workers, and return its id. The same request starts it once."""
-        fields = {"input": to_text(input, "the input"), "context": dict(context or {}), "secrets": dict(secrets or {})}
-        fields["labels"] = dict(labels or {})
-        return str(await self._call("run.start", name=name, run=id, thread=thread, on_busy=on_busy, **fields))
+        delay: Delay | None = None,
+        limits: Limits | None = None,
+        budget: Budget | None = None,
+    ) -> AsyncRunHandle[Any]:
+        """Start a run for the workers, and return its handle, which is also its id.
+
+        Args:
+            name: The name of the workflow or agent.
+            input: Its input, which must have a form in JSON. Give several arguments of a workflow as a dict.
+            id: The run's id; a random one by default. The same request starts it once; another raises `OtherRequest`.
+            thread: The conversation that the run belongs to. It has one active run at a time.
+            on_busy: If the thread has an active run, "reject" raises `ThreadBusy`, "queue" waits for that run,
+                "interrupt" cancels it, and "replace" also makes the conversation forget it.
+            context: Values for the run's steps and tools, such as the customer.
+            secrets: Like `context`, but kept out of the journal.
+            labels: Names and values by which `client.runs` and the dashboard find the run.
+            delay: The run begins after so many seconds, after this `timedelta`, or at this `datetime`.
+            limits: How many runs execute at once, how often they begin, and the run's deadline.
+            budget: The tokens and the cost that the run's models may use.
+        """
+        return await self._start(
+            name, input, id=id, thread=thread, on_busy=on_busy, context=context, secrets=secrets, labels=labels,
+            delay=delay, limits=limits, budget=budget,
+        )  # fmt: skip
+
+    async def _start(
+        self,
+        name: str,
+        input: Any,
+        *,
+        id: str | None = None,
+        delay: Delay | None = None,
+        limits: Limits | None = None,
+        budget: Budget | None = None,
+        **fields: Any,
+    ) -> AsyncRunHandle[Any]:
+        """Like `start`, with any further fields of the request."""
+        fields |= {one: dict(fields.get(one) or {}) for one in ("context", "secrets", "labels")}
+        fields |= {"delay": seconds(delay), "limits": limits and limits._fields(), "budget": budget and asdict(budget)}
+        text = to_text(input, "the input")
+        return self.handle(await self._call("run.start", name=name, input=text, run=id, trace=carrier(), **fields))
 
     async def info(self, id: str) -> RunInfo | None:
         """Return the state of a run, or None if there is no such run."""
@@ -100,45 +143,101 @@ class AsyncClient:
         return None if fields is None else RunInfo._read(fields)
 
     async def wait(self, id: str, *, timeout: float | None = None) -> RunInfo:
-        """Wait until a run is over or needs a person. After `timeout` seconds, return it as it is."""
-        return RunInfo._read(await self._call("run.wait", run=id, timeout=timeout))
+        """Wait until a run is over or needs a person.
+
+        Args:
+            id: The run's id.
+            timeout: After so many seconds, return its state as it is.
+        """
+        return await self.handle(id).wait(timeout)
 
     async def journal(self, id: str, *, after: int = 0) -> list[dict[str, Any]]:
-        """Return the entries that a run's journal has now. Each has `number`, `at`, `kind` and `data`."""
+        """Return the entries that a run's journal has now. Each has `number`, `at`, `kind` and `data`.
+
+        Args:
+            id: The run's id.
+            after: Leave out the entries up to this number.
+        """
         entries: list[dict[str, Any]] = []
         while page := await self._call("run.journal", run=id, after=entries[-1]["number"] if entries else after):
             entries += page
         return entries
 
     async def watch(self, id: str, *, after: int = 0) -> AsyncIterator[dict[str, Any]]:
-        """Yield the entries of a run's journal, also new ones, until the run is over."""
+        """Yield the entries of a run's journal, also new ones, until the run is over.
+
+        Args:
+            id: The run's id.
+            after: Leave out the entries up to this number.
+        """
         while page := await self._call("run.journal", run=id, after=after, wait=True):
             for entry in page:
                 yield entry
             after = page[-1]["number"]
 
+    def stream(self, id: str, after: str | None = None) -> AsyncGenerator[StreamEvent, None]:
+        """Like `AsyncRunHandle.stream`, for the run `id`."""
+        return self.handle(id).stream(after)
+
+    async def send(self, id: str, name: str, data: Any = None, *, key: str | None = None) -> bool:
+        """Like `AsyncRunHandle.send`, for the run `id`."""
+        return await self.handle(id).send(name, data, key=key)
+
     async def cancel(self, id: str, *, reason: str = "") -> bool:
-        """Ask a run to end. Returns False if it had ended already."""
-        return bool(await self._call("run.cancel", run=id, reason=reason))
+        """Ask a run to end. Returns False if it had ended already.
+
+        Args:
+            id: The run's id.
+            reason: A text for the journal.
+        """
+        return await self.handle(id).cancel(reason)
 
     async def reopen(self, id: str) -> None:
-        """Let a run that failed or was cancelled go on. Its failed steps are tried again."""
+        """Let a run that failed or was cancelled go on. Its failed steps are tried again.
+
+        Raises `WrongState` if its steps were undone. After a failed undo, the run only continues to undo them.
+
+        Args:
+            id: The run's id.
+        """
         await self._call("run.reopen", run=id)
 
     async def questions(self, id: str | None = None) -> list[Question]:
-        """Return the open questions of a run and its children, or of all runs: the oldest 1000."""
+        """Return the open questions of a run and its children, or of all runs: the oldest 1000.
+
+        Args:
+            id: The run's id, or None for all runs.
+        """
         return [Question._read(fields) for fields in await self._call("run.questions", run=id)]
 
     async def approve(self, question: Question | str, arguments: Any = None, *, by: str | None = None) -> None:
-        """Allow a call, perhaps with other arguments. After an unknown outcome this repeats it under the same key."""
+        """Allow a call, perhaps with other arguments. After an unknown outcome this repeats it under the same key.
+
+        Args:
+            question: The question, or its id.
+            arguments: The arguments to use instead of those that the run has asked for.
+            by: The person's name for the journal; the user of this process by default.
+        """
         await self._decide(question, "approve", by, arguments=to_json(arguments, "the arguments"))
 
     async def deny(self, question: Question | str, reason: str = "", *, by: str | None = None) -> None:
-        """Forbid a call."""
+        """Forbid a call.
+
+        Args:
+            question: The question, or its id.
+            reason: The text that the model or the workflow gets.
+            by: The person's name for the journal; the user of this process by default.
+        """
         await self._decide(question, "deny", by, reason=reason)
 
     async def settle(self, question: Question | str, result: Any = None, *, by: str | None = None) -> None:
-        """Say that a call has taken effect, with this result."""
+        """Say that a call has taken effect, with this result.
+
+        Args:
+            question: The question, or its id.
+            result: The result that the run gets, as if the call had returned it.
+            by: The person's name for the journal; the user of this process by default.
+        """
         await self._decide(question, "settle", by, result=to_json(result, "the result"))
 
     async def read(self, name: str) -> Any:
@@ -160,15 +259,22 @@ class Client:
 
     Without `nodes`, `store` and `directory`, the servers are those of HOLDFAST_NODES, HOLDFAST_STORE and HOLDFAST_DIR,
     or of the cluster in `.holdfast`. If there is none, the first request starts the embedded cluster there, unless
-    HOLDFAST_EMBEDDED is `off`. The runs that this process ends are kept for `keep_for` seconds, 30 days by default,
-    and at most `keep_runs` of each workflow in each state.
+    HOLDFAST_EMBEDDED is `off`.
 
-    `prices` gives the prices of the models that frameworks ask, by their names or by patterns such as `gpt-5-mini*`.
-    The first pattern that fits counts.
-
-    A password that changes comes from `store_password_file`, or from what the shell command `store_password_command`
-    prints, if the URL has none. Both are read again each minute, and when a server refuses the password.
-    `nodes_password_file` and `nodes_password_command` do the same for the lock nodes.
+    Args:
+        nodes: The URLs of the lock nodes, as a list or separated by commas.
+        store: The URL of the store.
+        directory: The folder of a local cluster, instead of URLs.
+        program: The path of `holdfast`, if it is not that of HOLDFAST_PROGRAM, the wheel or PATH.
+        keep_for: For how many seconds the runs that this process ends are kept; 30 days by default.
+        keep_runs: The most ended runs to keep of each workflow in each state.
+        prices: The prices of the models that frameworks ask, by their names or by patterns such as `gpt-5-mini*`.
+            A name counts before the first pattern that fits.
+        store_password_file: A file with the store's password, if its URL has none. It is read again each minute, and
+            when the server refuses the password.
+        store_password_command: Instead of the file, a shell command that prints the password.
+        nodes_password_file: Like `store_password_file`, for the lock nodes.
+        nodes_password_command: Like `store_password_command`, for the lock nodes.
     """
 
     def __init__(
@@ -196,10 +302,78 @@ class Client:
         self._twin = AsyncClient(self._child, blocks=True)
         self.aio = AsyncClient(self._child, blocks=False)
 
-    start = blocking(AsyncClient.start)
+    def start(
+        self,
+        name: str,
+        input: Any = None,
+        *,
+        id: str | None = None,
+        thread: str | None = None,
+        on_busy: OnBusy = "reject",
+        context: Mapping[str, str] | None = None,
+        secrets: Mapping[str, str] | None = None,
+        labels: Mapping[str, str] | None = None,
+        delay: Delay | None = None,
+        limits: Limits | None = None,
+        budget: Budget | None = None,
+    ) -> RunHandle[Any]:
+        """Start a run for the workers, and return its handle. `AsyncClient.start` describes the options."""
+        starting = self._twin.start(
+            name, input, id=id, thread=thread, on_busy=on_busy, context=context, secrets=secrets, labels=labels,
+            delay=delay, limits=limits, budget=budget,
+        )  # fmt: skip
+        return self.handle(finish(starting))
+
+    def handle(self, id: str) -> RunHandle[Any]:
+        """Return the handle of the run `id`, without checking that the run exists. Its result is JSON."""
+        return self._twin.handle(id)._as(RunHandle, blocks=True)
+
+    def fork(
+        self,
+        run: str,
+        *,
+        at: int,
+        id: str | None = None,
+        say: str | None = None,
+        secrets: Mapping[str, str] | None = None,
+    ) -> RunHandle[Any]:
+        """Start a copy of a run that keeps its first `at` steps. `AsyncClient.fork` describes the options."""
+        return self.handle(finish(self._twin.fork(run, at=at, id=id, say=say, secrets=secrets)))
+
+    def enqueue(
+        self,
+        function: str | Callable[..., Any],
+        /,
+        *args: Any,
+        kwargs: Mapping[str, Any] | None = None,
+        queue: str = "default",
+        id: str | None = None,
+        delay: Delay | None = None,
+        timeout: float | None = 180.0,
+        attempts: int = 1,
+        keep_for: float | None = None,
+    ) -> JobHandle:
+        """Enqueue a job, and return its handle. `AsyncClient.enqueue` describes the options."""
+        enqueueing = self._twin.enqueue(
+            function, *args, kwargs=kwargs, queue=queue, id=id, delay=delay, timeout=timeout, attempts=attempts,
+            keep_for=keep_for,
+        )  # fmt: skip
+        return self.job(finish(enqueueing))
+
+    def job(self, id: str) -> JobHandle:
+        """Return the handle of the job `id`, without checking that the job exists."""
+        return self._twin.job(id)._as(JobHandle, blocks=True)
+
+    runs = blocking(AsyncClient.runs)
+    delete = blocking(AsyncClient.delete)
+    erase = blocking(AsyncClient.erase)
+    schedule = blocking(AsyncClient.schedule)
+    schedules = blocking(AsyncClient.schedules)
+    unschedule = blocking(AsyncClient.unschedule)
     info = blocking(AsyncClient.info)
     wait = blocking(AsyncClient.wait)
     journal = blocking(AsyncClient.journal)
+    send = blocking(AsyncClient.send)
     cancel = blocking(AsyncClient.cancel)
     reopen = blocking(AsyncClient.reopen)
     questions = blocking(AsyncClient.questions)
@@ -208,8 +382,17 @@ class Client:
     settle = blocking(AsyncClient.settle)
     read = blocking(AsyncClient.read)
 
+    def stream(self, id: str, after: str | None = None) -> Generator[StreamEvent, None, None]:
+        """Like `RunHandle.stream`, for the run `id`."""
+        return self.handle(id).stream(after)
+
     def watch(self, id: str, *, after: int = 0) -> Iterator[dict[str, Any]]:
-        """Yield the entries of a run's journal, also new ones, until the run is over."""
+        """Yield the entries of a run's journal, also new ones, until the run is over.
+
+        Args:
+            id: The run's id.
+            after: Leave out the entries up to this number.
+        """
         while page := finish(self._twin._call("run.journal", run=id, after=after, wait=True)):
             yield from page
             after = page[-1]["number"]

@@ -66,7 +66,7 @@ class StaleToken(LeaseLost):
 
 
 class OtherRequest(Error):
-    """The id belongs to a run with another name, input or thread."""
+    """The id belongs to a run with another name, input or thread, or to another job."""
 
 
 class RunBusy(Error):
@@ -93,6 +93,21 @@ class RunFailed(Error):
 
     def __str__(self) -> str:
         return f"the run {self.run} is {self.status}: {self.reason}"
+
+
+class JobFailed(Error):
+    """The job has ended without a result. For a Python function, `reason` has the traceback."""
+
+    def __init__(self, job: str, status: str, reason: str) -> None:
+        super().__init__(job, status, reason)
+        self.job, self.status, self.reason = job, status, reason
+
+    def __str__(self) -> str:
+        return f"the job {self.job} is {self.status}: {self.reason}"
+
+
+class ResultTimeout(Error, TimeoutError):
+    """The run or the job has not ended in time. It goes on."""
 
 
 class RunWaiting(Error):

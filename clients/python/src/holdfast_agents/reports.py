@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from datetime import datetime, timezone
 from typing import Any, Literal
 
 from ._values import from_text
 from .questions import Question as Question  # Earlier releases had it here.
+
+RunStatus = Literal["pending", "queued", "running", "waiting", "completed", "stopped", "failed", "cancelled"]
 
 
 @dataclass(frozen=True)
@@ -15,7 +18,7 @@ class RunInfo:
 
     id: str
     name: str
-    status: Literal["pending", "queued", "running", "waiting", "completed", "stopped", "failed", "cancelled"]
+    status: RunStatus
     thread: str | None
     reason: str | None
     """Why the run has ended; None before its end."""
@@ -26,6 +29,8 @@ class RunInfo:
     """The steps that should have been undone, but were not: an undo failed, or the step's outcome is unknown."""
     changed: bool = False
     """Whether the run has failed because its code does not fit its journal. Nothing was undone then."""
+    unserved: bool = False
+    """Whether the run waits for a worker, and none serves its name."""
 
     @property
     def result(self) -> Any:
@@ -45,6 +50,7 @@ class RunInfo:
             questions,
             fields.get("not_undone", []),
             fields.get("changed", False),
+            fields.get("unserved", False),
         )
 
 
@@ -61,3 +67,79 @@ class Answer:
 
     def __bool__(self) -> bool:
         return self.approved
+
+
+@dataclass(frozen=True)
+class ListedRun:
+    """A run as lists show it. `client.handle(run.id)` leads to its result."""
+
+    id: str
+    name: str
+    status: RunStatus
+    thread: str | None
+    parent: str | None
+    """The run that started this one."""
+    task: str
+    """The beginning of its input."""
+    labels: dict[str, str]
+    started_by: str | None
+    created: datetime
+    updated: datetime
+    """When its status last changed."""
+    cost: float | None
+    """The cost of its models and of those of its children, if they have prices."""
+    reason: str | None
+    """The beginning of the reason, if it has failed or reached a limit."""
+
+    @classmethod
+    def _read(cls, fields: dict[str, Any]) -> ListedRun:
+        fields = fields | {name: _time(fields[name]) for name in ("created", "updated")}
+        return cls(**{name: fields[name] for name in cls.__dataclass_fields__})
+
+
+class RunPage(list[ListedRun]):
+    """A list of runs, which may go on with another page."""
+
+    next: str | None = None
+    """Pass this as `before` to get the next page. None on the last one."""
+
+
+@dataclass(frozen=True)
+class Erasure:
+    """How many things `client.erase` has deleted."""
+
+    runs: int
+    threads: int
+    jobs: int
+    schedules: int
+    facts: int
+    missing_libraries: list[str]
+    """Folders on other machines that have facts of an earlier release. Repeat the call there."""
+
+    @classmethod
+    def _read(cls, fields: dict[str, Any]) -> Erasure:
+        return cls(**{name: fields[name] for name in cls.__dataclass_fields__})
+
+
+@dataclass(frozen=True)
+class Schedule:
+    """A run that is started regularly."""
+
+    name: str
+    cron: str
+    zone: str
+    workflow: str
+    """The name of the workflow or agent."""
+    input: Any
+    thread: str | None
+    due: datetime | None
+    """The next time, or None if there is none."""
+
+    @classmethod
+    def _read(cls, fields: dict[str, Any]) -> Schedule:
+        input, due = from_text(fields["input"]), None if fields["due"] is None else _time(fields["due"])
+        return cls(fields["schedule"], fields["cron"], fields["zone"], fields["name"], input, fields["thread"], due)
+
+
+def _time(seconds: float) -> datetime:
+    return datetime.fromtimestamp(seconds, timezone.utc)

@@ -46,7 +46,14 @@ async def main() -> None:
     assert_type(buy.run("7", id="order-7", reopen=True), int)
     assert_type(buy.run(order="7", id="order-7"), int)
     assert_type(await sell.run_async("7", id="order-7"), str)
-    assert_type(sell.start("7", thread="ann"), str)
+    assert_type(sell.start("7", thread="ann"), hf.RunHandle[str])
+    id: str = buy.start("7", labels={"order": "7"}, delay=5)
+    assert_type(buy.handle(id).result(), int)
+    assert_type(await buy.handle(id).aio.result(), int)
+    assert_type(await (await buy.start_async("7", id=id)).result(timeout=5), int)
+    assert_type(buy.handle(id).status(), hf.RunStatus)
+    await buy.start_async(7)  # wrong
+    buy.start("7", delay="soon")  # wrong
     workflows: list[hf.Workflow] = [buy, sell]
     hf.serve(*workflows)
     buy.run(7)  # wrong

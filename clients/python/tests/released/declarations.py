@@ -153,6 +153,9 @@ class Interface:
         lines |= {f"argument {stars}" for stars, one in (("*", given.vararg), ("**", given.kwarg)) if one}
         kind = "coroutine" if isinstance(function, ast.AsyncFunctionDef) and not blocks else "function"
         lines |= {f"kind = {kind}", *(f"is a {mark}" for mark in marks & {"classmethod", "contextmanager"})}
+        # A subclass keeps the promise of its base.
+        bases = {name_of(base) for one in self.sources.classes(function.returns) for base in self.sources.bases(one)}
+        lines |= {f"returns = {base}" for base in bases if not base.startswith("_") and base != "Generic"}
         return lines | ({f"returns = {self.spelled(function.returns)}"} if function.returns else set())
 
     def parameters(self, parameters, positions):

@@ -1,0 +1,155 @@
+"""Handles of runs."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
+from typing import Any, Generic, TypeVar, cast
+
+from . import streams
+from ._blocking import awaited, blocking, finish, refuse_running_loop
+from ._requests import _Handle
+from ._values import to_json
+from ._variables import T
+from .errors import ResultTimeout, RunFailed
+from .reports import RunInfo, RunStatus
+from .streams import StreamEvent
+
+U = TypeVar("U")
+
+
+class AsyncRunHandle(_Handle, Generic[T]):
+    """A `RunHandle` whose methods are coroutines. Cancelling one of them does not cancel the run."""
+
+    async def result(self, timeout: float | None = None) -> T:
+        """Wait for the end of the run, also while it waits for a person, and return its result.
+
+        Args:
+            timeout: The longest wait in seconds, or None for no limit. The run goes on after it.
+
+        Raises:
+            RunFailed: The run has failed, was cancelled, or has reached a limit.
+            ResultTimeout: The run has not ended in time.
+            NotFound: There is no such run.
+        """
+        value = self._read(await self._completed(timeout))
+        return cast(T, await value if inspect.isawaitable(value) else value)
+
+    async def status(self) -> RunStatus:
+        """Return the run's status now. Raises `NotFound` if there is no such run."""
+        return (await self.info()).status
+
+    async def info(self) -> RunInfo:
+        """Return the run's state now, with its open questions. Raises `NotFound` if there is no such run."""
+        return await self.wait(timeout=0)
+
+    async def wait(self, timeout: float | None = None) -> RunInfo:
+        """Wait until the run is over or needs a person, and return its state.
+
+        Args:
+            timeout: After so many seconds, return the state as it is.
+        """
+        return RunInfo._read(await self._requests._call("run.wait", run=self, timeout=timeout))
+
+    def stream(self, after: str | None = None) -> AsyncGenerator[StreamEvent, None]:
+        """Yield the run's text and events as they arrive, up to its end. Leaving the loop does not stop the run.
+
+        Args:
+            after: The `cursor` of the last event that you have, such as a browser's `Last-Event-ID`. Without one, the
+                stream begins at its start.
+        """
+        return streams.read_async(self._requests._connect, self.id, after)
+
+    async def send(self, name: str, data: Any = None, *, key: str | None = None) -> bool:
+        """Send an event, which is kept until the run receives it. Returns False if its key was sent before.
+
+        Args:
+            name: The name under which `run.receive` gets it.
+            data: Its content, which must have a form in JSON.
+            key: An idempotency key. The run gets only the first event with this key.
+
+        Raises:
+            WrongState: The run is over.
+        """
+        return bool(
+            await self._requests._call("run.send", run=self, name=name, data=to_json(data, "the event"), key=key)
+        )
+
+    async def cancel(self, reason: str = "") -> bool:
+        """Ask the run to end. A running step finishes first. Returns False if the run had ended already.
+
+        Args:
+            reason: A text for the journal.
+        """
+        return bool(await self._requests._call("run.cancel", run=self, reason=reason))
+
+    async def _completed(self, timeout: float | None) -> RunInfo:
+        info = RunInfo._read(await self._requests._call("run.result", run=self, timeout=timeout))
+        if info.reason is None:
+            raise ResultTimeout(f"the run {self} has no result after {timeout} s: {_obstacle(info)}")
+        if info.status != "completed":
+            raise RunFailed(info.id, info.status, info.reason)
+        return info
+
+    def _reading(self, read: Callable[[RunInfo], Awaitable[U] | U]) -> AsyncRunHandle[U]:
+        return AsyncRunHandle._of(self, self._requests, read)
+
+
+class RunHandle(_Handle, Generic[T]):
+    """The id of a run, with methods to follow and control the run. `start` and `handle` return one.
+
+    It is a `str`. JSON, pickle and a step's result keep only the id, from which `handle(id)` makes a handle again.
+    """
+
+    @property
+    def aio(self) -> AsyncRunHandle[T]:
+        """The same handle for asyncio."""
+        return self._as(AsyncRunHandle, blocks=False)
+
+    @property
+    def _twin(self) -> AsyncRunHandle[Any]:
+        return self._as(AsyncRunHandle, blocks=True)
+
+    def result(self, timeout: float | None = None) -> T:
+        """Wait for the end of the run, also while it waits for a person, and return its result.
+
+        Args:
+            timeout: The longest wait in seconds, or None for no limit. The run goes on after it.
+
+        Raises:
+            RunFailed: The run has failed, was cancelled, or has reached a limit.
+            ResultTimeout: The run has not ended in time.
+            NotFound: There is no such run.
+        """
+        value = self._read(finish(self._twin._completed(timeout)))
+        if inspect.isawaitable(value):
+            refuse_running_loop("handle.result", "handle.aio.result")
+            value = asyncio.run(awaited(value))
+        return cast(T, value)
+
+    def stream(self, after: str | None = None) -> Generator[StreamEvent, None, None]:
+        """Yield the run's text and events as they arrive, up to its end. Leaving the loop does not stop the run.
+
+        Args:
+            after: The `cursor` of the last event that you have, such as a browser's `Last-Event-ID`. Without one, the
+                stream begins at its start.
+        """
+        return streams.read(self._requests._connect, self.id, after)
+
+    send = blocking(AsyncRunHandle.send)
+    status = blocking(AsyncRunHandle.status)
+    info = blocking(AsyncRunHandle.info)
+    wait = blocking(AsyncRunHandle.wait)
+    cancel = blocking(AsyncRunHandle.cancel)
+
+    def _reading(self, read: Callable[[RunInfo], Awaitable[U] | U]) -> RunHandle[U]:
+        return RunHandle._of(self, self._requests, read)
+
+
+def _obstacle(info: RunInfo) -> str:
+    if info.unserved:
+        return f"no worker serves {info.name}; start one with hf.serve"
+    if info.questions:
+        return f"it waits for a person's answer to {info.questions[0].id}"
+    return f"it is {info.status}, and goes on"
