@@ -90,6 +90,19 @@ public final class RedisPasswordSource: Sendable {
         return password
     }
 
+    /// A Redis URL with the current password in it, for a program that takes only URLs.
+    package func inserted(into url: String) async throws(RedisError) -> String {
+        let promise: Promise<String> = Promise()
+        password { promise.resolve($0) }
+        let secret: String = try await promise.wait(
+            onCancel: RedisError(.cancelled, .notSent, "cancelled while reading the password"))
+        let start: String.Index = url.firstRange(of: "://")?.upperBound ?? url.startIndex
+        let host: String.Index = url[start...].lastIndex(of: "@").map(url.index(after:)) ?? start
+        let user: Substring = url[start..<host].dropLast().prefix { $0 != ":" }
+        let encoded: String = secret.utf8.map { ($0 < 16 ? "%0" : "%") + String($0, radix: 16) }.joined()
+        return "\(url[..<start])\(user):\(encoded)@\(url[host...])"
+    }
+
     // MARK: - For connections
 
     /// Passes the password to `receiver`, at once or later on any thread.

@@ -44,8 +44,13 @@ struct VerifyConnectionTests {
                             try LockClusterConfiguration(urls: urls), maximumTTL: .seconds(20),
                             transport: try NIOTransport(RedisTLS(trust: .authorities(file: ca))))
                         let arguments = ["verify", "--seconds", "8", "--json", "--tls-ca", ca]
+                        // Two of the nodes get their password from a file.
+                        let file = directory + "/password"
+                        try "open, sesame\n".write(toFile: file, atomically: true, encoding: .utf8)
+                        let mixed = [urls[0]] + urls[1...].map { $0.replacing(":open,%20sesame@", with: "") }
                         let outcome = try await Invocation.run(
-                            arguments, variables: ["HOLDFAST_NODES": urls.joined(separator: ",")])
+                            arguments + ["--nodes-password-file", file],
+                            variables: ["HOLDFAST_NODES": mixed.joined(separator: ",")])
                         let result = try Verified(outcome)
                         #expect(outcome.status == .exited(0), "\(result.judgements)")
                         #expect(result.faults.allSatisfy { $0.confirmed > 0 }, "\(result.faults)")

@@ -21,6 +21,18 @@ struct ClusterMigrate: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The URL of the cluster: redis+cluster://….", valueName: "url"))
     var to: String
 
+    @Option(
+        help: ArgumentHelp(
+            "A file with the cluster's password, if its URL has none. Default: HOLDFAST_TO_PASSWORD_FILE.",
+            valueName: "file"), completion: .file())
+    var toPasswordFile: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "A shell command that prints the cluster's password or token. Default: HOLDFAST_TO_PASSWORD_COMMAND.",
+            valueName: "command"))
+    var toPasswordCommand: String?
+
     @Option(help: ArgumentHelp("Also copy the keys that begin so. Repeat it for several.", valueName: "text"))
     var prefix: [String] = []
 
@@ -31,7 +43,10 @@ struct ClusterMigrate: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let cluster: RedisConfiguration = try RedisConfiguration(url: to)
+        let cluster: RedisConfiguration = try PasswordOptions.Origin(
+            servers: "to", file: toPasswordFile, command: toPasswordCommand
+        )
+        .applied(to: [try RedisConfiguration(url: to)], variable: GivenVariable.text)[0]
         let view: LiveView? = output.json || output.quiet ? nil : LiveView()
         let count: Int = try await connection.withJobsClient { source in
             let target: RedisClient = RedisClient(cluster, transport: try connection.transport(to: [cluster]))

@@ -108,9 +108,6 @@ struct VerifyCommand: AsyncParsableCommand {
         let nodes = areRedis ? try connection.nodeConfigurations() : []
         let store = try connection.storeURL().map { _ in try connection.storeConfiguration() }
         let servers = nodes + (store.map { [$0] } ?? [])
-        guard servers.allSatisfy({ $0.passwordSource == nil }) else {
-            throw CommandFailure("verify hands only URLs to its clients: write the passwords into them", code: .usage)
-        }
         if faults?.kinds.contains(.ring) == true, urls.count < 3 {
             throw CommandFailure("the fault 'ring' needs at least three lock nodes", code: .usage)
         }
@@ -122,6 +119,13 @@ struct VerifyCommand: AsyncParsableCommand {
         try output.remark("\(summary)\(place); \(clients) clients, \(seconds.count) s")
         var options = Verification.Options(nodes: urls, program: try OwnProgram.path())
         options.store = connection.storeURL()
+        // The clients get only URLs, so the passwords must stay valid until the end.
+        for (index, node) in nodes.enumerated() {
+            if let source = node.passwordSource { options.nodes[index] = try await source.inserted(into: urls[index]) }
+        }
+        if let source = store?.passwordSource, let url = options.store {
+            options.store = try await source.inserted(into: url)
+        }
         options.clients = clients
         options.seconds = seconds.count
         options.rate = rate
