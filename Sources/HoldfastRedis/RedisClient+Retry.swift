@@ -9,6 +9,7 @@ extension RedisClient {
     ) async throws(RedisError) -> Value {
         var firstFailure: Instant?
         while true {
+            if configuration.partition != nil { try await checkOutage() }
             do { return try await attempt() } catch {
                 guard isIdempotent || error.outcome == .notSent else { throw error }
                 let isFirst: Bool = firstFailure == nil
@@ -24,6 +25,7 @@ extension RedisClient {
     func connectionThroughFailover() async throws(RedisError) -> Link.ReadyConnection {
         var firstFailure: Instant?
         while true {
+            if configuration.partition != nil { try await checkOutage() }
             do { return try await link.connection(patience: configuration.connectTimeout) } catch {
                 let since: Instant = firstFailure ?? runtime.now
                 firstFailure = since

@@ -279,7 +279,7 @@ public final class RedisClient: Sendable {
 
     // MARK: -
 
-    private func attempt(_ command: RedisCommand) async throws(RedisError) -> RedisReply {
+    func attempt(_ command: RedisCommand) async throws(RedisError) -> RedisReply {
         let connection = try await link.connection(patience: configuration.connectTimeout)
         let promise = Promise<RedisReply>()
         try await append(command.encoded, to: connection.pipeline, .promise(promise))

@@ -1,9 +1,11 @@
+import HoldfastRuntime
 import Synchronization
 
 /// How an installation is spread over a Redis Cluster, as its first partition records it. It never changes.
 ///
 /// Clients with different numbers of partitions would not see each other's threads, limits and fences. So the first
-/// client that writes records its number, and clients with another one are refused.
+/// client that writes records its number, and clients with another one are refused. The other partitions get a
+/// copy, so that a client can start while the first one is down.
 package struct PartitionLayout: Sendable, Hashable {
     package static let key: String = "holdfast:partitions"
     /// The set of the ``hash(_:)`` of each name that a migration has left in the first partition.
@@ -56,9 +58,19 @@ extension RedisClient {
     package func recordLayout() async throws(RedisError) -> PartitionLayout? {
         guard let whole = configuration.partition, whole.index == nil else { return nil }
         while true {
-            if let known = try await checkLayout() { return known }
+            if let known = try await checkLayout() {
+                if !routing.withLock({ exchange(&$0.hasCopiedLayout, with: true) }) { await copy(known) }
+                return known
+            }
             let layout: PartitionLayout = PartitionLayout(count: whole.count, isMigrated: false)
             try await send(RedisCommand("SETNX", layoutKey, RedisArgument(layout.text)).idempotent)
+        }
+    }
+
+    /// A partition that is down gets its copy from a later client.
+    private func copy(_ layout: PartitionLayout) async {
+        _ = await Array(partitions.dropFirst()).concurrentMap { partition in
+            await partition.sendOnce(RedisCommand("SET", partition.layoutKey, RedisArgument(layout.text)))
         }
     }
 
@@ -67,10 +79,13 @@ extension RedisClient {
     func checkLayout() async throws(RedisError) -> PartitionLayout? {
         guard let whole = configuration.partition, whole.index == nil else { return nil }
         if let known = routing.withLock({ $0.layout }) { return known }
-        guard try await !connectionThroughFailover().info.isOlder(than: "7.0") else {
+        let reader: RedisClient = await firstAvailablePartition()
+        guard try await !reader.connectionThroughFailover().info.isOlder(than: "7.0") else {
             throw RedisError(.handshakeRefused, .notSent, "a cluster needs Redis 7.0 or later", server: server)
         }
-        guard let text = try await send(RedisCommand("GET", layoutKey).idempotent).text else { return nil }
+        var stored: String? = try await reader.storedLayout()
+        if stored == nil, reader.partitionIndex != 0 { stored = try await storedLayout() }
+        guard let text = stored else { return nil }
         let layout: PartitionLayout = PartitionLayout(text)
         guard layout.count == whole.count else {
             let message: String =
@@ -80,6 +95,10 @@ extension RedisClient {
         }
         routing.withLock { $0.layout = layout }
         return layout
+    }
+
+    private func storedLayout() async throws(RedisError) -> String? {
+        try await send(RedisCommand("GET", layoutKey).idempotent).text
     }
 
     private var layoutKey: RedisArgument { RedisArgument(configuration.key(PartitionLayout.key)) }

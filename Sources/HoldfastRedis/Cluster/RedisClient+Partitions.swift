@@ -8,6 +8,9 @@ extension RedisClient {
         /// They connect at their first use, because many commands need only the first partition.
         var partitions: [RedisClient] = []
         var layout: PartitionLayout?
+        var hasCopiedLayout: Bool = false
+        /// Since when callers have waited to learn whether this partition is up.
+        var awaitedSince: Instant?
         /// Where keys were last found that are not in the partition of their name.
         var hints: [String: Int] = [:]
         var isClosed: Bool = false
@@ -15,7 +18,8 @@ extension RedisClient {
 
     private static let mostHints: Int = 10_000
 
-    /// Whether this client stands for several partitions. Its own commands go to the first one.
+    /// Whether this client stands for several partitions. Its own commands go to the first one, which is for the keys
+    /// of users. Holdfast's own code goes through ``Partitions``.
     package var isPartitioned: Bool { configuration.partition.map { $0.index == nil && $0.count > 1 } ?? false }
 
     /// A client of each partition. They are closed with this one.
@@ -71,8 +75,10 @@ extension RedisClient {
         guard isPartitioned else { return self }
         let (partitions, home): ([RedisClient], RedisClient) = (partitions, partition(hashing: name))
         let first: RedisClient = likely ?? routing.withLock { $0.hints[key] }.map { partitions[$0] } ?? home
-        if try await first.has(key) { return first }
-        guard let holder = try await Self.search(partitions.filter { $0 !== first }, for: key).get() else {
+        // A partition that is down must not hide a key that another one has.
+        let isUp: Bool = await first.isAvailable()
+        if isUp, try await first.has(key) { return first }
+        guard let holder = try await Self.search(partitions.filter { !isUp || $0 !== first }, for: key).get() else {
             return home
         }
         routing.withLock { routing in

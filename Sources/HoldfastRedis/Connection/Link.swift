@@ -19,6 +19,7 @@ final class Link: @unchecked Sendable {
     private struct Shared {
         var phase = Phase.connecting
         var lastFailure: RedisError?
+        var hasFailed: Bool = false
         /// Who waits for a connection, by order of arrival.
         var waiting: [Int: Promise<ReadyConnection>] = [:]
         var arrivals = 0
@@ -88,6 +89,9 @@ final class Link: @unchecked Sendable {
     }
 
     var server: String { configuration.location }
+
+    /// Whether a connection or an attempt to make one has ever failed.
+    var hasFailed: Bool { shared.withLock { $0.hasFailed } }
 
     func start() {
         watch?.add(ObjectIdentifier(self)) { [weak self, strand] in
@@ -258,7 +262,7 @@ final class Link: @unchecked Sendable {
         let isClosed = shared.withLock { shared in
             if case .closed = shared.phase { return true }
             shared.phase = .connecting
-            shared.lastFailure = error
+            (shared.lastFailure, shared.hasFailed) = (error, true)
             return false
         }
         if isClosed { return reportClosed() }

@@ -25,15 +25,18 @@ extension StoreDiagnosis {
         var others: [RedisAddress] = []
         if let partition = store.partition {
             var owners: [PartitionOwner] = partition.all.map(PartitionOwner.init)
-            for node in partition.nodes {
-                let report: Result<[ClusterNode], RedisError> =
-                    await ask(store.direct(to: node), transport, runtime, ClusterNode.list(askingOn:))
+            let reports: [Result<[ClusterNode], RedisError>] = await partition.nodes.concurrentMap { node in
+                await ask(store.direct(to: node), transport, runtime, ClusterNode.list(askingOn:))
+            }
+            for report in reports {
                 for index in owners.indices { owners[index].record(report) }
             }
             do throws(RedisError) {
-                for owner in owners where !others.contains(try owner.primary.get()) {
-                    others.append(try owner.primary.get())
-                    promotions[try owner.primary.get()] = owner.promotion
+                for owner in owners {
+                    // A primary that is being replaced is examined too, so that the report names it.
+                    let primary: RedisAddress =
+                        if let node = owner.owner { node.address } else { try owner.primary.get() }
+                    if promotions.updateValue(owner.promotion, forKey: primary) == nil { others.append(primary) }
                 }
             } catch {
                 diagnosis.failure = error.message
