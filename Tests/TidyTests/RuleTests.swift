@@ -13,6 +13,11 @@ struct RuleTests {
         #expect(lines(.lineLength, "short\n" + String(repeating: "a", count: 121)) == [2])
     }
 
+    @Test func commandToTheWholeStore() {
+        let body = " {\n    client.send(a)\n    part.client.send(a)\n    client.runtime.now\n}\n"
+        #expect(lines(.partition, "extension Queue" + body + "extension QueuePartition" + body) == [2])
+    }
+
     @Test func longFile() {
         #expect(lines(.fileLength, String(repeating: "a\n", count: 500)) == [])
         #expect(lines(.fileLength, String(repeating: "a\n", count: 501)) == [501])

@@ -4,7 +4,7 @@ import Testing
 @Suite("The sources are tidy")
 struct TidyTests {
     static let rules: [Rule] = [
-        .lineLength, .fileLength, .whiteSpace, .leftover, .trap, .seam, .script, .imports, .socket,
+        .lineLength, .fileLength, .whiteSpace, .leftover, .trap, .seam, .script, .imports, .socket, .partition,
     ]
 
     @Test(arguments: rules.map(\.name))

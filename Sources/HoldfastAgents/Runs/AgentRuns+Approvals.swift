@@ -8,29 +8,11 @@ extension AgentRuns {
     /// - Parameter run: Limits the list to the questions of this run and of the runs below it.
     /// - Throws: ``RunError``
     public func approvals(of run: String? = nil, limit: Int = 100) async throws(RunError) -> [RunApproval] {
-        if client.isPartitioned {
-            if let run { return try await holding(run).approvals(of: run, limit: limit) }
-            let parts: [[RunApproval]] = try await partitions.concurrentMap { part throws(RunError) in
-                try await part.approvals(limit: limit)
-            }
-            return Array(parts.joined().sorted { $0.asked < $1.asked }.prefix(max(0, limit)))
+        if let run { return try await store.holding(run).approvals(of: run, limit: limit) }
+        let parts: [[RunApproval]] = try await store.partitions.gather { part throws(RunError) in
+            try await part.approvals(of: nil, limit: limit)
         }
-        var approvals: [RunApproval] = []
-        var tree: Set<String>?
-        if let run { tree = try await store.tree(of: run) }
-        var pages: OverlappingPages = OverlappingPages()
-        while let range = pages.range {
-            let reply = try await store.send(
-                RedisCommand(
-                    "ZRANGE", RedisArgument("\(store.keys.prefix):hf:approvals"), RedisArgument(range.lowerBound),
-                    RedisArgument(range.upperBound)))
-            for id in pages.unseen(in: (reply.array ?? []).compactMap(\.text), id: \.self) {
-                guard approvals.count < limit else { return approvals }
-                guard let owner = Self.run(ofCall: id), tree?.contains(owner) != false else { continue }
-                approvals += try await questions([id])
-            }
-        }
-        return approvals
+        return Array(parts.joined().sorted { $0.asked < $1.asked }.prefix(max(0, limit)))
     }
 
     /// Answers a question. Only the first answer counts; a repeat of the same answer is no error.
@@ -61,14 +43,42 @@ extension AgentRuns {
         _ = try await answer(approval, asked: time, decision)
     }
 
+    /// Splits the id of a question into run and place. The id of the run may contain colons.
+    static func parts(_ id: String) -> (run: String, place: CallPlace)? {
+        let parts = id.split(separator: ":", omittingEmptySubsequences: false)
+        guard parts.count >= 3, let place = CallPlace(parts.suffix(2).joined(separator: ":")) else { return nil }
+        return (parts.dropLast(2).joined(separator: ":"), place)
+    }
+}
+
+extension RunStore {
+    fileprivate func approvals(of run: String?, limit: Int) async throws(RunError) -> [RunApproval] {
+        var approvals: [RunApproval] = []
+        var tree: Set<String>?
+        if let run { tree = try await self.tree(of: run) }
+        var pages: OverlappingPages = OverlappingPages()
+        while let range = pages.range {
+            let reply = try await send(
+                RedisCommand(
+                    "ZRANGE", RedisArgument("\(keys.prefix):hf:approvals"), RedisArgument(range.lowerBound),
+                    RedisArgument(range.upperBound)))
+            for id in pages.unseen(in: (reply.array ?? []).compactMap(\.text), id: \.self) {
+                guard approvals.count < limit else { return approvals }
+                guard let owner = AgentRuns.run(ofCall: id), tree?.contains(owner) != false else { continue }
+                approvals += try await questions([id])
+            }
+        }
+        return approvals
+    }
+
     /// Stores an answer that has passed the question's rules.
     func record(_ decision: RunDecision, about approval: String, asked time: WallTime) async throws(RunError) {
-        guard let (run, place) = Self.parts(approval) else {
+        guard let (run, place) = AgentRuns.parts(approval) else {
             throw .invalid("\(approval) is not the id of a question, which has the form RUN:STEP:INDEX")
         }
         let data = RunEvent.decided(place, decision).json.text
         let digest = RunNames.digest(decision.identity)
-        let reply = try await store.call(
+        let reply = try await call(
             RunScripts.decide,
             [
                 RedisArgument(run), RedisArgument("\(place)"), RedisArgument(digest), RedisArgument(data),
@@ -84,12 +94,5 @@ extension AgentRuns {
         case "other": throw .wrongState("somebody has already given another answer to \(approval)")
         default: throw .damaged("the store gave an unknown reply")
         }
-    }
-
-    /// Splits the id of a question into run and place. The id of the run may contain colons.
-    static func parts(_ id: String) -> (run: String, place: CallPlace)? {
-        let parts = id.split(separator: ":", omittingEmptySubsequences: false)
-        guard parts.count >= 3, let place = CallPlace(parts.suffix(2).joined(separator: ":")) else { return nil }
-        return (parts.dropLast(2).joined(separator: ":"), place)
     }
 }

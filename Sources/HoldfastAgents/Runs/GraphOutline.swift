@@ -30,12 +30,12 @@ package struct GraphOutline: Sendable, Hashable, Codable {
 extension AgentRuns {
     package func save(_ outline: GraphOutline, of workflow: String) async throws {
         let text: String = try JSONValue(encoding: outline).text
-        _ = try await store.send(RedisCommand("HSET", graphsKey, RedisArgument(workflow), RedisArgument(text)))
+        _ = try await store.first.send(RedisCommand("HSET", graphsKey, RedisArgument(workflow), RedisArgument(text)))
     }
 
     /// Nil for an agent, and for a workflow whose graph was not published.
     package func outline(of workflow: String) async throws(RunError) -> GraphOutline? {
-        let reply: RedisReply = try await store.send(RedisCommand("HGET", graphsKey, RedisArgument(workflow)))
+        let reply: RedisReply = try await store.first.send(RedisCommand("HGET", graphsKey, RedisArgument(workflow)))
         return reply.bytes.flatMap { try? JSONValue(bytes: $0).decoded() }
     }
 

@@ -71,7 +71,7 @@ public struct CronScheduler: Sendable {
         _ = await table.partitions.concurrentMap { await work(on: $0) }
     }
 
-    private func work(on table: CronTable) async {
+    private func work(on table: JobPartition) async {
         while !Task.isCancelled {
             var pause = Self.patience
             do {
@@ -85,7 +85,7 @@ public struct CronScheduler: Sendable {
     }
 
     /// Enqueues the jobs that are due. Returns how long to wait until the next pass.
-    private func pass(_ table: CronTable) async throws(JobsError) -> Duration {
+    private func pass(_ table: JobPartition) async throws(JobsError) -> Duration {
         let reply = try await JobsError.wrapping { () async throws(RedisError) in
             try await table.client.run(
                 JobScripts.cronDue, keys: [], arguments: [RedisArgument(table.keys.prefix), RedisArgument(Self.batch)])
@@ -114,7 +114,7 @@ public struct CronScheduler: Sendable {
         return min(.microseconds(max(0, next.microseconds - now.microseconds)) + .milliseconds(1), Self.patience)
     }
 
-    private func tick(_ entry: StoredCronEntry, of table: CronTable, due: WallTime, now: WallTime)
+    private func tick(_ entry: StoredCronEntry, of table: JobPartition, due: WallTime, now: WallTime)
         async throws(JobsError)
     {
         let job = JobID(unchecked: "\(entry.name)-\(CronTable.seconds(due))")

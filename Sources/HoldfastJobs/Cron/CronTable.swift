@@ -16,8 +16,7 @@ public struct CronTable: Sendable {
         self.keys = keys.on(client)
     }
 
-    /// The table of each partition of a cluster. Otherwise only this one.
-    var partitions: [CronTable] { client.partitions.map { CronTable(client: $0, keys: keys) } }
+    var partitions: Partitions<JobPartition> { JobPartition.all(of: client, keys) }
 
     /// Adds an entry, or replaces the one with its name. If the schedule has not changed, the due time stays the same,
     /// so a missed tick is made up for.
@@ -25,70 +24,27 @@ public struct CronTable: Sendable {
     public func define(_ entry: CronEntry) async throws(JobsError) {
         let json = try StoredCronEntry.json(entry)
         try await JobsError.wrapping { () async throws(RedisError) in _ = try await client.recordLayout() }
-        if client.isPartitioned {
-            // A tick enqueues in the entry's own partition, so the entry goes where its job must.
-            let target: RedisClient = try await client.partition(owning: [entry.job.options]) ?? client.partitions[0]
-            _ = try await partitions.filter { $0.client !== target }.concurrentMap { other throws(JobsError) in
-                try await other.remove(entry.name)
-            }
-            return try await CronTable(client: target, keys: keys).define(entry)
+        // A tick enqueues in the entry's own partition, so the entry goes where its job must.
+        let target: RedisClient = try await client.partition(owning: [entry.job.options]) ?? client.partitions[0]
+        _ = try await partitions.all.filter { $0.client !== target }.concurrentMap { other throws(JobsError) in
+            try await other.remove(entry: entry.name)
         }
-        let time = try await JobsError.wrapping { () async throws(RedisError) in try await client.time() }
-        let due = entry.schedule.next(after: time)
-        let reply = try await JobsError.wrapping { () async throws(RedisError) in
-            try await client.run(
-                JobScripts.cronDefine, keys: [],
-                arguments: [
-                    RedisArgument(keys.prefix), RedisArgument(entry.name), RedisArgument(json),
-                    RedisArgument(Self.seconds(due)), RedisArgument(Self.maximumEntries),
-                ], idempotent: true)
-        }
-        guard reply.integer == 1 else {
-            throw JobsError(.invalid, "the table is full with \(Self.maximumEntries) cron entries: remove some")
-        }
+        try await partitions[target].define(entry, json: json)
     }
 
     /// Removes an entry. Jobs that are already enqueued stay.
     /// - Returns: whether there was one.
     @discardableResult
     public func remove(_ name: String) async throws(JobsError) -> Bool {
-        if client.isPartitioned {
-            return try await partitions.concurrentMap { part throws(JobsError) in try await part.remove(name) }
-                .contains(true)
-        }
-        let reply = try await JobsError.wrapping { () async throws(RedisError) in
-            try await client.run(
-                JobScripts.cronRemove, keys: [], arguments: [RedisArgument(keys.prefix), RedisArgument(name)])
-        }
-        return reply.integer == 1
+        try await partitions.concurrentMap { part throws(JobsError) in try await part.remove(entry: name) }
+            .contains(true)
     }
 
     /// All entries, sorted by name. They are read in pages; entries that others add or remove meanwhile may be missing.
     /// - Throws: ``JobsError`` with `redis`, or `unreadable` if an entry cannot be read.
     public func entries() async throws(JobsError) -> [StoredCronEntry] {
-        if client.isPartitioned {
-            return try await partitions.concurrentMap { part throws(JobsError) in try await part.entries() }.joined()
-                .sorted { $0.name < $1.name }
-        }
-        var entries: [String: StoredCronEntry] = [:]
-        var cursor = "0"
-        repeat {
-            let reply = try await read(
-                RedisCommand("HSCAN", RedisArgument("\(keys.prefix):hf:cron"), RedisArgument(cursor), "COUNT", 500))
-            guard let parts = reply.array, parts.count == 2, let next = parts[0].text else {
-                throw JobsError(.unreadable, "HSCAN answered \(reply)")
-            }
-            cursor = next
-            let page = HashFields.read(parts[1]).mapValues { String(decoding: $0, as: UTF8.self) }
-            let names = Array(page.keys)
-            let due = try await times("\(keys.prefix):hf:cron:next", names)
-            let last = try await times("\(keys.prefix):cron_jobs", names)
-            for (index, name) in names.enumerated() {
-                entries[name] = try StoredCronEntry(
-                    name: name, json: page[name] ?? "", due: due[index], lastEnqueued: last[index])
-            }
-        } while cursor != "0"
-        return entries.values.sorted { $0.name < $1.name }
+        try await partitions.gather { part throws(JobsError) in try await part.entries() }.joined()
+            .sorted { $0.name < $1.name }
     }
 
     /// The names of all entries, also of those that cannot be read.
@@ -105,22 +61,8 @@ public struct CronTable: Sendable {
         -> [RedisReply]
     {
         try await partitions.concurrentMap { part throws(JobsError) in
-            try await part.read(command(RedisArgument("\(part.keys.prefix):hf:cron")))
+            try await part.send(command(RedisArgument("\(part.keys.prefix):hf:cron")))
         }
-    }
-
-    /// The scores of these members in a sorted set, as times.
-    private func times(_ key: String, _ names: [String]) async throws(JobsError) -> [WallTime?] {
-        if names.isEmpty { return [] }
-        let scores =
-            try await read(
-                RedisCommand("ZMSCORE", arguments: [RedisArgument(key)] + names.map { RedisArgument($0) })
-            ).array ?? []
-        return names.indices.map { $0 < scores.count ? scores[$0].text.flatMap(Self.time) : nil }
-    }
-
-    private func read(_ command: RedisCommand) async throws(JobsError) -> RedisReply {
-        try await JobsError.wrapping { () async throws(RedisError) in try await client.send(command.idempotent) }
     }
 
     /// Whole Unix seconds; '' for never.
@@ -129,5 +71,63 @@ public struct CronTable: Sendable {
     static func time(_ seconds: String) -> WallTime? {
         guard let number = Double(seconds), abs(number) < 1e12 else { return nil }
         return WallTime(microseconds: Int64((number * 1e6).rounded()))
+    }
+}
+
+extension JobPartition {
+    fileprivate func define(_ entry: CronEntry, json: [UInt8]) async throws(JobsError) {
+        let time = try await JobsError.wrapping { () async throws(RedisError) in try await client.time() }
+        let due = entry.schedule.next(after: time)
+        let reply = try await JobsError.wrapping { () async throws(RedisError) in
+            try await client.run(
+                JobScripts.cronDefine, keys: [],
+                arguments: [
+                    RedisArgument(keys.prefix), RedisArgument(entry.name), RedisArgument(json),
+                    RedisArgument(CronTable.seconds(due)), RedisArgument(CronTable.maximumEntries),
+                ], idempotent: true)
+        }
+        guard reply.integer == 1 else {
+            throw JobsError(.invalid, "the table is full with \(CronTable.maximumEntries) cron entries: remove some")
+        }
+    }
+
+    fileprivate func remove(entry name: String) async throws(JobsError) -> Bool {
+        let reply = try await JobsError.wrapping { () async throws(RedisError) in
+            try await client.run(
+                JobScripts.cronRemove, keys: [], arguments: [RedisArgument(keys.prefix), RedisArgument(name)])
+        }
+        return reply.integer == 1
+    }
+
+    fileprivate func entries() async throws(JobsError) -> [StoredCronEntry] {
+        var entries: [String: StoredCronEntry] = [:]
+        var cursor = "0"
+        repeat {
+            let reply = try await send(
+                RedisCommand("HSCAN", RedisArgument("\(keys.prefix):hf:cron"), RedisArgument(cursor), "COUNT", 500))
+            guard let parts = reply.array, parts.count == 2, let next = parts[0].text else {
+                throw JobsError(.unreadable, "HSCAN answered \(reply)")
+            }
+            cursor = next
+            let page = HashFields.read(parts[1]).mapValues { String(decoding: $0, as: UTF8.self) }
+            let names = Array(page.keys)
+            let due = try await times("\(keys.prefix):hf:cron:next", names)
+            let last = try await times("\(keys.prefix):cron_jobs", names)
+            for (index, name) in names.enumerated() {
+                entries[name] = try StoredCronEntry(
+                    name: name, json: page[name] ?? "", due: due[index], lastEnqueued: last[index])
+            }
+        } while cursor != "0"
+        return Array(entries.values)
+    }
+
+    /// The scores of these members in a sorted set, as times.
+    private func times(_ key: String, _ names: [String]) async throws(JobsError) -> [WallTime?] {
+        if names.isEmpty { return [] }
+        let scores =
+            try await send(
+                RedisCommand("ZMSCORE", arguments: [RedisArgument(key)] + names.map { RedisArgument($0) })
+            ).array ?? []
+        return names.indices.map { $0 < scores.count ? scores[$0].text.flatMap(CronTable.time) : nil }
     }
 }

@@ -10,7 +10,7 @@ public struct JobGroup: Sendable {
     public let client: RedisClient
     public let keys: RQKeys
 
-    private static let page = 1000
+    fileprivate static let page = 1000
     /// How many jobs a wait looks at each time.
     private static let watched: Int = 100
 
@@ -99,23 +99,44 @@ public struct JobGroup: Sendable {
     /// - Throws: ``JobsError`` with `redis`.
     public static func names(_ client: RedisClient, keys: RQKeys = .standard) async throws(JobsError) -> [GroupName] {
         let names = try await JobsError.wrapping { () async throws(RedisError) in
-            try await client.partitions.concurrentMap { partition throws(RedisError) in
-                try await partition.members(of: keys.on(partition).groups)
+            try await JobPartition.all(of: client, keys).gather { part throws(RedisError) in
+                try await part.client.members(of: part.keys.groups)
             }
         }
         return Set(names.joined()).sorted().compactMap { try? GroupName($0) }
     }
 
     /// A limit or a dependency can put jobs of a group into any partition.
-    private var partitions: [JobGroup] { client.partitions.map { JobGroup(name, client: $0, keys: keys) } }
+    private var partitions: Partitions<JobPartition> { JobPartition.all(of: client, keys) }
 
     private func look() async throws(JobsError) -> (status: GroupStatus, members: [(JobID, JobStatus)]) {
-        if client.isPartitioned {
-            let members: [(JobID, JobStatus)] = try await partitions.concurrentMap { part throws(JobsError) in
-                try await part.look().members
-            }.flatMap(\.self)
-            return (GroupStatus(members.map(\.1)), members)
-        }
+        let members: [(JobID, JobStatus)] = try await partitions.concurrentMap { part throws(JobsError) in
+            try await part.members(of: name)
+        }.flatMap(\.self)
+        return (GroupStatus(members.map(\.1)), members)
+    }
+
+    private func states(_ ids: [JobID]) async throws(RedisError) -> [(JobID, JobStatus)] {
+        try await partitions.concurrentMap { part throws(RedisError) in try await part.states(ids, in: name) }
+            .flatMap(\.self)
+    }
+}
+
+/// How many jobs of a group are in each state.
+public struct GroupStatus: Sendable, Hashable {
+    public let counts: [JobStatus: Int]
+
+    init(_ states: [JobStatus]) { counts = states.reduce(into: [:]) { $0[$1, default: 0] += 1 } }
+
+    public var total: Int { counts.values.reduce(0, +) }
+    /// The jobs that have not ended.
+    public var live: Int { counts.reduce(0) { $0 + ($1.key.isFinal ? 0 : $1.value) } }
+    public var finished: Int { counts[.finished] ?? 0 }
+    public var failed: Int { counts[.failed] ?? 0 }
+}
+
+extension JobPartition {
+    fileprivate func members(of name: GroupName) async throws(JobsError) -> [(JobID, JobStatus)] {
         var members: [(JobID, JobStatus)] = []
         var seen: Set<String> = []
         do {
@@ -124,26 +145,22 @@ public struct JobGroup: Sendable {
                 let reply = try await client.send(
                     RedisCommand(
                         "SSCAN", RedisArgument(keys.group(name)), RedisArgument(cursor), "COUNT",
-                        RedisArgument(Self.page)
+                        RedisArgument(JobGroup.page)
                     ).idempotent)
                 let parts = reply.array ?? []
                 cursor = parts.first?.text ?? "0"
                 let ids = (parts.last?.array ?? []).compactMap(\.text).filter {
                     JobID.mayExist($0) && seen.insert($0).inserted
                 }
-                members += try await states(ids.map { JobID(unchecked: $0) })
+                members += try await states(ids.map { JobID(unchecked: $0) }, in: name)
             } while cursor != "0"
         } catch {
             throw JobsError(error)
         }
-        return (GroupStatus(members.map(\.1)), members)
+        return members
     }
 
-    private func states(_ ids: [JobID]) async throws(RedisError) -> [(JobID, JobStatus)] {
-        if client.isPartitioned {
-            return try await partitions.concurrentMap { part throws(RedisError) in try await part.states(ids) }
-                .flatMap(\.self)
-        }
+    fileprivate func states(_ ids: [JobID], in name: GroupName) async throws(RedisError) -> [(JobID, JobStatus)] {
         var states: [(JobID, JobStatus)] = []
         var gone: [RedisArgument] = []
         let statuses: [JobStatus?] = try await client.statuses(of: ids.map(\.text), keys)
@@ -160,17 +177,4 @@ public struct JobGroup: Sendable {
         }
         return states
     }
-}
-
-/// How many jobs of a group are in each state.
-public struct GroupStatus: Sendable, Hashable {
-    public let counts: [JobStatus: Int]
-
-    init(_ states: [JobStatus]) { counts = states.reduce(into: [:]) { $0[$1, default: 0] += 1 } }
-
-    public var total: Int { counts.values.reduce(0, +) }
-    /// The jobs that have not ended.
-    public var live: Int { counts.reduce(0) { $0 + ($1.key.isFinal ? 0 : $1.value) } }
-    public var finished: Int { counts[.finished] ?? 0 }
-    public var failed: Int { counts[.failed] ?? 0 }
 }

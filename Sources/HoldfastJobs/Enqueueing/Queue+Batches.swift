@@ -1,7 +1,7 @@
 import HoldfastRedis
 import HoldfastRuntime
 
-extension Queue {
+extension QueuePartition {
     /// Enqueues more jobs than one script can in some milliseconds. All of them are prepared first, in pieces, and the
     /// last piece decides: from then on they will be enqueued, even if this process dies.
     /// - Parameter dependencies: The jobs that each job waits for.

@@ -50,34 +50,7 @@ extension Queue {
         try await JobsError.wrapping { () async throws(RedisError) in _ = try await client.recordLayout() }
         let jobs: [NewJob] = try await checkFunctionsAhead(of: jobs)
         if client.isPartitioned { return try await place(jobs, preferring: partition) }
-        return try await write(jobs, ids: jobs.map { $0.options.id ?? .fresh(client.runtime) })
-    }
-
-    /// Enqueues jobs on this queue's own server or partition.
-    func write(_ jobs: [NewJob], ids: [JobID]) async throws(JobsError) -> [JobID] {
-        try Self.validate(jobs, ids)
-        let sections = try EnqueueSection.divide(zip(jobs, ids), queue: name, trace: TraceCarrier.current()?.encoded)
-        let pieces = EnqueueSection.pieces(sections)
-        try await JobsError.wrapping { () async throws(RedisError) in try await keys.checkServer(of: client) }
-        guard pieces.count == 1 else {
-            let waiting = zip(ids, jobs.map(\.options.dependencies)).filter { !$0.1.isEmpty }
-            let (enqueued, live) = try await enqueue(
-                pieces, dependencies: Dictionary(waiting, uniquingKeysWith: { first, _ in first }))
-            if live.isEmpty { return enqueued }
-            throw Self.alreadyLive(live)
-        }
-        if !jobs.contains(where: \.options.isNamed), try await copy(sections) { return ids }
-        var arguments: RedisArguments = EnqueueSection.arguments(prefix: keys.prefix, queue: name, sections)
-        let function: String? = jobs.first?.options.functionToCheck
-        if let function { arguments.append(function) }
-        let reply = try await JobsError.wrapping { () async throws(RedisError) in
-            try await client.run(JobScripts.enqueue, keys: [], arguments: arguments)
-        }
-        let parts = (reply.array ?? []).compactMap(\.text)
-        if let function, parts.first == "guarded" { throw .guarded(function) }
-        let answered = parts.dropFirst().map { JobID(unchecked: $0) }
-        guard parts.first == "live" else { return answered.isEmpty ? ids : answered }
-        throw Self.alreadyLive(answered)
+        return try await partitions.first.write(jobs, ids: jobs.map { $0.options.id ?? .fresh(client.runtime) })
     }
 
     /// Enqueues a job unless its id has a record, even that of a job that has ended. Looking first would not do: the
@@ -102,6 +75,34 @@ extension Queue {
             .alreadyLive, "the job \(names)\(verb) live already: wait for its end, or use another id or unique key")
         error.ids = ids
         return error
+    }
+}
+
+extension QueuePartition {
+    func write(_ jobs: [NewJob], ids: [JobID]) async throws(JobsError) -> [JobID] {
+        try Self.validate(jobs, ids)
+        let sections = try EnqueueSection.divide(zip(jobs, ids), queue: name, trace: TraceCarrier.current()?.encoded)
+        let pieces = EnqueueSection.pieces(sections)
+        try await JobsError.wrapping { () async throws(RedisError) in try await keys.checkServer(of: client) }
+        guard pieces.count == 1 else {
+            let waiting = zip(ids, jobs.map(\.options.dependencies)).filter { !$0.1.isEmpty }
+            let (enqueued, live) = try await enqueue(
+                pieces, dependencies: Dictionary(waiting, uniquingKeysWith: { first, _ in first }))
+            if live.isEmpty { return enqueued }
+            throw Queue.alreadyLive(live)
+        }
+        if !jobs.contains(where: \.options.isNamed), try await copy(sections) { return ids }
+        var arguments: RedisArguments = EnqueueSection.arguments(prefix: keys.prefix, queue: name, sections)
+        let function: String? = jobs.first?.options.functionToCheck
+        if let function { arguments.append(function) }
+        let reply = try await JobsError.wrapping { () async throws(RedisError) in
+            try await client.run(JobScripts.enqueue, keys: [], arguments: arguments)
+        }
+        let parts = (reply.array ?? []).compactMap(\.text)
+        if let function, parts.first == "guarded" { throw .guarded(function) }
+        let answered = parts.dropFirst().map { JobID(unchecked: $0) }
+        guard parts.first == "live" else { return answered.isEmpty ? ids : answered }
+        throw Queue.alreadyLive(answered)
     }
 
     /// Enqueues the jobs with ``EnqueueCopies``, if that is possible.

@@ -11,7 +11,7 @@ extension Queue {
         for index in jobs.indices {
             guard let function = jobs[index].options.functionToCheck else { continue }
             let question: RedisCommand = RedisCommand("SISMEMBER", RedisArgument(keys.guarded), RedisArgument(function))
-            if try await send(question.idempotent).integer == 1 { throw .guarded(function) }
+            if try await partitions.first.send(question.idempotent).integer == 1 { throw .guarded(function) }
             jobs[index].options.functionToCheck = nil
         }
         return jobs

@@ -4,9 +4,9 @@ import HoldfastRuntime
 extension Queue {
     /// The newest result of a job; nil if there is none (yet, or any more).
     public func result(of id: JobID) async throws(JobsError) -> JobResult? {
-        if client.isPartitioned { return try await holding(id).result(of: id) }
-        let reply = try await send(
-            RedisCommand("XREVRANGE", RedisArgument(keys.results(id)), "+", "-", "COUNT", 1).idempotent)
+        let part: QueuePartition = try await holding(id)
+        let reply = try await part.send(
+            RedisCommand("XREVRANGE", RedisArgument(part.keys.results(id)), "+", "-", "COUNT", 1).idempotent)
         return try Self.newest(of: id, entries: reply.array ?? [])
     }
 
@@ -20,19 +20,16 @@ extension Queue {
     ///   such job; that includes a finished job whose result is kept for zero seconds. With `wrongState` if the job was
     ///   canceled, or waits for one that has failed or was canceled. With `redis`, also if the caller is cancelled.
     public func wait(for id: JobID, patience: Duration) async throws(JobsError) -> JobResult {
-        try await wait(for: id, patience: patience, until: client.runtime.now.advanced(by: patience))
-    }
-
-    private func wait(for id: JobID, patience: Duration, until deadline: Instant) async throws(JobsError) -> JobResult {
+        let deadline: Instant = client.runtime.now.advanced(by: patience)
         let runtime = client.runtime
         var lastFailure: RedisError?
         var seen = "0-0"
+        var holder: QueuePartition?
         repeat {
             do {
-                if client.isPartitioned {
-                    return try await holding(id).wait(for: id, patience: patience, until: deadline)
-                }
-                let known = try await outcome(of: id)
+                let part: QueuePartition = if let holder { holder } else { try await holding(id) }
+                holder = part
+                let known = try await part.outcome(of: id)
                 if let result = known.result {
                     if known.isFinal { return result }
                     seen = result.entry
@@ -43,8 +40,8 @@ extension Queue {
                 guard rest > .zero else { break }
                 // Waits 5 s at most, to notice that the job was deleted or canceled.
                 let command = BlockingCommand.xread(
-                    RedisArgument(keys.results(id)), after: RedisArgument(seen), timeout: min(rest, .seconds(5)))
-                _ = try await client.withBlockingConnection { try await $0.send(command) }
+                    RedisArgument(part.keys.results(id)), after: RedisArgument(seen), timeout: min(rest, .seconds(5)))
+                _ = try await part.client.withBlockingConnection { try await $0.send(command) }
                 lastFailure = nil
             } catch let error as JobsError {
                 guard let redis = error.redis, redis.isPassing else { throw error }
@@ -61,15 +58,22 @@ extension Queue {
             }
         } while runtime.now < deadline
         if let lastFailure { throw JobsError(lastFailure) }
-        let known = try await outcome(of: id)
+        let known = try await holding(id).outcome(of: id)
         if let result = known.result, known.isFinal { return result }
         guard known.exists else { throw JobsError(.noSuchJob, "there is no job \(id)") }
         if let obstacle = known.obstacle { throw JobsError(.wrongState, obstacle) }
         throw JobsError(.timedOut, "the job \(id) has no result after \(patience)")
     }
 
+    static func newest(of id: JobID, entries: [RedisReply]) throws(JobsError) -> JobResult? {
+        guard let parts = entries.first?.array, parts.count == 2, let entry = parts[0].text else { return nil }
+        return try JobResult(jobID: id, entry: entry, fields: HashFields.read(parts[1]))
+    }
+}
+
+extension QueuePartition {
     /// Whether the job exists, its newest result, whether that result is final, and why there will be none, if so.
-    private func outcome(
+    fileprivate func outcome(
         of id: JobID
     ) async throws(JobsError) -> (exists: Bool, result: JobResult?, isFinal: Bool, obstacle: String?) {
         let reply = try await JobsError.wrapping { () async throws(RedisError) in
@@ -80,7 +84,7 @@ extension Queue {
         guard let parts = reply.array, parts.count == 6 else {
             throw JobsError(.unreadable, "the job \(id) answered \(reply)")
         }
-        let result = try Self.newest(of: id, entries: parts[2].array ?? [])
+        let result = try Queue.newest(of: id, entries: parts[2].array ?? [])
         let status: JobStatus? = parts[1].text.flatMap(JobStatus.init(rawValue:))
         // The result can be older than a requeue of the job.
         let hasRun: Bool = status?.isFinal != false && status != .canceled
@@ -104,10 +108,5 @@ extension Queue {
         case "stopped": "the job \(id) waits for \(parts[0]), which was stopped: requeue that job, or delete this one"
         default: "the job \(id) waits for \(parts[0]), which has failed: requeue that job, or delete this one"
         }
-    }
-
-    static func newest(of id: JobID, entries: [RedisReply]) throws(JobsError) -> JobResult? {
-        guard let parts = entries.first?.array, parts.count == 2, let entry = parts[0].text else { return nil }
-        return try JobResult(jobID: id, entry: entry, fields: HashFields.read(parts[1]))
     }
 }

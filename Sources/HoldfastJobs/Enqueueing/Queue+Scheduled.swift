@@ -21,12 +21,15 @@ public struct ScheduledJob: Sendable, Hashable {
 extension Queue {
     /// The jobs that start at a later time, earliest first, at most `limit`. They include retries and repeats.
     public func scheduled(limit: Int = 100) async throws(JobsError) -> [ScheduledJob] {
-        if client.isPartitioned {
-            let parts: [[ScheduledJob]] = try await partitions.concurrentMap { part throws(JobsError) in
-                try await part.scheduled(limit: limit)
-            }
-            return Array(parts.joined().sorted { $0.due < $1.due }.prefix(max(1, limit)))
+        let parts: [[ScheduledJob]] = try await partitions.gather { part throws(JobsError) in
+            try await part.scheduled(limit: limit)
         }
+        return Array(parts.joined().sorted { $0.due < $1.due }.prefix(max(1, limit)))
+    }
+}
+
+extension QueuePartition {
+    fileprivate func scheduled(limit: Int) async throws(JobsError) -> [ScheduledJob] {
         let reply = try await send(
             RedisCommand(
                 "ZRANGE", RedisArgument(keys.registry(.scheduled, of: name)), 0, RedisArgument(max(1, limit) - 1),

@@ -8,13 +8,7 @@ extension JobAdministration {
     /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it has ended or runs; `redis`.
     @discardableResult
     public func cancel(_ id: JobID, enqueueDependents: Bool = false) async throws(JobsError) -> Dependents {
-        if client.isPartitioned { return try await holding(id).cancel(id, enqueueDependents: enqueueDependents) }
-        let reply = try await run(JobScripts.cancel, RedisArgument(id.text), enqueueDependents ? 1 : 0)
-        return try await dependents(reply, done: "canceled", of: id) { status in
-            status == "started"
-                ? "the job \(id) runs: stop it, or wait for its end"
-                : "the job \(id) is \(status) already: there is nothing to cancel"
-        }
+        try await holding(id).cancel(id, enqueueDependents: enqueueDependents)
     }
 
     /// Enqueues a failed or stopped job again. As in RQ, it gets no new retries. On a cluster it also puts back
@@ -22,17 +16,7 @@ extension JobAdministration {
     ///
     /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it is not failed or stopped; `redis`.
     public func requeue(_ id: JobID, atFront: Bool = false) async throws(JobsError) {
-        if client.isPartitioned { return try await holding(id).requeue(id, atFront: atFront) }
-        let reply = try await run(JobScripts.requeue, atFront ? 1 : 0, RedisArgument(id.text))
-        switch reply.array?.first?.text {
-        case "requeued": return
-        case "missing": throw noSuchJob(id)
-        case "doubled":
-            throw JobsError(.alreadyLive, "another job with the unique key of \(id) is live: wait for its end")
-        case let status:
-            throw JobsError(
-                .wrongState, "the job \(id) is \(status ?? "of no known state"): only failed jobs are requeued")
-        }
+        try await holding(id).requeue(id, atFront: atFront)
     }
 
     /// Deletes a job, its results and all its entries in lists.
@@ -46,14 +30,7 @@ extension JobAdministration {
     public func delete(
         _ id: JobID, evenIfRunning: Bool = false, enqueueDependents: Bool = false
     ) async throws(JobsError) -> Dependents {
-        if client.isPartitioned {
-            return try await holding(id).delete(id, evenIfRunning: evenIfRunning, enqueueDependents: enqueueDependents)
-        }
-        let reply = try await run(
-            JobScripts.delete, RedisArgument(id.text), evenIfRunning ? 1 : 0, enqueueDependents ? 1 : 0)
-        return try await dependents(reply, done: "deleted", of: id) { _ in
-            "the job \(id) runs: stop it first, or confirm that a running job may be deleted"
-        }
+        try await holding(id).delete(id, evenIfRunning: evenIfRunning, enqueueDependents: enqueueDependents)
     }
 
     /// An execution that was told to stop.
@@ -75,21 +52,7 @@ extension JobAdministration {
     ///   reached; `redis`.
     @discardableResult
     public func stop(_ id: JobID) async throws(JobsError) -> [Stop] {
-        if client.isPartitioned { return try await holding(id).stop(id) }
-        let reason = JobResult.encode(failure: Self.stopReason)
-        let reply = try await run(JobScripts.stop, RedisArgument(id.text), "", 1, RedisArgument(reason))
-        if reply.text == "missing" { throw noSuchJob(id) }
-        let stops = Self.stops(reply)
-        guard !stops.isEmpty else {
-            throw JobsError(.wrongState, "the job \(id) does not run: if it waits, cancel it")
-        }
-        if let deaf = stops.first(where: \.isUnheard) {
-            throw JobsError(
-                .wrongState,
-                "the job \(id) was not stopped: its worker \(deaf.workerName) has died, or this user may not "
-                    + "publish to \(keys.pubsub(deaf.workerName)). Delete the job to keep it from running again")
-        }
-        return stops
+        try await holding(id).stop(id)
     }
 
     static let stopReason = "the job was stopped on request"
@@ -102,6 +65,60 @@ extension JobAdministration {
             return Stop(
                 executionID: execution, workerName: worker, isRecorded: what == "stopped", isUnheard: what == "unheard")
         }
+    }
+}
+
+extension JobPartition {
+    fileprivate typealias Dependents = JobAdministration.Dependents
+    fileprivate typealias Stop = JobAdministration.Stop
+
+    fileprivate func cancel(_ id: JobID, enqueueDependents: Bool) async throws(JobsError) -> Dependents {
+        let reply = try await run(JobScripts.cancel, RedisArgument(id.text), enqueueDependents ? 1 : 0)
+        return try await dependents(reply, done: "canceled", of: id) { status in
+            status == "started"
+                ? "the job \(id) runs: stop it, or wait for its end"
+                : "the job \(id) is \(status) already: there is nothing to cancel"
+        }
+    }
+
+    fileprivate func requeue(_ id: JobID, atFront: Bool) async throws(JobsError) {
+        let reply = try await run(JobScripts.requeue, atFront ? 1 : 0, RedisArgument(id.text))
+        switch reply.array?.first?.text {
+        case "requeued": return
+        case "missing": throw noSuchJob(id)
+        case "doubled":
+            throw JobsError(.alreadyLive, "another job with the unique key of \(id) is live: wait for its end")
+        case let status:
+            throw JobsError(
+                .wrongState, "the job \(id) is \(status ?? "of no known state"): only failed jobs are requeued")
+        }
+    }
+
+    fileprivate func delete(
+        _ id: JobID, evenIfRunning: Bool, enqueueDependents: Bool
+    ) async throws(JobsError) -> Dependents {
+        let reply = try await run(
+            JobScripts.delete, RedisArgument(id.text), evenIfRunning ? 1 : 0, enqueueDependents ? 1 : 0)
+        return try await dependents(reply, done: "deleted", of: id) { _ in
+            "the job \(id) runs: stop it first, or confirm that a running job may be deleted"
+        }
+    }
+
+    fileprivate func stop(_ id: JobID) async throws(JobsError) -> [Stop] {
+        let reason = JobResult.encode(failure: JobAdministration.stopReason)
+        let reply = try await run(JobScripts.stop, RedisArgument(id.text), "", 1, RedisArgument(reason))
+        if reply.text == "missing" { throw noSuchJob(id) }
+        let stops = JobAdministration.stops(reply)
+        guard !stops.isEmpty else {
+            throw JobsError(.wrongState, "the job \(id) does not run: if it waits, cancel it")
+        }
+        if let deaf = stops.first(where: \.isUnheard) {
+            throw JobsError(
+                .wrongState,
+                "the job \(id) was not stopped: its worker \(deaf.workerName) has died, or this user may not "
+                    + "publish to \(keys.pubsub(deaf.workerName)). Delete the job to keep it from running again")
+        }
+        return stops
     }
 
     private func dependents(

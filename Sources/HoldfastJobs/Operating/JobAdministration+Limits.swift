@@ -14,16 +14,21 @@ extension JobAdministration {
     /// The limits in use, sorted by key. A limit without jobs disappears within seconds.
     /// - Throws: ``JobsError`` with `redis`.
     public func limits() async throws(JobsError) -> [LimitUse] {
-        if client.isPartitioned {
-            return try await partitions.concurrentMap { part throws(JobsError) in try await part.limits() }.joined()
-                .sorted { $0.limit.key < $1.limit.key }
-        }
+        try await partitions.gather { part throws(JobsError) in try await part.limits() }.joined()
+            .sorted { $0.limit.key < $1.limit.key }
+    }
+}
+
+extension JobPartition {
+    typealias LimitUse = JobAdministration.LimitUse
+
+    func limits() async throws(JobsError) -> [LimitUse] {
         let (client, prefix) = (client, RedisArgument(keys.prefix))
         return try await JobsError.wrapping { () async throws(RedisError) in
             let names = try await client.members(of: "\(keys.prefix):rl-keys").sorted()
             var uses: [LimitUse] = []
             try await client.inPieces { () throws(RedisError) in
-                let some = names.dropFirst(uses.count).prefix(Self.batch)
+                let some = names.dropFirst(uses.count).prefix(JobAdministration.batch)
                 let reply = try await client.run(
                     JobScripts.listLimits, keys: [], arguments: [prefix] + some.map { RedisArgument($0) },
                     idempotent: true)

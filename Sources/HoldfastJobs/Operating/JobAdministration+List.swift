@@ -36,12 +36,31 @@ extension JobAdministration {
     package func jobs(in queues: [QueueName], _ states: [JobStatus], olderThan age: Duration, limit: Int)
         async throws(JobsError) -> [ListedJob]
     {
-        if client.isPartitioned {
-            let parts: [[ListedJob]] = try await partitions.concurrentMap { part throws(JobsError) in
-                try await part.jobs(in: queues, states, olderThan: age, limit: limit)
-            }
-            return Array(Self.merged(parts, queues, states).prefix(max(0, limit)))
+        let parts: [[ListedJob]] = try await partitions.gather { part throws(JobsError) in
+            try await part.jobs(in: queues, states, olderThan: age, limit: limit)
         }
+        return parts.count == 1 ? parts[0] : Array(Self.merged(parts, queues, states).prefix(max(0, limit)))
+    }
+
+    /// The lists of several partitions as one. Times order the jobs that have the same queue and state.
+    private static func merged(_ parts: [[ListedJob]], _ queues: [QueueName], _ states: [JobStatus]) -> [ListedJob] {
+        func rank(_ job: ListedJob) -> (Int, Int, String, Int, Int64) {
+            (
+                job.status == .rateLimited ? 1 : 0, queues.firstIndex(of: job.queue) ?? 0, job.queue.text,
+                states.firstIndex(of: job.status == .stopped ? .failed : job.status) ?? 0,
+                (job.due ?? job.since)?.microseconds ?? 0
+            )
+        }
+        return parts.joined().map { (rank($0), $0) }.sorted { $0.0 < $1.0 }.map(\.1)
+    }
+}
+
+extension JobPartition {
+    fileprivate typealias ListedJob = JobAdministration.ListedJob
+
+    fileprivate func jobs(in queues: [QueueName], _ states: [JobStatus], olderThan age: Duration, limit: Int)
+        async throws(JobsError) -> [ListedJob]
+    {
         let now = try await JobsError.wrapping { () async throws(RedisError) in try await client.time() }
         let latest = now.microseconds - age.nanoseconds / 1000
         let wanted: Set<QueueName> = Set(queues)
@@ -83,18 +102,6 @@ extension JobAdministration {
                 Source(key: "\(keys.prefix):rl:\(use.limit.key):rate_limited", state: .rateLimited, queue: nil))
         }
         return jobs
-    }
-
-    /// The lists of several partitions as one. Times order the jobs that have the same queue and state.
-    private static func merged(_ parts: [[ListedJob]], _ queues: [QueueName], _ states: [JobStatus]) -> [ListedJob] {
-        func rank(_ job: ListedJob) -> (Int, Int, String, Int, Int64) {
-            (
-                job.status == .rateLimited ? 1 : 0, queues.firstIndex(of: job.queue) ?? 0, job.queue.text,
-                states.firstIndex(of: job.status == .stopped ? .failed : job.status) ?? 0,
-                (job.due ?? job.since)?.microseconds ?? 0
-            )
-        }
-        return parts.joined().map { (rank($0), $0) }.sorted { $0.0 < $1.0 }.map(\.1)
     }
 
     /// A list or sorted set with the ids of jobs in one state.

@@ -12,23 +12,27 @@ extension JobAdministration {
         package var isComplete: Bool = true
     }
 
-    private static let page: Int = 1000
-    /// The script may search a whole queue for each job.
-    private static let jobsInOneScript: Int = 10
-
     /// Reads the record of every job, and changes nothing.
     /// - Parameter patience: The search ends after this time, with what it has found.
     package func lostJobs(within patience: Duration) async throws(JobsError) -> LostJobs {
         guard client.configuration.partition != nil else { return LostJobs() }
         let deadline: Instant = client.runtime.now.advanced(by: patience)
-        let parts: [LostJobs] = try await partitions.concurrentMap { partition throws(JobsError) in
+        let parts: [LostJobs] = try await partitions.gather { partition throws(JobsError) in
             try await JobsError.wrapping { () async throws(RedisError) in try await partition.search(until: deadline) }
         }
         return LostJobs(
             ids: Set(parts.flatMap(\.ids)).sorted { $0.text < $1.text }, isComplete: parts.allSatisfy(\.isComplete))
     }
+}
 
-    private func search(until deadline: Instant) async throws(RedisError) -> LostJobs {
+extension JobPartition {
+    fileprivate typealias LostJobs = JobAdministration.LostJobs
+
+    private static let page: Int = 1000
+    /// The script may search a whole queue for each job.
+    private static let jobsInOneScript: Int = 10
+
+    fileprivate func search(until deadline: Instant) async throws(RedisError) -> LostJobs {
         let prefix: String = keys.prefix + ":job:"
         var lost: LostJobs = LostJobs()
         // A copy of each queue spares the server a search for every job that waits in it.

@@ -64,20 +64,8 @@ extension JobAdministration {
     /// - Throws: ``JobsError`` with `redis`. Jobs that were deleted before that stay deleted.
     @discardableResult
     public func empty(_ queue: QueueName) async throws(JobsError) -> Int {
-        if client.isPartitioned {
-            return try await partitions.concurrentMap { part throws(JobsError) in try await part.empty(queue) }
-                .reduce(0, +)
-        }
-        var left = Int(try await send(RedisCommand("LLEN", RedisArgument(keys.queue(queue)))).integer ?? 0)
-        var deleted = 0
-        try await inPieces(JobScripts.empty) {
-            left > 0 ? [RedisArgument(queue.text), RedisArgument(min(left, Self.batch))] : nil
-        } read: { reply in
-            let entries = Int(reply.array?.first?.integer ?? 0)
-            deleted += Int(reply.array?.last?.integer ?? 0)
-            left = entries == 0 ? 0 : left - entries
-        }
-        return deleted
+        try await partitions.concurrentMap { part throws(JobsError) in try await part.empty(queue) }
+            .reduce(0, +)
     }
 
     /// A job that has failed or was stopped.
@@ -99,70 +87,24 @@ extension JobAdministration {
         _ queue: QueueName, limit: Int = 100, offset: Int = 0
     ) async throws(JobsError) -> [FailedJob] {
         let limit: Int = min(max(1, limit), 10_000)
-        guard client.isPartitioned else { return try await ownFailed(queue, limit: limit, offset: offset) }
+        guard client.isPartitioned else {
+            return try await partitions.first.failed(queue, limit: limit, offset: offset)
+        }
         let skipped: Int = min(max(0, offset), .max - limit)
-        let parts: [[FailedJob]] = try await partitions.concurrentMap { part throws(JobsError) in
-            try await part.ownFailed(queue, limit: skipped + limit, offset: 0)
+        let parts: [[FailedJob]] = try await partitions.gather { part throws(JobsError) in
+            try await part.failed(queue, limit: skipped + limit, offset: 0)
         }
         return Array(parts.joined().sorted(by: Self.isNewer).dropFirst(skipped).prefix(limit))
     }
 
-    private static func isNewer(_ job: FailedJob, than other: FailedJob) -> Bool {
+    fileprivate static func isNewer(_ job: FailedJob, than other: FailedJob) -> Bool {
         job.endedAt?.microseconds ?? 0 > other.endedAt?.microseconds ?? 0
-    }
-
-    private func ownFailed(_ queue: QueueName, limit: Int, offset: Int) async throws(JobsError) -> [FailedJob] {
-        var pages: OverlappingPages = OverlappingPages(step: 250)
-        var (skipped, ids): (Int, [String]) = (0, [])
-        while ids.count < limit, let new = try await nextFailed(of: queue, by: "ZREVRANGE", &pages) {
-            for id in try await stillFailed(new) {
-                if skipped < offset { skipped += 1 } else { ids.append(id) }
-            }
-        }
-        return try await failedJobs(Array(ids.prefix(limit))).sorted(by: Self.isNewer)
-    }
-
-    /// The new entries in the next page of a queue's registry of failed jobs; nil after the last page.
-    private func nextFailed(
-        of queue: QueueName, by command: String, _ pages: inout OverlappingPages
-    ) async throws(JobsError) -> [String]? {
-        guard let range = pages.range else { return nil }
-        let key: RedisArgument = RedisArgument(keys.registry(.failed, of: queue))
-        let page: RedisReply = try await send(
-            RedisCommand(command, key, RedisArgument(range.lowerBound), RedisArgument(range.upperBound)))
-        return pages.unseen(in: (page.array ?? []).map { $0.text ?? "" }, id: \.self)
     }
 
     /// Those entries of a registry of failed jobs that still count.
     package func stillFailed(_ entries: [String]) async throws(JobsError) -> [String] {
-        if client.isPartitioned {
-            return try await partitions.concurrentMap { part throws(JobsError) in try await part.stillFailed(entries) }
-                .flatMap(\.self)
-        }
-        let statuses: [JobStatus?] = try await JobsError.wrapping { () async throws(RedisError) in
-            try await client.statuses(of: entries, keys)
-        }
-        return zip(entries, statuses).filter { $1 == .failed || $1 == .stopped }.map(\.0)
-    }
-
-    private func failedJobs(_ entries: [String]) async throws(JobsError) -> [FailedJob] {
-        let ids = entries.filter(JobID.mayExist).map { JobID(unchecked: $0) }
-        if ids.isEmpty { return [] }
-        let commands = ids.map { RedisCommand("XREVRANGE", RedisArgument(keys.results($0)), "+", "-", "COUNT", 1) }
-        let records = try await JobsError.wrapping { () async throws(RedisError) in
-            let results = try await client.pipeline(commands).map { (reply) throws(RedisError) in try reply.get() }
-            return Array(zip(try await client.fields(["status", "description", "ended_at"], of: ids, keys), results))
-        }
-        var jobs: [FailedJob] = []
-        for (id, (fields, results)) in zip(ids, records) {
-            guard let fields, let status = fields[0].text.flatMap(JobStatus.init(rawValue:)) else { continue }
-            let result = try Queue.newest(of: id, entries: results.array ?? [])
-            jobs.append(
-                FailedJob(
-                    id: id, status: status == .stopped ? .stopped : .failed, description: fields[1].text ?? "",
-                    endedAt: fields[2].text.flatMap(RQTime.parse) ?? result?.recordedAt, reason: result?.reason ?? ""))
-        }
-        return jobs
+        try await partitions.concurrentMap { part throws(JobsError) in try await part.stillFailed(entries) }
+            .flatMap(\.self)
     }
 
     /// The result of ``requeueFailed(_:)``.
@@ -192,11 +134,80 @@ extension JobAdministration {
         _ queue: QueueName, only isWanted: ((FailedJob) -> Bool)?
     ) async throws(JobsError) -> RequeueTally {
         var tally: RequeueTally = RequeueTally()
-        for part in partitions { try await part.requeueFailed(queue, only: isWanted, &tally) }
+        try await partitions.inTurn { part throws(JobsError) in
+            try await part.requeueFailed(queue, only: isWanted, &tally)
+        }
         return tally
     }
+}
 
-    private func requeueFailed(
+extension JobPartition {
+    fileprivate typealias FailedJob = JobAdministration.FailedJob
+    fileprivate typealias RequeueTally = JobAdministration.RequeueTally
+
+    fileprivate func empty(_ queue: QueueName) async throws(JobsError) -> Int {
+        var left = Int(try await send(RedisCommand("LLEN", RedisArgument(keys.queue(queue)))).integer ?? 0)
+        var deleted = 0
+        try await inPieces(JobScripts.empty) {
+            left > 0 ? [RedisArgument(queue.text), RedisArgument(min(left, JobAdministration.batch))] : nil
+        } read: { reply in
+            let entries = Int(reply.array?.first?.integer ?? 0)
+            deleted += Int(reply.array?.last?.integer ?? 0)
+            left = entries == 0 ? 0 : left - entries
+        }
+        return deleted
+    }
+
+    fileprivate func failed(_ queue: QueueName, limit: Int, offset: Int) async throws(JobsError) -> [FailedJob] {
+        var pages: OverlappingPages = OverlappingPages(step: 250)
+        var (skipped, ids): (Int, [String]) = (0, [])
+        while ids.count < limit, let new = try await nextFailed(of: queue, by: "ZREVRANGE", &pages) {
+            for id in try await stillFailed(new) {
+                if skipped < offset { skipped += 1 } else { ids.append(id) }
+            }
+        }
+        return try await failedJobs(Array(ids.prefix(limit))).sorted(by: JobAdministration.isNewer)
+    }
+
+    /// The new entries in the next page of a queue's registry of failed jobs; nil after the last page.
+    private func nextFailed(
+        of queue: QueueName, by command: String, _ pages: inout OverlappingPages
+    ) async throws(JobsError) -> [String]? {
+        guard let range = pages.range else { return nil }
+        let key: RedisArgument = RedisArgument(keys.registry(.failed, of: queue))
+        let page: RedisReply = try await send(
+            RedisCommand(command, key, RedisArgument(range.lowerBound), RedisArgument(range.upperBound)))
+        return pages.unseen(in: (page.array ?? []).map { $0.text ?? "" }, id: \.self)
+    }
+
+    fileprivate func stillFailed(_ entries: [String]) async throws(JobsError) -> [String] {
+        let statuses: [JobStatus?] = try await JobsError.wrapping { () async throws(RedisError) in
+            try await client.statuses(of: entries, keys)
+        }
+        return zip(entries, statuses).filter { $1 == .failed || $1 == .stopped }.map(\.0)
+    }
+
+    private func failedJobs(_ entries: [String]) async throws(JobsError) -> [FailedJob] {
+        let ids = entries.filter(JobID.mayExist).map { JobID(unchecked: $0) }
+        if ids.isEmpty { return [] }
+        let commands = ids.map { RedisCommand("XREVRANGE", RedisArgument(keys.results($0)), "+", "-", "COUNT", 1) }
+        let records = try await JobsError.wrapping { () async throws(RedisError) in
+            let results = try await client.pipeline(commands).map { (reply) throws(RedisError) in try reply.get() }
+            return Array(zip(try await client.fields(["status", "description", "ended_at"], of: ids, keys), results))
+        }
+        var jobs: [FailedJob] = []
+        for (id, (fields, results)) in zip(ids, records) {
+            guard let fields, let status = fields[0].text.flatMap(JobStatus.init(rawValue:)) else { continue }
+            let result = try Queue.newest(of: id, entries: results.array ?? [])
+            jobs.append(
+                FailedJob(
+                    id: id, status: status == .stopped ? .stopped : .failed, description: fields[1].text ?? "",
+                    endedAt: fields[2].text.flatMap(RQTime.parse) ?? result?.recordedAt, reason: result?.reason ?? ""))
+        }
+        return jobs
+    }
+
+    fileprivate func requeueFailed(
         _ queue: QueueName, only isWanted: ((FailedJob) -> Bool)?, _ tally: inout RequeueTally
     ) async throws(JobsError) {
         let now: WallTime = try await JobsError.wrapping { () async throws(RedisError) in try await client.time() }
@@ -211,9 +222,11 @@ extension JobAdministration {
         }
         var rest: ArraySlice<String> = ids[...]
         try await inPieces(JobScripts.requeueFailed) {
-            rest.isEmpty ? nil : ([queue.text, RQTime.format(now)] + rest.prefix(Self.batch)).map { RedisArgument($0) }
+            rest.isEmpty
+                ? nil
+                : ([queue.text, RQTime.format(now)] + rest.prefix(JobAdministration.batch)).map { RedisArgument($0) }
         } read: { reply in
-            rest = rest.dropFirst(Self.batch)
+            rest = rest.dropFirst(JobAdministration.batch)
             guard let counts = reply.array?.map({ Int($0.integer ?? 0) }), counts.count == 3 else { return }
             tally.requeued += counts[0]
             tally.vanished += counts[1]

@@ -13,15 +13,40 @@ extension JobAdministration {
     @discardableResult
     public func forget(worker: String, evenIfAlive: Bool = false) async throws(JobsError) -> Int {
         var returned: [Int] = []
-        for part in partitions {
-            if let count = try await part.forgetOwn(worker, evenIfAlive: evenIfAlive) { returned.append(count) }
+        var outage: JobsError?
+        for part in partitions.all {
+            do {
+                if let count = try await part.forget(worker, evenIfAlive: evenIfAlive) { returned.append(count) }
+            } catch {
+                guard error.code == .redis else { throw error }
+                outage = error
+            }
         }
+        if let outage { throw outage }
         if returned.isEmpty { throw JobsError(.noSuchWorker, "nothing is known of a worker \(worker.prefix(128))") }
         return returned.reduce(0, +)
     }
 
+    /// Tells a worker to shut down, like the first SIGTERM.
+    /// - Returns: Whether the worker was listening. Redis does not keep commands for later.
+    /// - Throws: ``JobsError`` with `redis`.
+    @discardableResult
+    public func shutDown(worker: String) async throws(JobsError) -> Bool {
+        try await partitions.first.publish(.shutdown, to: worker)
+    }
+
+    /// Makes the running jobs of a worker fail. Those with retries left are tried again. RQ's `kill-horse`.
+    /// - Returns: Whether the worker was listening.
+    /// - Throws: ``JobsError`` with `redis`.
+    @discardableResult
+    public func failRunning(ofWorker worker: String) async throws(JobsError) -> Bool {
+        try await partitions.first.publish(.killHorse, to: worker)
+    }
+}
+
+extension JobPartition {
     /// - Returns: nil if this partition knows nothing of the worker.
-    private func forgetOwn(_ worker: String, evenIfAlive: Bool) async throws(JobsError) -> Int? {
+    fileprivate func forget(_ worker: String, evenIfAlive: Bool) async throws(JobsError) -> Int? {
         var returned = 0
         var last: (answer: String?, number: Int)?
         try await inPieces(JobScripts.forget) {
@@ -43,23 +68,8 @@ extension JobAdministration {
         }
     }
 
-    /// Tells a worker to shut down, like the first SIGTERM.
-    /// - Returns: Whether the worker was listening. Redis does not keep commands for later.
-    /// - Throws: ``JobsError`` with `redis`.
-    @discardableResult
-    public func shutDown(worker: String) async throws(JobsError) -> Bool {
-        try await publish(.shutdown, to: worker)
-    }
-
-    /// Makes the running jobs of a worker fail. Those with retries left are tried again. RQ's `kill-horse`.
-    /// - Returns: Whether the worker was listening.
-    /// - Throws: ``JobsError`` with `redis`.
-    @discardableResult
-    public func failRunning(ofWorker worker: String) async throws(JobsError) -> Bool {
-        try await publish(.killHorse, to: worker)
-    }
-
-    private func publish(_ message: RemoteCommand, to worker: String) async throws(JobsError) -> Bool {
+    /// Workers listen on the shard of the first partition.
+    fileprivate func publish(_ message: RemoteCommand, to worker: String) async throws(JobsError) -> Bool {
         // Channels are the same in all databases of a server, so a worker of another one would hear it.
         guard try await send(RedisCommand("EXISTS", RedisArgument(keys.worker(worker)))).integer == 1 else {
             return false

@@ -15,12 +15,11 @@ public struct JobAdministration: Sendable {
         self.keys = keys.on(client)
     }
 
-    /// One for each partition of a cluster. Otherwise only this one.
-    var partitions: [JobAdministration] { client.partitions.map { JobAdministration($0, keys: keys) } }
+    var partitions: Partitions<JobPartition> { JobPartition.all(of: client, keys) }
 
-    /// The one for the partition that has a job.
-    func holding(_ id: JobID) async throws(JobsError) -> JobAdministration {
-        JobAdministration(try await client.partition(of: id, keys), keys: keys)
+    /// The partition that has a job.
+    func holding(_ id: JobID) async throws(JobsError) -> JobPartition {
+        partitions[try await client.partition(of: id, keys)]
     }
 
     /// What happened to the dependents of a job that was canceled or deleted.
@@ -29,35 +28,5 @@ public struct JobAdministration: Sendable {
         public let enqueued: Int
         /// How many stay deferred. Cancel or delete them too.
         public let waiting: Int
-    }
-
-    @discardableResult
-    func run(_ script: RedisScript, _ arguments: RedisArgument...) async throws(JobsError) -> RedisReply {
-        let call = [RedisArgument(keys.prefix)] + arguments
-        return try await JobsError.wrapping { () async throws(RedisError) in
-            try await client.run(script, keys: [], arguments: call)
-        }
-    }
-
-    /// Repeats a script until there are no more arguments for it, and leaves other clients time between the calls.
-    func inPieces(
-        _ script: RedisScript, _ arguments: () -> [RedisArgument]?, read: (RedisReply) -> Void
-    ) async throws(JobsError) {
-        try await JobsError.wrapping { () async throws(RedisError) in
-            try await client.inPieces { () throws(RedisError) in
-                guard let next = arguments() else { return false }
-                read(try await client.run(script, keys: [], arguments: [RedisArgument(keys.prefix)] + next))
-                return true
-            }
-        }
-    }
-
-    @discardableResult
-    func send(_ command: RedisCommand) async throws(JobsError) -> RedisReply {
-        try await JobsError.wrapping { () async throws(RedisError) in try await client.send(command.idempotent) }
-    }
-
-    func noSuchJob(_ id: JobID) -> JobsError {
-        JobsError(.noSuchJob, "there is no job \(id): it was never enqueued, has expired or was deleted")
     }
 }

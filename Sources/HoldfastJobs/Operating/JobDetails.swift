@@ -21,7 +21,12 @@ public struct JobDetails: Sendable, Hashable {
 extension JobAdministration {
     /// - Throws: ``JobsError`` with `noSuchJob`; `unreadable` for a record that is not RQ's; `redis`.
     public func details(of id: JobID) async throws(JobsError) -> JobDetails {
-        if client.isPartitioned { return try await holding(id).details(of: id) }
+        try await holding(id).details(of: id)
+    }
+}
+
+extension JobPartition {
+    fileprivate func details(of id: JobID) async throws(JobsError) -> JobDetails {
         let key = keys.job(id)
         // The status comes first: if it is final, the record and the result that follow are complete.
         let status: JobStatus? = try await JobsError.wrapping { () async throws(RedisError) in

@@ -46,8 +46,8 @@ public struct JobsOverview: Sendable, Hashable {
         do {
             let (queues, isSuspended) = try await measure(try await queueNames(client, keys: keys), client, keys)
             let names: [String] = try await workerNames(client, keys)
-            let workers: [[WorkerInfo]] = try await client.partitions.concurrentMap {
-                try await readWorkers($0, keys.on($0), names)
+            let workers: [[WorkerInfo]] = try await JobPartition.all(of: client, keys).gather {
+                try await readWorkers(names, in: $0)
             }
             let merged: [WorkerInfo] = Dictionary(grouping: workers.joined(), by: \.name).values.map(WorkerInfo.init)
             return JobsOverview(queues: queues, workers: merged.sorted { $0.name < $1.name }, isSuspended: isSuspended)
@@ -78,7 +78,7 @@ public struct JobsOverview: Sendable, Hashable {
     private static func names(
         in key: String, after prefix: String, _ client: RedisClient
     ) async throws(RedisError) -> [String] {
-        let parts: [[String]] = try await client.partitions.concurrentMap { partition throws(RedisError) in
+        let parts: [[String]] = try await Partitions(of: client, \.self).gather { partition throws(RedisError) in
             let prefix: String = partition.configuration.key(prefix)
             return try await partition.members(of: partition.configuration.key(key)).filter { $0.hasPrefix(prefix) }
                 .map { String($0.dropFirst(prefix.count)) }
@@ -88,9 +88,11 @@ public struct JobsOverview: Sendable, Hashable {
 
     /// How many workers are in each state, by RQ's names. Reads nothing about queues.
     static func workerStates(_ client: RedisClient, _ keys: RQKeys) async throws(RedisError) -> [String: Int] {
-        // Each heartbeat writes the state of the whole worker, so the first partition knows it.
-        let names = try await workerNames(client.partitions[0], keys)
-        let records = try await client.pipeline(
+        // Each heartbeat writes the state of the whole worker, so every partition knows it.
+        let part: JobPartition = await JobPartition.all(of: client, keys).readable()[0]
+        let keys: RQKeys = part.keys
+        let names = try await workerNames(part.client, keys)
+        let records = try await part.client.pipeline(
             names.map { RedisCommand("HMGET", RedisArgument(keys.worker($0)), "birth", "death", "state").idempotent })
         var states: [String: Int] = [:]
         for record in records {
@@ -106,26 +108,28 @@ public struct JobsOverview: Sendable, Hashable {
     static func measure(
         _ names: [String], _ client: RedisClient, _ keys: RQKeys
     ) async throws(RedisError) -> (queues: [QueueInfo], isSuspended: Bool) {
-        if client.isPartitioned {
-            let parts: [(queues: [QueueInfo], isSuspended: Bool)] = try await client.partitions.concurrentMap {
-                partition throws(RedisError) in try await measure(names, partition, keys.on(partition))
-            }
-            return (
-                names.indices.map { index in QueueInfo(parts.map { $0.queues[index] }) },
-                parts.contains(where: \.isSuspended)
-            )
-        }
+        let parts: [(queues: [QueueInfo], isSuspended: Bool)] = try await JobPartition.all(of: client, keys)
+            .gather { part throws(RedisError) in try await measure(names, in: part) }
+        return (
+            names.indices.map { index in QueueInfo(parts.map { $0.queues[index] }) },
+            parts.contains(where: \.isSuspended)
+        )
+    }
+
+    private static func measure(
+        _ names: [String], in part: JobPartition
+    ) async throws(RedisError) -> (queues: [QueueInfo], isSuspended: Bool) {
         var queues: [QueueInfo] = []
         var isSuspended = false
-        try await client.inPieces { () throws(RedisError) in
+        try await part.client.inPieces { () throws(RedisError) in
             let some = names.dropFirst(queues.count).prefix(batch)
-            let reply = try await client.run(
+            let reply = try await part.client.run(
                 JobScripts.measure, keys: [],
-                arguments: [RedisArgument(keys.prefix)] + some.map { RedisArgument($0) }, idempotent: true)
+                arguments: [RedisArgument(part.keys.prefix)] + some.map { RedisArgument($0) }, idempotent: true)
             guard let parts = reply.array, parts.count == some.count + 2, let time = parts[0].text.flatMap(Double.init)
             else {
                 throw RedisError(
-                    .unexpectedReply, .answered, "the measure script answered \(reply)", server: client.server)
+                    .unexpectedReply, .answered, "the measure script answered \(reply)", server: part.client.server)
             }
             let now = WallTime(microseconds: Int64((time * 1e6).rounded()))
             queues += zip(some, parts.dropFirst(2)).map { name, part in
@@ -138,9 +142,8 @@ public struct JobsOverview: Sendable, Hashable {
     }
 
     // A worker that has crashed stays in the set until it is removed, but its hash has expired.
-    private static func readWorkers(
-        _ client: RedisClient, _ keys: RQKeys, _ names: [String]
-    ) async throws -> [WorkerInfo] {
+    private static func readWorkers(_ names: [String], in part: JobPartition) async throws -> [WorkerInfo] {
+        let keys: RQKeys = part.keys
         let commands = names.flatMap { name in
             [
                 RedisCommand("HGETALL", RedisArgument(keys.worker(name))),
@@ -148,7 +151,7 @@ public struct JobsOverview: Sendable, Hashable {
                     "SUNION", RedisArgument(keys.worker(name) + ":executions"), RedisArgument(keys.claims(name))),
             ]
         }
-        let outcomes = try await client.pipeline(commands)
+        let outcomes = try await part.client.pipeline(commands)
         return try names.enumerated().compactMap { index, name in
             let fields = HashFields.read(try outcomes[index * 2].get())
             func text(_ field: String) -> String { fields[field].map { String(decoding: $0, as: UTF8.self) } ?? "" }

@@ -26,10 +26,23 @@ extension Queue {
             throw JobsError(
                 .invalid, "a queue can keep 1 to \(Self.maximumRetained) jobs: to keep none, use a TTL of zero")
         }
-        if client.isPartitioned {
-            _ = try await partitions.concurrentMap { part throws(JobsError) in try await part.retain(retained) }
-            return
-        }
+        _ = try await partitions.concurrentMap { part throws(JobsError) in try await part.retain(counts) }
+    }
+
+    /// The current setting of ``retain(_:)``.
+    /// - Throws: ``JobsError`` with `redis`.
+    public func retained() async throws(JobsError) -> Retained {
+        let part: QueuePartition = await partitions.anyAvailable()
+        let reply = try await part.send(
+            RedisCommand("HMGET", RedisArgument(part.keys.retained(name)), "finished", "failed").idempotent)
+        let counts = (reply.array ?? []).map { $0.text.flatMap { Int($0) } }
+        guard counts.count == 2 else { return Retained() }
+        return Retained(finished: counts[0], failed: counts[1])
+    }
+}
+
+extension QueuePartition {
+    fileprivate func retain(_ counts: [(String, Int?)]) async throws(JobsError) {
         let key = RedisArgument(keys.retained(name))
         for (field, count) in counts {
             if let count {
@@ -38,15 +51,5 @@ extension Queue {
                 try await send(RedisCommand("HDEL", key, RedisArgument(field)).idempotent)
             }
         }
-    }
-
-    /// The current setting of ``retain(_:)``.
-    /// - Throws: ``JobsError`` with `redis`.
-    public func retained() async throws(JobsError) -> Retained {
-        let reply = try await send(
-            RedisCommand("HMGET", RedisArgument(keys.retained(name)), "finished", "failed").idempotent)
-        let counts = (reply.array ?? []).map { $0.text.flatMap { Int($0) } }
-        guard counts.count == 2 else { return Retained() }
-        return Retained(finished: counts[0], failed: counts[1])
     }
 }

@@ -75,6 +75,10 @@ public struct StoreMigration: Sendable {
         let layout: PartitionLayout = PartitionLayout(count: target.partitions.count, isMigrated: true)
         let layoutKey: RedisArgument = RedisArgument(target.configuration.key(PartitionLayout.key))
         try await target.send(RedisCommand("MSET", mark, "", layoutKey, RedisArgument(layout.text)).idempotent)
+        for partition in target.partitions.dropFirst() {
+            let copy: RedisArgument = RedisArgument(partition.configuration.key(PartitionLayout.key))
+            try await partition.send(RedisCommand("SET", copy, RedisArgument(layout.text)).idempotent)
+        }
         return true
     }
 

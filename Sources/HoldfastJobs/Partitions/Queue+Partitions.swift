@@ -3,24 +3,23 @@ import HoldfastRuntime
 
 /// A queue on a cluster with several partitions: each partition has a part of its jobs.
 extension Queue {
-    /// The parts of this queue. Without several partitions it is its own only part.
-    var partitions: [Queue] { client.partitions.map(part) }
-
-    private func part(in partition: RedisClient) -> Queue { Queue(name, client: partition, keys: keys) }
+    var partitions: Partitions<QueuePartition> { QueuePartition.all(of: self) }
 
     /// The part in the partition that has a job.
-    func holding(_ id: JobID) async throws(JobsError) -> Queue { part(in: try await client.partition(of: id, keys)) }
+    func holding(_ id: JobID) async throws(JobsError) -> QueuePartition {
+        partitions[try await client.partition(of: id, keys)]
+    }
 
     /// Enqueues jobs in one partition, which keeps their order and makes the call atomic.
     func place(_ jobs: [NewJob], preferring preferred: RedisClient?) async throws(JobsError) -> [JobID] {
         var required: RedisClient? = try await requiredPartition(of: jobs)
         let named: [JobID] = jobs.compactMap(\.options.id)
-        let hashed: String =
-            jobs.lazy.compactMap(\.options.group).first?.text ?? named.first?.text ?? client.runtime.randomHex(bytes: 4)
-        let usual: RedisClient = preferred ?? client.partition(hashing: hashed)
+        let hashed: String? = jobs.lazy.compactMap(\.options.group).first?.text ?? named.first?.text
+        let fixed: RedisClient? = required ?? preferred ?? hashed.map(client.partition(hashing:))
+        let usual: RedisClient = if let fixed { fixed } else { await client.availablePartition() }
         // The id of a tool's job derives from that of its run, which is unique. So the run needs no other shard.
         if named.isEmpty || required == nil && preferred != nil {
-            return try await write(jobs, to: required ?? usual, reservation: nil)
+            return try await write(jobs, to: usual, reservation: nil)
         }
         let reservation: IDReservation = IDReservation(.job, ids: named.map(\.text), keys: keys, store: client)
         while true {
@@ -48,7 +47,7 @@ extension Queue {
         let ids: [JobID] = jobs.map { job in
             job.options.id ?? JobID(unchecked: client.id(in: partition) { JobID.fresh(client.runtime).text })
         }
-        return try await part(in: partition).write(jobs, ids: ids)
+        return try await partitions[partition].write(jobs, ids: ids)
     }
 
     /// The partition that the jobs' limits, unique keys and dependencies need. Nil if any will do.

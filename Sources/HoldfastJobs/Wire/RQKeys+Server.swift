@@ -8,7 +8,7 @@ extension RQKeys {
     /// all keys have one slot, so the node with that slot can serve them.
     /// - Throws: `RedisError` with `handshakeRefused`, or why there is no connection.
     package func checkServer(of client: RedisClient) async throws(RedisError) {
-        if try await client.ready().keepsTogether(on(client).prefix) { return }
+        if try await client.readyInAnyPartition().keepsTogether(on(client).prefix) { return }
         throw RedisError(
             .handshakeRefused, .notSent, "it is a node of a Redis Cluster: use redis+cluster://host:port",
             server: client.server)

@@ -81,7 +81,8 @@ import Testing
                         uniqueKeysWithValues: jobs.enumerated().map {
                             (JobID(unchecked: "j\($0)"), $1.options.dependencies)
                         })
-                    ids = try await queue.enqueue(pieces, dependencies: dependencies).enqueued.map(\.text)
+                    ids = try await queue.partitions.first.enqueue(pieces, dependencies: dependencies).enqueued.map(
+                        \.text)
                 }
                 found.append((try await Keyspace.read(redis.client), ids))
             }
@@ -110,7 +111,8 @@ import Testing
             let pieces = try pieces(calls(10), queue)
             for count in 1...pieces.count {
                 let completes = count == pieces.count
-                _ = try await queue.stage(Array(pieces.prefix(count)), as: "b\(count)", completes: completes)
+                _ = try await queue.partitions.first.stage(
+                    Array(pieces.prefix(count)), as: "b\(count)", completes: completes)
                 // The minute in which the producer could have gone on is over.
                 if !completes { try await redis.client.send(RedisCommand("ZADD", "rq:hf:staged", 1, "b\(count)")) }
                 var handlers = HandlerRegistry()
@@ -134,16 +136,16 @@ import Testing
             var jobs = try calls(10)
             jobs[1] = try NewJob("f", options: [.unique("k")])
             let pieces = try pieces(jobs, queue)
-            _ = try await queue.stage(Array(pieces.dropLast()), as: "b", completes: false)
+            _ = try await queue.partitions.first.stage(Array(pieces.dropLast()), as: "b", completes: false)
             var job = try NewJob("other")
             job.options = job.options.adding(options)
             let other = try await queue.enqueue([job])
             // The first producer was only slow. It must not enqueue what is left of its batch.
             let error = await #expect(throws: JobsError.self) {
-                try await queue.stage(pieces.suffix(1), as: "b", after: 9)
+                try await queue.partitions.first.stage(pieces.suffix(1), as: "b", after: 9)
             }
             #expect(error?.code == .alreadyLive)
-            try await queue.settle("b", deletes: true)
+            try await queue.partitions.first.settle("b", deletes: true)
             #expect(try await queue.waiting() == other)
             #expect(try await redis.keys(like: "rq:job:*") == ["rq:job:\(other[0])"])
         }
@@ -156,11 +158,11 @@ import Testing
         try await withRedis { redis in
             let queue = try redis.queue("q")
             let pieces = try pieces(calls(10), queue)
-            _ = try await queue.stage(pieces.dropLast(), as: "b", completes: false)
-            try await queue.settle("b", deletes: true)
+            _ = try await queue.partitions.first.stage(pieces.dropLast(), as: "b", completes: false)
+            try await queue.partitions.first.settle("b", deletes: true)
             do throws(JobsError) {
-                _ = try await queue.stage(pieces.suffix(1), as: "b", after: 9, by: script)
-                try await queue.settle("b", deletes: false)
+                _ = try await queue.partitions.first.stage(pieces.suffix(1), as: "b", after: 9, by: script)
+                try await queue.partitions.first.settle("b", deletes: false)
             } catch { #expect(error.code == .alreadyLive) }
             #expect(try await queue.counts().queued == (isGuarded ? 0 : 1))
         }

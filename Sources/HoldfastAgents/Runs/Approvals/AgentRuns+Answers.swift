@@ -7,9 +7,13 @@ extension AgentRuns {
     /// Answers a question, like ``decide(_:asked:_:)``.
     /// - Returns: how many more people must give the same answer. With 0 the run continues.
     package func answer(_ id: String, asked time: WallTime?, _ decision: RunDecision) async throws(RunError) -> Int {
-        if client.isPartitioned, let run = Self.run(ofCall: id) {
-            return try await holding(run).answer(id, asked: time, decision)
-        }
+        try await store.holding(Self.run(ofCall: id) ?? id).answer(id, asked: time, decision)
+    }
+}
+
+extension RunStore {
+    fileprivate func answer(_ id: String, asked time: WallTime?, _ decision: RunDecision) async throws(RunError) -> Int
+    {
         // The store refuses the answer to a question that does not exist, or is not the newest, and says why.
         guard let approval = try await questions([id]).first else {
             try await record(decision, about: id, asked: time ?? WallTime(microseconds: 0))
@@ -46,8 +50,8 @@ extension AgentRuns {
 
     /// - Returns: all votes on the question. Nil if it is not open.
     private func vote(_ decision: RunDecision, on approval: RunApproval) async throws(RunError) -> [RunDecision]? {
-        let reply: RedisReply = try await store.call(
-            Self.voteScript,
+        let reply: RedisReply = try await call(
+            AgentRuns.voteScript,
             [
                 RedisArgument(approval.run), RedisArgument("\(approval.place)"), approval.votesField,
                 RedisArgument(decision.by.lowercased()),
@@ -56,7 +60,9 @@ extension AgentRuns {
             ])
         return reply.text == "closed" ? nil : RunDecision.votes(in: reply)
     }
+}
 
+extension AgentRuns {
     /// Records a person's answer to a question that several people must agree on. It replaces the person's earlier one.
     ///
     /// - KEYS: none; see ``Lua``.

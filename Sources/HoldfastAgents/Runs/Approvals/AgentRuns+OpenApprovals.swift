@@ -40,7 +40,7 @@ extension AgentRuns {
         var cursor: IndexPlace?
         if let after { cursor = try IndexPlace(after) }
         let time: Int64 = cursor?.score ?? 0
-        let parts: [AgentRuns] = if let run { [try await holding(run)] } else { partitions }
+        let parts: [RunStore] = if let run { [try await store.holding(run)] } else { await store.partitions.readable() }
         let found: [(places: [IndexPlace], count: Int)] = try await parts.concurrentMap { part throws(RunError) in
             if filter == RunFilter(), run == nil, tool == nil {
                 return try await part.questionPlaces(from: time, limit: limit + 1)
@@ -59,15 +59,22 @@ extension AgentRuns {
 
     /// Adds the run and the votes to each question. One whose run is gone is left out.
     package func describe(_ approvals: [RunApproval]) async throws(RunError) -> [OpenApproval] {
-        if client.isPartitioned {
-            return try await partitions.concurrentMap { part throws(RunError) in try await part.describe(approvals) }
-                .joined().ordered(like: approvals.map(\.id), by: \.approval.id)
+        // The questions of one run need no other shard.
+        if let run = approvals.first?.run, approvals.allSatisfy({ $0.run == run }) {
+            return try await store.holding(run).describe(approvals)
         }
+        return try await store.partitions.gather { part throws(RunError) in try await part.describe(approvals) }
+            .joined().ordered(like: approvals.map(\.id), by: \.approval.id)
+    }
+}
+
+extension RunStore {
+    fileprivate func describe(_ approvals: [RunApproval]) async throws(RunError) -> [OpenApproval] {
         let runs: [String: ListedRun] = Dictionary(
             try await listed(Array(Set(approvals.map(\.run)))).map { ($0.info.id, $0) }
         ) { first, _ in first }
         let votes: [RedisReply] = try await read(
-            all: approvals.map { RedisCommand("HGET", RedisArgument(store.key("run", $0.run)), $0.votesField) })
+            all: approvals.map { RedisCommand("HGET", RedisArgument(key("run", $0.run)), $0.votesField) })
         return zip(approvals, votes).compactMap { approval, votes in
             runs[approval.run].map { OpenApproval(approval: approval, run: $0, votes: RunDecision.votes(in: votes)) }
         }
@@ -75,15 +82,15 @@ extension AgentRuns {
 
     /// The newest question about each of these calls, open or not.
     func questions(_ ids: [String]) async throws(RunError) -> [RunApproval] {
-        let calls: [(run: String, place: CallPlace)] = ids.compactMap(Self.parts)
+        let calls: [(run: String, place: CallPlace)] = ids.compactMap(AgentRuns.parts)
         let numbers: [RedisReply] = try await read(
             all: calls.map {
-                RedisCommand("HGET", RedisArgument(store.key("run", $0.run)), RedisArgument("asked:\($0.place)"))
+                RedisCommand("HGET", RedisArgument(key("run", $0.run)), RedisArgument("asked:\($0.place)"))
             })
         let entries: [RedisReply] = try await read(
             all: zip(calls, numbers).map { call, number in
                 let id: RedisArgument = RedisArgument("\(number.text ?? "0")-0")
-                return RedisCommand("XRANGE", RedisArgument(store.key("journal", call.run)), id, id)
+                return RedisCommand("XRANGE", RedisArgument(key("journal", call.run)), id, id)
             })
         var found: [RunApproval] = []
         for (call, reply) in zip(calls, entries) {
@@ -93,10 +100,10 @@ extension AgentRuns {
         return found
     }
 
-    private var approvalsKey: RedisArgument { RedisArgument("\(store.keys.prefix):hf:approvals") }
+    private var approvalsKey: RedisArgument { RedisArgument("\(keys.prefix):hf:approvals") }
 
     /// - Returns: all questions of this millisecond and the next ones after it, and the number of all questions.
-    private func questionPlaces(from time: Int64, limit: Int) async throws(RunError) -> ([IndexPlace], Int) {
+    fileprivate func questionPlaces(from time: Int64, limit: Int) async throws(RunError) -> ([IndexPlace], Int) {
         let replies: [RedisReply] = try await read(all: [
             RedisCommand("ZRANGEBYSCORE", approvalsKey, RedisArgument(time), RedisArgument(time), "WITHSCORES"),
             RedisCommand(
@@ -106,13 +113,13 @@ extension AgentRuns {
         return (replies.prefix(2).flatMap(IndexPlace.all), Int(replies[2].integer ?? 0))
     }
 
-    private func questionPlaces(
+    fileprivate func questionPlaces(
         matching filter: RunFilter, of run: String?, tool: String?
     ) async throws(RunError) -> ([IndexPlace], Int) {
-        var places: [IndexPlace] = try await questionPlaces(from: 0, limit: Self.mostFilteredApprovals).0
-        func owner(_ place: IndexPlace) -> String { Self.parts(place.id)?.run ?? "" }
+        var places: [IndexPlace] = try await questionPlaces(from: 0, limit: AgentRuns.mostFilteredApprovals).0
+        func owner(_ place: IndexPlace) -> String { AgentRuns.parts(place.id)?.run ?? "" }
         if let run {
-            let tree: Set<String> = try await store.tree(of: run)
+            let tree: Set<String> = try await tree(of: run)
             places.removeAll { !tree.contains(owner($0)) }
         }
         let runs: Set<String> = Set(

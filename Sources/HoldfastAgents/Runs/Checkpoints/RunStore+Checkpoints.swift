@@ -71,8 +71,8 @@ extension AgentRuns {
     /// Records that a run uses a thread's checkpoints. Call it before the execution first writes them with its token.
     package func use(_ thread: CheckpointThread, in run: String, token: Int64) async throws(RunError) {
         if thread.namespace != CheckpointThread.usualNamespace {
-            _ = try await store.send(
-                RedisCommand("SADD", store.checkpointKey("namespaces"), RedisArgument(thread.namespace)))
+            _ = try await store.first.send(
+                RedisCommand("SADD", store.first.checkpointKey("namespaces"), RedisArgument(thread.namespace)))
         }
         _ = try await store.holding(run).call(
             CheckpointScripts.use, [RedisArgument(run), RedisArgument(thread.stored), RedisArgument(token)])
@@ -97,7 +97,8 @@ extension AgentRuns {
 
     /// The threads of frameworks that their users know by this name.
     func checkpointThreads(named name: String) async throws(RunError) -> [CheckpointThread] {
-        let chosen: RedisReply = try await store.send(RedisCommand("SMEMBERS", store.checkpointKey("namespaces")))
+        let chosen: RedisReply = try await store.first.send(
+            RedisCommand("SMEMBERS", store.first.checkpointKey("namespaces")))
         let namespaces: [String] = [CheckpointThread.usualNamespace] + (chosen.array ?? []).compactMap(\.text)
         return namespaces.map { CheckpointThread(namespace: $0, name: name) }
     }

@@ -14,7 +14,7 @@ extension AgentRuns {
         let deadline: Instant = client.runtime.now.advanced(by: patience)
         var erasure: Erasure = Erasure()
         // No run leads to these checkpoints any more.
-        for part in store.partitions { while try await part.sweepCheckpoints() {} }
+        for part in store.partitions.all { while try await part.sweepCheckpoints() {} }
         for owner in try await owners(meantBy: owner) where erasure.active.isEmpty {
             try await erase(owner, &erasure, until: deadline, by: by)
         }
@@ -124,14 +124,14 @@ extension AgentRuns {
             default: break
             }
         }
-        _ = try await read(all: notes.map { RedisCommand("DEL", $0) })
+        _ = try await store.first.read(all: notes.map { RedisCommand("DEL", $0) })
         let ids: [JobID] = try names.map { try JobID($0) }
         // A limit or a unique key puts the job of a call into any partition.
-        return try await partitions.concurrentMap { part in
+        return try await self.store.partitions.concurrentMap { part in
             let replies: [RedisReply] = try await part.read(
-                all: ids.map { RedisCommand("EXISTS", RedisArgument(part.store.keys.job($0))) })
+                all: ids.map { RedisCommand("EXISTS", RedisArgument(part.keys.job($0))) })
             let existing: [JobID] = zip(ids, replies).filter { $1.integer == 1 }.map(\.0)
-            for id in existing { try await part.store.discard(id, evenIfRunning: true) }
+            for id in existing { try await part.discard(id, evenIfRunning: true) }
             return existing.count
         }.reduce(0, +)
     }
@@ -140,15 +140,15 @@ extension AgentRuns {
 /// The folders in which workers have a file with facts. An erasure must reach them all.
 extension AgentRuns {
     package func record(library directory: String) async throws(RunError) {
-        _ = try await store.send(RedisCommand("SADD", librariesKey, RedisArgument(directory)))
+        _ = try await store.first.send(RedisCommand("SADD", librariesKey, RedisArgument(directory)))
     }
 
     package func unrecord(library directory: String) async throws(RunError) {
-        _ = try await store.send(RedisCommand("SREM", librariesKey, RedisArgument(directory)))
+        _ = try await store.first.send(RedisCommand("SREM", librariesKey, RedisArgument(directory)))
     }
 
     package func recordedLibraries() async throws(RunError) -> [String] {
-        (try await store.send(RedisCommand("SMEMBERS", librariesKey)).array ?? []).compactMap(\.text)
+        (try await store.first.send(RedisCommand("SMEMBERS", librariesKey)).array ?? []).compactMap(\.text)
     }
 
     private var librariesKey: RedisArgument { RedisArgument("\(store.keys.prefix):hf:libraries") }

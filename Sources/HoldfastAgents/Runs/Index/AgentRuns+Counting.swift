@@ -27,7 +27,7 @@ extension AgentRuns {
     package func counts() async throws(RunError) -> [String: [RunStatus: Int]] {
         try await updateIndex()
         var counts: [String: [RunStatus: Int]] = [:]
-        for (status, agent, count) in try await amounts(in: [store.key("index", "counts")])[0] {
+        for (status, agent, count) in try await amounts(in: ["index:counts"])[0] {
             if let status = RunStatus(rawValue: status) {
                 counts[agent, default: [:]][status, default: 0] += Int(count)
             }
@@ -37,8 +37,8 @@ extension AgentRuns {
 
     /// The 200 most recent reasons of failures. Those with the most runs come first.
     package func failures() async throws(RunError) -> [RunFailure] {
-        let parts: [[RunFailure]] = try await partitions.concurrentMap { part throws(RunError) in
-            try await part.ownFailures()
+        let parts: [[RunFailure]] = try await store.partitions.gather { part throws(RunError) in
+            try await part.failures()
         }
         let failures: [RunFailure] = Dictionary(grouping: parts.joined(), by: \.key).compactMap { key, same in
             same.max { $0.last < $1.last }.map {
@@ -49,40 +49,17 @@ extension AgentRuns {
         return failures.sorted { $0.last > $1.last }.prefix(200).sorted { ($0.count, $0.key) > ($1.count, $1.key) }
     }
 
-    private func ownFailures() async throws(RunError) -> [RunFailure] {
-        try await updateIndex()
-        let recent: RedisReply = try await store.send(RedisCommand("ZREVRANGE", indexKey("failures"), 0, 199))
-        let keys: [String] = (recent.array ?? []).compactMap(\.text)
-        let replies: [RedisReply] = try await read(
-            all: keys.flatMap { key -> [RedisCommand] in
-                let sets: [RedisArgument] = ["failed", "stopped"].map { indexKey("\($0):failure:\(key)") }
-                return sets.map { RedisCommand("ZCARD", $0) }
-                    + sets.map { RedisCommand("ZREVRANGE", $0, 0, 0, "WITHSCORES") }
-            })
-        var groups: [String: (key: String, count: Int)] = [:]
-        for (number, key) in keys.enumerated() {
-            let own: ArraySlice<RedisReply> = replies.dropFirst(4 * number).prefix(4)
-            guard let newest = own.suffix(2).flatMap(IndexPlace.all).max() else { continue }
-            groups[newest.id] = (key, own.prefix(2).reduce(0) { $0 + Int($1.integer ?? 0) })
-        }
-        return try await listed(Array(groups.keys)).compactMap { run in
-            guard let group = groups[run.info.id], let reason = run.reason else { return nil }
-            return RunFailure(
-                key: group.key, reason: reason, place: run.raisedAt, count: group.count, last: run.info.updated)
-        }
-    }
-
     /// Each agent's usage since the index began. A run's tokens count when its status changes.
     package func usage() async throws(RunError) -> [String: AgentUsage] {
         try await updateIndex()
-        return Self.usage(try await amounts(in: ["\(store.keys.prefix):hf:usage"])[0])
+        return Self.usage(try await amounts(in: ["usage"])[0])
     }
 
     /// The same for each of these days.
     /// - Parameter days: Counted from 1970, in UTC.
     package func usage(on days: [Int]) async throws(RunError) -> [[String: AgentUsage]] {
         try await updateIndex()
-        return try await amounts(in: days.map { store.key("usage", "\($0)") }).map(Self.usage)
+        return try await amounts(in: days.map { "usage:\($0)" }).map(Self.usage)
     }
 
     private static func usage(_ amounts: [Amount]) -> [String: AgentUsage] {
@@ -104,9 +81,9 @@ extension AgentRuns {
 
     /// Reads hashes whose fields are `WHAT:AGENT`. Each list has the amounts of all partitions.
     private func amounts(in keys: [String]) async throws(RunError) -> [[Amount]] {
-        let parts: [[RedisReply]] = try await partitions.concurrentMap { part throws(RunError) in
+        let parts: [[RedisReply]] = try await store.partitions.gather { part throws(RunError) in
             try await part.read(
-                all: keys.map { RedisCommand("HGETALL", RedisArgument(part.client.configuration.key($0))) })
+                all: keys.map { RedisCommand("HGETALL", RedisArgument("\(part.keys.prefix):hf:\($0)")) })
         }
         return keys.indices.map { index in parts.flatMap { Self.amounts($0[index]) } }
     }
@@ -117,6 +94,31 @@ extension AgentRuns {
             let parts: [String] = fields[index].unicodeScalars.split(separator: ":", maxSplits: 1).map { String($0) }
             guard parts.count == 2, let amount = Double(fields[index + 1]) else { return nil }
             return (parts[0], parts[1], min(amount, 1e16))
+        }
+    }
+}
+
+extension RunStore {
+    fileprivate func failures() async throws(RunError) -> [RunFailure] {
+        try await updateIndex()
+        let recent: RedisReply = try await send(RedisCommand("ZREVRANGE", indexKey("failures"), 0, 199))
+        let keys: [String] = (recent.array ?? []).compactMap(\.text)
+        let replies: [RedisReply] = try await read(
+            all: keys.flatMap { key -> [RedisCommand] in
+                let sets: [RedisArgument] = ["failed", "stopped"].map { indexKey("\($0):failure:\(key)") }
+                return sets.map { RedisCommand("ZCARD", $0) }
+                    + sets.map { RedisCommand("ZREVRANGE", $0, 0, 0, "WITHSCORES") }
+            })
+        var groups: [String: (key: String, count: Int)] = [:]
+        for (number, key) in keys.enumerated() {
+            let own: ArraySlice<RedisReply> = replies.dropFirst(4 * number).prefix(4)
+            guard let newest = own.suffix(2).flatMap(IndexPlace.all).max() else { continue }
+            groups[newest.id] = (key, own.prefix(2).reduce(0) { $0 + Int($1.integer ?? 0) })
+        }
+        return try await listed(Array(groups.keys)).compactMap { run in
+            guard let group = groups[run.info.id], let reason = run.reason else { return nil }
+            return RunFailure(
+                key: group.key, reason: reason, place: run.raisedAt, count: group.count, last: run.info.updated)
         }
     }
 }

@@ -16,7 +16,7 @@ extension AgentRuns {
         var cursor: IndexPlace?
         if let before { cursor = try IndexPlace(before) }
         let limit: Int = max(1, limit)
-        let sources: [Source] = try await partitions.concurrentMap { part throws(RunError) in
+        let sources: [RunStore.Source] = try await store.partitions.gather { part throws(RunError) in
             try await part.smallestSource(for: filter)
         }
         let size: Int = sources.map(\.size).reduce(0, +)
@@ -56,17 +56,27 @@ extension AgentRuns {
 
     /// These runs, in this order, without those that do not exist.
     package func listed(_ ids: [String]) async throws(RunError) -> [ListedRun] {
-        if client.isPartitioned {
-            if ids.count == 1 { return try await holding(ids[0]).listed(ids) }
-            return try await partitions.concurrentMap { part throws(RunError) in try await part.listed(ids) }.joined()
-                .ordered(like: ids, by: \.info.id)
+        if let id = ids.first, ids.count == 1 || !client.isPartitioned {
+            return try await store.holding(id).listed(ids)
         }
+        return try await store.partitions.gather { part throws(RunError) in try await part.listed(ids) }.joined()
+            .ordered(like: ids, by: \.info.id)
+    }
+
+    /// Lets the index catch up with the runs that have changed. The first call on a store reads all of them.
+    package func updateIndex() async throws(RunError) {
+        _ = try await store.partitions.gather { part throws(RunError) in try await part.updateIndex() }
+    }
+}
+
+extension RunStore {
+    func listed(_ ids: [String]) async throws(RunError) -> [ListedRun] {
         var found: [Stored] = try await read(ids)
         let stale: [String] = zip(ids, found).filter { !Self.agree($1.record, $1.entry) }.map(\.0)
         if !stale.isEmpty {
             // A store that is full, or a user who may only read, still shows the runs, without their labels.
             for start in stride(from: 0, to: stale.count, by: 100) {
-                _ = try? await store.call(RunIndexScript.update, stale[start...].prefix(100).map { RedisArgument($0) })
+                _ = try? await call(RunIndexScript.update, stale[start...].prefix(100).map { RedisArgument($0) })
             }
             found = try await read(ids)
         }
@@ -77,14 +87,9 @@ extension AgentRuns {
         }
     }
 
-    /// Lets the index catch up with the runs that have changed. The first call on a store reads all of them.
-    package func updateIndex() async throws(RunError) {
-        _ = try await store.partitions.concurrentMap { part throws(RunError) in
-            while try await part.call(RunIndexScript.update, []).integer == 1 {}
-        }
-    }
+    func updateIndex() async throws(RunError) { while try await call(RunIndexScript.update, []).integer == 1 {} }
 
-    func indexKey(_ name: String) -> RedisArgument { RedisArgument(store.key("index", name)) }
+    func indexKey(_ name: String) -> RedisArgument { RedisArgument(key("index", name)) }
 
     /// Sends commands that change nothing, in one round trip.
     func read(all commands: [RedisCommand]) async throws(RunError) -> [RedisReply] {
@@ -99,13 +104,13 @@ extension AgentRuns {
     private typealias Stored = (record: RunRecord?, entry: JSONValue, below: RunBudget?)
 
     private func read(_ ids: [String]) async throws(RunError) -> [Stored] {
-        let index: RedisArgument = RedisArgument("\(store.keys.prefix):hf:index")
+        let index: RedisArgument = RedisArgument("\(keys.prefix):hf:index")
         let replies: [RedisReply] = try await read(
             all: ids.flatMap { id in
                 [
-                    RedisCommand("HMGET", arguments: [RedisArgument(store.key("run", id))] + RunRecord.fields),
+                    RedisCommand("HMGET", arguments: [RedisArgument(key("run", id))] + RunRecord.fields),
                     RedisCommand("HGET", index, RedisArgument(id)),
-                    RedisCommand("HGET", RedisArgument(store.key("run", id)), "below"),
+                    RedisCommand("HGET", RedisArgument(key("run", id)), "below"),
                 ]
             })
         return ids.enumerated().map { number, id in
@@ -125,8 +130,8 @@ extension AgentRuns {
     }
 
     /// Where one partition has the matches of a filter.
-    private struct Source: Sendable {
-        let runs: AgentRuns
+    fileprivate struct Source: Sendable {
+        let runs: RunStore
         /// Sorted sets, and how many runs they have.
         let keys: [RedisArgument]
         let size: Int
@@ -135,14 +140,14 @@ extension AgentRuns {
     }
 
     /// The sorted sets that together have all matches and the fewest other runs.
-    private func smallestSource(for filter: RunFilter) async throws(RunError) -> Source {
+    fileprivate func smallestSource(for filter: RunFilter) async throws(RunError) -> Source {
         let statuses: [String] = RunStatus.allCases.filter { filter.statuses.isEmpty || filter.statuses.contains($0) }
             .map(\.rawValue)
         var sources: [[RedisArgument]] = filter.terms.map { terms in
             statuses.flatMap { status in terms.map { indexKey("\(status):\($0)") } }
         }
         if sources.isEmpty {
-            sources = [statuses.map { RedisArgument(store.key("runs", $0)) }]
+            sources = [statuses.map { RedisArgument(key("runs", $0)) }]
         } else {
             try await updateIndex()
         }
@@ -164,7 +169,7 @@ extension AgentRuns {
     }
 
     /// The next members of each set, and all that have the cursor's time.
-    private func places(
+    fileprivate func places(
         in keys: [RedisArgument], _ filter: RunFilter, before cursor: IndexPlace?, limit: Int
     ) async throws(RunError) -> Set<IndexPlace> {
         let (from, before) = filter.milliseconds

@@ -5,7 +5,10 @@ import HoldfastRedis
 /// ``RunStore`` work on the partition of its client, so a caller first finds the store that has the run.
 extension RunStore {
     /// The store of each partition. One that has a single partition is its own only part.
-    var partitions: [RunStore] { client.partitions.map(part) }
+    var partitions: Partitions<RunStore> { Partitions(of: client, part(in:)) }
+
+    /// The part with the data that an installation has only once.
+    var first: RunStore { part(in: whole.partitions[0]) }
 
     func part(in partition: RedisClient) -> RunStore { RunStore(partition, of: whole, keys: keys) }
 
@@ -76,7 +79,7 @@ extension RunStore {
 
 extension AgentRuns {
     /// These runs in each partition.
-    var partitions: [AgentRuns] { store.partitions.map(with) }
+    var partitions: [AgentRuns] { store.partitions.all.map(with) }
 
     /// These runs in the partition that has one of them, for a caller that asks about it many times.
     package func holding(_ run: String) async throws(RunError) -> AgentRuns { with(try await store.holding(run)) }

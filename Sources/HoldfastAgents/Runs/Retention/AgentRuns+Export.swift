@@ -43,7 +43,7 @@ extension AgentRuns {
         if let thread = record.thread { try await store.forget(info.id, in: thread) }
         let reply: RedisReply = try await store.call(
             RunScripts.remove, [RedisArgument(info.id), RedisArgument(info.updated.microseconds / 1000)])
-        _ = try? await with(store).listed([info.id])
+        _ = try? await store.listed([info.id])
         guard reply.text == "ok" || reply.text == "none" else { return false }
         try await releaseCheckpoints(ofDeleted: record, in: store)
         return true
