@@ -43,7 +43,9 @@ extension HoldfastCommand {
                     command is LockCommand ? nil : try SignalHandler.suspendingKeptGroups()
                 defer { suspension?.remove() }
                 if var asynchronous = command as? any AsyncParsableCommand {
-                    try await CommandTracing.around { try await asynchronous.run() }
+                    try await ShardCoverage.around(type(of: command)) {
+                        try await CommandTracing.around { try await asynchronous.run() }
+                    }
                 } else {
                     try command.run()
                 }

@@ -11,6 +11,8 @@ import Synchronization
 public struct MetricsServer: Sendable {
     /// Says why the process cannot work now, or nil if it can. With a reason, `/health` answers 503.
     public var failure: @Sendable () -> String? = { nil }
+    /// Says what the process lacks although it works. `/health` answers 200 with this text.
+    package var degradation: @Sendable () async -> String? = { nil }
     private let host: String
     private let port: Int
     private let metrics: PrometheusMetrics
@@ -41,8 +43,9 @@ public struct MetricsServer: Sendable {
             await refresh()
             return Self.answer(.ok, metrics.text(), type: "text/plain; version=0.0.4; charset=utf-8")
         }
-        router.get("health") { [failure] _, _ in
-            failure().map { Self.answer(.serviceUnavailable, $0 + "\n") } ?? Self.answer(.ok, "ok\n")
+        router.get("health") { [failure, degradation] _, _ -> Response in
+            if let reason = failure() { return Self.answer(.serviceUnavailable, reason + "\n") }
+            return Self.answer(.ok, await degradation().map { "degraded: \($0)\n" } ?? "ok\n")
         }
         router.get("health/live") { _, _ in Self.answer(.ok, "ok\n") }
         let application = Application(

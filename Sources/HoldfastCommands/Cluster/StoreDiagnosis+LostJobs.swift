@@ -9,19 +9,24 @@ extension StoreDiagnosis {
     /// Adds the jobs of a cluster that say `queued`, and are in no queue.
     /// - Returns: Why not all jobs were looked at; nil if they were, or if the store is no cluster.
     mutating func examineJobs(in store: RedisConfiguration, transport: any ByteTransport) async -> String? {
-        guard store.partition != nil, failure == nil else { return nil }
+        guard store.partition != nil, failure == nil || shards?.contains(where: { $0.failure == nil }) == true else {
+            return nil
+        }
         var reader: RedisConfiguration = store
         (reader.replicas, reader.failoverTimeout) = (0, .zero)
         if !reader.isConnectTimeoutSet { reader.connectTimeout = .seconds(2) }
         let client: RedisClient = RedisClient(reader, transport: transport)
         var gap: String?
-        do throws(JobsError) {
-            let lost: JobAdministration.LostJobs =
+        do {
+            let read: PartialRead = PartialRead()
+            let lost: JobAdministration.LostJobs = try await OutagePolicy.skip(read).apply {
                 try await JobAdministration(client, keys: .configured()).lostJobs(within: Self.searchTime)
+            }
+            gap = read.missing.first?.description
             if !lost.isComplete { gap = "the store has too many keys for \(Int(Self.searchTime.seconds)) s" }
             if !lost.ids.isEmpty { add(lost: lost.ids) }
         } catch {
-            gap = error.description
+            gap = "\(error)"
         }
         await client.close(grace: .zero)
         return gap

@@ -69,11 +69,16 @@ struct InfoCommand: AsyncParsableCommand {
             let view = LiveView(.endless)
             while true {
                 do {
-                    let overview = try await JobsOverview.read(client, keys: .configured())
+                    let read: PartialRead = PartialRead()
+                    let overview: JobsOverview = try await OutagePolicy.skip(read).apply {
+                        try await JobsOverview.read(client, keys: .configured())
+                    }
                     if output.json {
                         try Output.endless.jsonLine(Self.report(overview))
+                        if let gap = read.gap { try Output.error.line("holdfast: \(gap)".visible) }
                     } else {
-                        let lines = Self.text(overview, Palette(for: .standard))
+                        let warning: [String] = read.gap.map { ["Warning: \($0)".visible, ""] } ?? []
+                        let lines = warning + Self.text(overview, Palette(for: .standard))
                         try view.show(lines, plain: lines.joined(separator: "\n"))
                     }
                 } catch let error as JobsError where error.code == .redis && !Task.isCancelled {

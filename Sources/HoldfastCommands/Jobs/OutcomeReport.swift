@@ -79,13 +79,14 @@ extension Queue {
 
     /// Why no job of a queue begins.
     private func obstacle(in name: QueueName) async throws -> String? {
+        let part: JobPartition = await JobPartition.all(of: client, keys).anyAvailable()
         func exists(_ key: String) async throws -> Bool {
-            try await client.send(RedisCommand("EXISTS", RedisArgument(key)).idempotent).integer == 1
+            try await part.client.send(RedisCommand("EXISTS", RedisArgument(key)).idempotent).integer == 1
         }
-        if try await exists(keys.on(client).suspended) {
+        if try await exists(part.keys.suspended) {
             return "all workers are suspended; 'holdfast queue resume --all' ends that"
         }
-        if try await exists(keys.on(client).paused(name)) {
+        if try await exists(part.keys.paused(name)) {
             return "the queue \(name.text) is paused; 'holdfast queue resume \(name.text.shellWord)' ends that"
         }
         return try await Queue(name, client: client, keys: keys).hasWorkers()

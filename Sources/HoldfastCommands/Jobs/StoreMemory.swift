@@ -68,7 +68,7 @@ struct StoreMemory: Encodable {
     /// - Parameter isExact: Measures all keys. Otherwise the first ``sample`` in the random order of SCAN.
     init(_ client: RedisClient, keys: RQKeys, isExact: Bool) async throws(RedisError) {
         var (sums, servers): ([String: Use], Set<String>) = ([:], [])
-        for partition in client.partitions {
+        for partition in await Partitions(of: client, \.self).readable() {
             let part: StoreMemory = try await StoreMemory(partition: partition, keys: keys, isExact: isExact)
             for use in part.uses {
                 sums[use.kind, default: Use(kind: use.kind, keys: 0, bytes: 0)].keys += use.keys

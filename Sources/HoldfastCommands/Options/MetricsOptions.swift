@@ -40,14 +40,24 @@ struct MetricsEndpoint: Sendable {
         while body: @escaping @Sendable () async throws -> Void
     ) async throws {
         let store = try StoreMeters(metrics, queues: worker.queues, keys: .configured())
+        let partitions: [Meter] = (client.isPartitioned ? client.partitions.indices : 0..<0).map {
+            Meter(label: "holdfast_store_partition_up", dimensions: [("partition", "\($0)")], factory: metrics)
+        }
         var logger = Logger(label: "holdfast.metrics")
         // The server logs its own end as an error.
         logger.logLevel = .critical
         // A store that does not answer leaves the gauges as they were; the worker's own trouble counter tells.
         var server: MetricsServer = MetricsServer(metrics, host: host, port: port, logger: logger) {
-            try? await store.refresh(client)
+            let read: PartialRead = PartialRead()
+            try? await OutagePolicy.skip(read).apply { try await store.refresh(client) }
+            let down: Set<Int> = Set(read.missing.flatMap(\.partitions))
+            for (index, meter) in partitions.enumerated() { meter.set(down.contains(index) ? 0 : 1) }
         }
         server.failure = { worker.failure?.description }
+        server.degradation = {
+            let missing: [MissingShard] = await client.missingShards(promptly: true)
+            return missing.isEmpty ? nil : missing.map(\.description).joined(separator: "; ")
+        }
         try await withThrowingTaskGroup(of: Void.self) { [server] group in
             group.addTask {
                 do {

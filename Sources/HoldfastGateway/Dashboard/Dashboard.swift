@@ -1,5 +1,6 @@
 import HTTPTypes
 import HoldfastAgents
+import HoldfastRedis
 import Hummingbird
 import NIOCore
 
@@ -49,12 +50,18 @@ struct Dashboard: Sendable {
             method, path, scope, group: nil, summary, parameters: parameters, body: method == .get ? .none : .bytes,
             answers: []
         ) { call in
-            var page = try await page(call)
-            if call.caller.scopes.contains(.read),
-                let filter = try await services.narrowed(RunFilter(), for: call.caller)
-            {
-                page.questions = try await services.runs.approvals(matching: filter, limit: 0).count
+            let read: PartialRead = PartialRead()
+            // A form must not act on a part of the runs as if it were all.
+            let policy: OutagePolicy = method == .get ? .skip(read) : .failFast
+            var page: Page = try await policy.apply { try await page(call) }
+            try await OutagePolicy.skip(read).apply {
+                if call.caller.scopes.contains(.read),
+                    let filter = try await services.narrowed(RunFilter(), for: call.caller)
+                {
+                    page.questions = try await services.runs.approvals(matching: filter, limit: 0).count
+                }
             }
+            page.missingShards = read.missing.map { call.caller.limits.isEmpty ? $0.description : $0.summary }
             page.caller = call.caller
             return Response(page: page.markup, under: services.base)
         }

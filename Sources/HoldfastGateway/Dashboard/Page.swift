@@ -28,6 +28,8 @@ struct Page: Sendable {
     var questions = 0
     /// The reader of the page.
     var caller: Caller = .anyone
+    /// One clause for each shard of the store whose data the page lacks.
+    var missingShards: [String] = []
     var content: Markup
 
     init(_ tab: Tab?, _ tone: Tone, _ headline: String, refresh: Int = 0, _ content: Markup) {
@@ -60,13 +62,17 @@ struct Page: Sendable {
         \(.when(caller.hasSecret, Self.signOut))
         </header>
         <main id="main" tabindex="-1">
-        <h1 class="\(tone.rawValue)">\(headline)</h1>
-        \(content)
+        <h1 class="\((missingShards.isEmpty ? tone : .bad).rawValue)">\(headline)</h1>
+        \(Markup(missingShards, Self.warning))\(content)
         </main>
         <p class="skip" id="news" role="status"></p>
         </body>
         </html>
         """
+    }
+
+    private static func warning(_ shard: String) -> Markup {
+        "<p class=\"notice\"><strong>Lists and counts are incomplete:</strong> \(shard).</p>"
     }
 
     private var count: String { questions < 100 ? "\(questions)" : "99+" }

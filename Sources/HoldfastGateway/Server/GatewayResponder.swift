@@ -1,5 +1,6 @@
 import CoreMetrics
 import HTTPTypes
+import HoldfastRedis
 import Hummingbird
 import Logging
 import NIOCore
@@ -41,6 +42,11 @@ struct GatewayResponder: HTTPResponder {
     }
 
     func respond(to request: Request, context: Context) async throws -> Response {
+        guard services.store.configuration.partition != nil else { return await response(to: request, context) }
+        return await OutagePolicy.failFast.apply { await response(to: request, context) }
+    }
+
+    private func response(to request: Request, _ context: Context) async -> Response {
         let request: Request = services.base.removed(from: request)
         let site: String? = sites.origin(of: request)
         var route: String = "none"

@@ -32,10 +32,13 @@ extension GatewayServices {
                 ]
             ) { _ in
                 // The metrics of this process are wanted most while the store is down.
-                let stored: String? = try? await RunMetrics(runs, now: runtime.wallTime).text
+                let missing: [MissingShard] = await self.store.missingShards()
+                // Prometheus would take a sum without one shard for a counter that was reset.
+                let stored: String? = missing.isEmpty ? try? await RunMetrics(runs, now: runtime.wallTime).text : nil
                 let store: String =
                     "# HELP holdfast_store_up Whether the store answered.\n"
                     + "# TYPE holdfast_store_up gauge\nholdfast_store_up \(stored == nil ? 0 : 1)\n"
+                    + partitionMetrics(missing)
                 return Response(
                     status: .ok, headers: [.contentType: "text/plain; version=0.0.4; charset=utf-8"],
                     body: ResponseBody(byteBuffer: ByteBuffer(string: await metrics() + store + (stored ?? ""))))
@@ -58,10 +61,30 @@ extension GatewayServices {
     }
 
     @Sendable private func readiness(_ call: Call) async throws -> Response {
-        do { try await store.send(RedisCommand("PING").idempotent) } catch {
+        var missing: [MissingShard] = []
+        let isUp: Bool
+        if store.configuration.partition == nil {
+            isUp = (try? await store.send(RedisCommand("PING").idempotent)) != nil
+        } else {
+            // All gateways miss the same shard, and must stay in service for the others.
+            missing = await store.missingShards(promptly: true)
+            isUp = missing.flatMap(\.partitions).count < store.partitions.count
+        }
+        guard isUp else {
             throw Refusal(.serviceUnavailable, "store", "the store does not answer", retryAfter: .seconds(1))
         }
-        return Response(json: ["status": "ok"])
+        if missing.isEmpty { return Response(json: ["status": "ok"]) }
+        return Response(json: ["status": "degraded", "missing": .array(missing.map { .string($0.summary) })])
+    }
+
+    private func partitionMetrics(_ missing: [MissingShard]) -> String {
+        guard store.isPartitioned else { return "" }
+        let name: String = "holdfast_store_partition_up"
+        let down: Set<Int> = Set(missing.flatMap(\.partitions))
+        let samples: [String] = store.partitions.indices.map {
+            "\(name){partition=\"\($0)\"} \(down.contains($0) ? 0 : 1)\n"
+        }
+        return "# HELP \(name) Whether the partition answered.\n# TYPE \(name) gauge\n" + samples.joined()
     }
 
     /// - Returns: the cookie for the browser that sent this token.
@@ -77,7 +100,14 @@ extension GatewayServices {
     func endSession(_ call: Call) -> String { Credentials.setCookie(nil, isSecure: call.isFromHTTPS, under: base) }
 
     private static let healthSchema: JSONValue = [
-        "title": "Health", "type": "object", "required": ["status"], "properties": ["status": ["type": "string"]],
+        "title": "Health", "type": "object", "required": ["status"],
+        "properties": [
+            "status": ["type": "string"],
+            "missing": [
+                "type": "array", "items": ["type": "string"],
+                "description": "With the status degraded: the shards of the store's cluster that do not answer.",
+            ],
+        ],
     ]
 }
 
