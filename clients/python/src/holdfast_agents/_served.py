@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+import functools
+from typing import Any
 
 from .errors import Invalid
-
-if TYPE_CHECKING:
-    from .workflows import Workflow
+from .workflows import Workflow
 
 
+@functools.singledispatch
 def workflow_of(thing: object) -> Workflow[..., Any]:
-    """Return the workflow that executes the runs of `thing`. Raises `Invalid` if it has none."""
-    from .workflows import Workflow  # That module imports the worker, which imports this one.
+    """Return the workflow that executes the runs of `thing`. Raises `Invalid` if it has none.
 
+    Each adapter registers its classes when it is imported, so no framework is imported here.
+    """
     if isinstance(thing, Workflow):
         return thing
-    raise Invalid(f"a {type(thing).__name__} cannot be served: pass a function with @hf.workflow")
+    raise Invalid(
+        f"an object of the class {type(thing).__name__} cannot be served: pass a function with @hf.workflow, "
+        "durable(graph), an agent with HoldfastDurability, or DurableRunner(…).served(agent)"
+    )

@@ -53,6 +53,11 @@ class _View:
         """The run's input, read as JSON if it is JSON."""
         return from_text(self._execution.event["input"])
 
+    @property
+    def context(self) -> dict[str, str]:
+        """The values and secrets that the run was started with."""
+        return dict(self._execution.event["context"])
+
     def patched(self, name: str) -> bool:
         """Whether the run takes the new branch of a change of its code, such as `if run.patched("check stock"):`.
 
