@@ -87,7 +87,7 @@ test-smoke: test-programs
 test-model:
 	@JOBS=1 docs/model/run.sh --short
 
-test-python: setup ## the types and tests of the Python package (a part of `make test-slow`)
+test-python: setup ## the types and tests of the Python package (parts of `make test` and `make test-slow`)
 	@scripts/build.sh --product holdfast
 	@scripts/python-tests.sh
 
