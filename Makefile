@@ -202,9 +202,20 @@ bench-report: setup-tools ## measure everything in docs/benchmarks.md, and rewri
 	@Benchmarks/report.sh "$$($(SWIFT) build -c release --show-bin-path)" --seconds $(SECONDS_EACH) --rounds $(ROUNDS) \
 		$(if $(CRANFIELD),--cranfield "$(CRANFIELD)")
 
-bench-python: setup-tools ## Python's tools, jobs, steps and locks beside RQ, DBOS and aioredlock
+bench-python: setup-tools ## Python's tools, jobs and locks beside RQ and aioredlock
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/peers/python.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
+
+.PHONY: bench-runs bench-serving
+bench-runs: setup-tools ## steps and whole runs from Python beside DBOS, on one machine and with a delay of 1 ms
+	@scripts/setup.sh peers
+	$(SWIFT) build -c release --product holdfast
+	@Benchmarks/peers/runs.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
+	@Benchmarks/peers/runs.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS) --delay 1ms
+
+bench-serving: setup-tools ## how long a served run takes to start, to deliver a token, and to go on after a kill
+	$(SWIFT) build -c release --product holdfast
+	@Benchmarks/serving/run.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 
 bench-waiting: setup-tools ## durable runs that wait: a thousand for a slow model, one for a job at each step
 	$(SWIFT) build -c release --product holdfast
