@@ -13,7 +13,7 @@ struct WarmProcess: Sendable {
     /// What it said at its start: its version and its tools.
     private(set) var greeting: Fields = Fields(.null)
     private(set) var calls: Int = 0
-    /// Its resident bytes after the last call, if it was asked. It measures them itself, since `child` may be a wrapper.
+    /// Its resident bytes after the last call, if it was asked. It measures them, since `child` may be a wrapper.
     private(set) var memory: Int = 0
     /// Set once it was told to end.
     var endsBy: Instant?
