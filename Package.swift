@@ -15,7 +15,7 @@ func module(_ name: String, _ dependencies: [Target.Dependency] = [], resources:
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name, dependencies: dependencies, swiftSettings: strict)
+    .testTarget(name: name, dependencies: dependencies + ["TestTags"], swiftSettings: strict)
 }
 
 /// A product of a package that SwiftPM fetches only with the trait `Full`.
@@ -277,6 +277,7 @@ let package = Package(
             ], path: "Examples/InsuranceClaim", swiftSettings: strict),
 
         // Support for tests.
+        .target(name: "TestTags", path: "Tests/TestTags", swiftSettings: strict),
         .target(
             name: "TestWorld", dependencies: ["HoldfastProcess", "HoldfastRuntime"], path: "Tests/TestWorld",
             swiftSettings: strict),

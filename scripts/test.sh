@@ -2,7 +2,7 @@
 # Builds and runs the tests. The last line says how many ran; the exit status is that of the tests.
 #
 #   scripts/test.sh                      the model and all tests but the slow ones (`make test`)
-#   scripts/test.sh --slow               the chaos battery, the slow tests, Python, and other servers (`make test-slow`)
+#   scripts/test.sh --slow               the chaos battery, the slow tests, and other servers (`make test-slow`)
 #   scripts/test.sh --filter TidyTests   the tests that these arguments choose, as for `swift test`
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -15,7 +15,7 @@ export HOLDFAST_EMBEDDED=off
 case "${1:-}" in
     "")
         battery=usual
-        make --no-print-directory --jobs=3 test-programs test-packages test-model
+        make --no-print-directory --jobs=3 test-programs test-packages test-model test-python-packages
         ;;
     --slow)
         battery=slow
@@ -35,9 +35,10 @@ trap 'for job in "${jobs[@]}"; do kill -- "-$job" 2>/dev/null || true; done; rm 
 # test. The program is called by itself, as `swift test` would, of which only one at a time may use a build directory.
 tests="$("$swift" build --show-bin-path)/holdfastPackageTests.xctest"
 lane() {
-    local name="$1" status=0
+    local name="$1" status=0 began=$SECONDS
     shift
     "$tests" --testing-library swift-testing --no-parallel "$@" 2>&1 | tee "$output/lane-$name" || status=$?
+    echo "The lane $name took $((SECONDS - began)) s." >>"$output/times"
     return "$status"
 }
 
@@ -59,47 +60,50 @@ finish() {
 # runs what no other lane takes, so that no test is forgotten.
 lanes=('HoldfastCommandsTests|HoldfastDocumentsTests|HoldfastRedisTests|HoldfastChaosTests|HoldfastAgentFilesTests'
     'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|ReleasedTests')
-# The two lanes of slow suites: those that run loads under faults, and those that run other projects' programs.
-loads='HoldfastCommandsTests\.Verify[A-Za-z]*Tests|HoldfastChaosTests\.(ChaosCommand|Demo)Tests'
-loads+='|HoldfastLocksTests\.SoakTests|HoldfastCommandsTests\.TutorialTests'
-loads+='|(HoldfastCrashTesting|InsuranceClaim)Tests\.Slow[A-Za-z]*Tests'
-peers='HoldfastJobsTests\.(Dashboard|Interop|PlainEnqueue|Producer|RQToday)Tests|HoldfastMCPTests\.PythonPeerTests'
-peers+='|HoldfastAgentFilesTests\.CeleryThrough[A-Za-z]*Tests|HoldfastMCPTests\.(Python|Shop)ExampleTests'
-peers+='|HoldfastGatewayTests\.OpenAPITests/theGatewayDoesWhatTheDocumentSays'
-peers+='|Holdfast(Chaos|Commands|Documents)Tests\.Slow[A-Za-z]*Tests'
-# Searches, sweeps, kills at every moment, and long suites of commands. They are sensitive to a busy machine, so they
-# run before those two lanes.
-batteries=('HoldfastLocksTests\.(CancellationSweep|ForgettingNodes)Tests|HoldfastResourcesTests\.FileCrashTests'
-    'HoldfastAgentsTests\.(CallSearch[A-Za-z]*|RunCrash)Tests|HoldfastWorkflowsTests\.StepCrashTests'
-    'HoldfastJobsTests\.(BoundedWork|HardJob|Kill|RedisDeath)Tests')
-batteries[0]+='|HoldfastChaosTests\.StoreFaultTests|HoldfastCommandsTests\.TroubleMessageTests'
-batteries[1]+='|HoldfastGatewayTests\.GatewayLimitTests|HoldfastCommandsTests\.InstallationTests'
-batteries[2]+='|HoldfastCommandsTests\.(BenchCommand|BenchJobsCommand|ClusterDoctor|JobsOperating)Tests'
-slow="^($loads|$peers|${batteries[0]}|${batteries[1]}|${batteries[2]})"
+# The lanes of the tags in Tests/TestTags.
+sensitive=(slowLocks slowRuns slowJobs)
+busy=(slowLoads slowPeers)
+declare -A tagged
+skipped=()
+if [[ "$battery" != chosen ]]; then
+    "$tests" --testing-library swift-testing --list-tests | scripts/test-lanes.py Tests >"$output/tags"
+    while read -r tag filter; do tagged[$tag]="$filter"; done <"$output/tags"
+    for tag in alone "${sensitive[@]}" "${busy[@]}"; do skipped+=(--skip "${tagged[$tag]}"); done
+fi
+
+# The lane that ends first goes on with Python, so that no more than three run at a time.
+usual_lane() {
+    local status=0
+    lane "$@" "${skipped[@]}" || status=$?
+    if mkdir "$output/first" 2>/dev/null; then scripts/python-tests.sh --core >"$output/python" 2>&1 || status=$?; fi
+    return "$status"
+}
 
 status=0
 case "$battery" in
     usual)
-        skipped="$slow"
+        start lane alone --filter "${tagged[alone]}"
+        finish
+        others=()
         for modules in "${lanes[@]}"; do
-            start lane "${#jobs[@]}" --filter "^($modules)\." --skip "$slow"
-            skipped+="|^($modules)\."
+            start usual_lane "${#jobs[@]}" --filter "^($modules)\."
+            others+=(--skip "^($modules)\.")
         done
-        start lane "${#jobs[@]}" --skip "$skipped"
+        start usual_lane "${#jobs[@]}" "${others[@]}"
         ;;
     slow)
-        for suites in "${batteries[@]}"; do start lane "${#jobs[@]}" --filter "^($suites)"; done
+        for tag in "${sensitive[@]}"; do start lane "$tag" --filter "${tagged[$tag]}"; done
         finish
-        start lane loads --filter "^($loads)"
-        start lane peers --filter "^($peers)"
+        for tag in "${busy[@]}"; do start lane "$tag" --filter "${tagged[$tag]}"; done
         start scripts/api-docs.sh --check >"$output/api" 2>&1
-        start scripts/python-tests.sh >"$output/python" 2>&1
+        start scripts/python-tests.sh --slow >"$output/python" 2>&1
         start scripts/other-servers.sh short >"$output/servers" 2>&1
         ;;
     chosen) lane 0 "$@" || status=$? ;;
 esac
 finish
-[[ "$battery" != slow ]] || cat "$output/api" "$output/servers" "$output/python"
+[[ "$battery" != slow ]] || cat "$output/api" "$output/servers"
+[[ "$battery" == chosen ]] || cat "$output/python" "$output/times"
 
 # What failed, once more: where it happened is thousands of lines above.
 awk '

@@ -1,12 +1,13 @@
 import Foundation
 import HoldfastHistory
 import HoldfastProcess
+import TestTags
 import Testing
 
 @testable import HoldfastChaos
 
 /// Scenarios as their users run them: the real program, real processes, real harm.
-@Suite(.serialized) struct ChaosCommandTests {
+@Suite(.serialized, .tags(.slowLoads)) struct ChaosCommandTests {
     private func run(
         _ name: String, _ directory: String, _ more: [String] = []
     ) async throws -> (status: HoldfastProcess.ExitStatus, summary: BatterySummary) {

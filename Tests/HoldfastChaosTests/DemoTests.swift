@@ -1,10 +1,11 @@
 import Foundation
 import HoldfastProcess
 import HoldfastRuntime
+import TestTags
 import Testing
 
 /// The demonstration as its user runs it: the real program, real processes, real signals.
-@Suite(.serialized) struct DemoTests {
+@Suite(.serialized, .tags(.slowLoads)) struct DemoTests {
     private struct Report: Decodable {
         struct Line: Decodable {
             var what: String

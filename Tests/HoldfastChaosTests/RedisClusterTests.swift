@@ -6,11 +6,12 @@ import HoldfastJobs
 import HoldfastLocks
 import HoldfastRedis
 import HoldfastResources
+import TestTags
 import TestWorld
 import Testing
 
 /// A real Redis Cluster as the store.
-@Suite(.serialized, .timeLimit(.minutes(4))) struct SlowRedisClusterTests {
+@Suite(.serialized, .timeLimit(.minutes(4)), .tags(.slowPeers)) struct SlowRedisClusterTests {
     /// Writes to two keys that it does not declare, as the scripts of jobs and runs do.
     private static let both = RedisScript(
         name: "both", "redis.call('INCR', ARGV[1]) return redis.call('INCR', ARGV[2])")

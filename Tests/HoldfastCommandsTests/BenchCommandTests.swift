@@ -2,11 +2,11 @@ import Foundation
 import HoldfastCluster
 import HoldfastLocks
 import HoldfastProcess
+import TestTags
 import Testing
 
 /// `holdfast bench`, as a user runs it.
-@Suite("The bench command", .serialized, .timeLimit(.minutes(2)))
-struct BenchCommandTests {
+@Suite("The bench command", .serialized, .timeLimit(.minutes(2)), .tags(.slowJobs)) struct BenchCommandTests {
     private struct Report: Decodable {
         struct Spans: Decodable {
             var p50, p99, p999, max: Double

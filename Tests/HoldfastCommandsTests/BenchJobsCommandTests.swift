@@ -2,11 +2,12 @@ import Foundation
 import HoldfastCluster
 import HoldfastProcess
 import RedisFixture
+import TestTags
 import TestWorld
 import Testing
 
 /// `holdfast bench jobs`, as a user runs it.
-@Suite("The bench command, of jobs", .serialized, .timeLimit(.minutes(2)))
+@Suite("The bench command, of jobs", .serialized, .timeLimit(.minutes(2)), .tags(.slowJobs))
 struct BenchJobsCommandTests {
     private struct Report: Decodable {
         struct Spans: Decodable {

@@ -2,12 +2,13 @@ import Foundation
 import HoldfastCluster
 import HoldfastLocks
 import HoldfastProcess
+import TestTags
 import Testing
 
 @testable import HoldfastCommands
 
 /// `holdfast cluster doctor` and `holdfast cluster admit`, as an operator runs them.
-@Suite(.serialized, .timeLimit(.minutes(3))) struct ClusterDoctorTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .tags(.slowJobs)) struct ClusterDoctorTests {
     private func withNodes(
         _ count: Int, _ body: (LocalCluster, [String]) async throws -> Void
     ) async throws {

@@ -1,11 +1,11 @@
 import Foundation
 import HoldfastProcess
+import TestTags
 import TestWorld
 import Testing
 
 /// What scripts/install.sh lays out, for `make install` and for the packages.
-@Suite("An installation")
-struct InstallationTests {
+@Suite("An installation", .tags(.slowRuns)) struct InstallationTests {
     private static let sources = URL(filePath: #filePath)
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
 

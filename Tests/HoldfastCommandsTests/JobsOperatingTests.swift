@@ -2,14 +2,14 @@ import Foundation
 import HoldfastCluster
 import HoldfastHTTP
 import HoldfastProcess
+import TestTags
 import TestWorld
 import Testing
 
 @testable import HoldfastCommands
 
 /// The commands of an operator, as a user runs them: `job`, `queue`, `failed`, `workers`, `pool` and programs.
-@Suite("Operating jobs", .timeLimit(.minutes(2)))
-struct JobsOperatingTests {
+@Suite("Operating jobs", .timeLimit(.minutes(2)), .tags(.slowJobs)) struct JobsOperatingTests {
     private struct Store {
         let url: String
         let directory: String

@@ -1,7 +1,8 @@
+import TestTags
 import Testing
 
 /// The commands of docs/tutorial.md print what the page shows, which includes the number of payments.
-@Suite(.timeLimit(.minutes(5))) struct TutorialTests {
+@Suite(.timeLimit(.minutes(5)), .tags(.slowLoads)) struct TutorialTests {
     @Test func eachRunPaysOnce() async throws {
         let session = try await PageSession(page: "docs/tutorial.md")
         #expect(session.missingLines == [], "\(session.output)")

@@ -2,12 +2,12 @@ import Foundation
 import HoldfastCluster
 import HoldfastProcess
 import HoldfastRedis
+import TestTags
 import TestWorld
 import Testing
 
 /// `holdfast verify --adapter`: other lock libraries before the same judge.
-@Suite("Verifying other libraries", .serialized, .timeLimit(.minutes(5)))
-struct VerifyAdapterTests {
+@Suite("Verifying other libraries", .serialized, .timeLimit(.minutes(5)), .tags(.slowLoads)) struct VerifyAdapterTests {
     private let tenures = "tenures do not overlap"
     private let updates = "no update is lost"
 

@@ -3,12 +3,12 @@ import HoldfastCluster
 import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
+import TestTags
 import TestWorld
 import Testing
 
 /// `holdfast verify`, as the owner of some nodes runs it.
-@Suite("Verifying nodes", .serialized, .timeLimit(.minutes(4)))
-struct VerifyCommandTests {
+@Suite("Verifying nodes", .serialized, .timeLimit(.minutes(4)), .tags(.slowLoads)) struct VerifyCommandTests {
     private struct Result: Decodable {
         struct Fault: Decodable {
             var title: String

@@ -5,11 +5,12 @@ import HoldfastProcess
 import HoldfastRedis
 import HoldfastRedisTLS
 import RedisFixture
+import TestTags
 import TestWorld
 import Testing
 
 /// `holdfast verify` on nodes that are reached in other ways than by plain TCP without a password.
-@Suite("Verifying protected nodes", .serialized, .timeLimit(.minutes(4)))
+@Suite("Verifying protected nodes", .serialized, .timeLimit(.minutes(4)), .tags(.slowLoads))
 struct VerifyConnectionTests {
     private static let durable = ["--appendonly", "yes", "--appendfsync", "always"]
 

@@ -1,10 +1,10 @@
 import Foundation
 import HoldfastProcess
+import TestTags
 import Testing
 
 /// The adapter for etcd, with a real server.
-@Suite("Verifying etcd", .serialized, .timeLimit(.minutes(5)))
-struct VerifyEtcdTests {
+@Suite("Verifying etcd", .serialized, .timeLimit(.minutes(5)), .tags(.slowLoads)) struct VerifyEtcdTests {
     private func besideEtcd(_ command: [String]) async throws -> Invocation {
         let servers = Verified.repository + "/Benchmarks/servers/local_servers.py"
         return try await Invocation.run([servers, "etcd", "1"] + command, program: "python3")

@@ -2,14 +2,14 @@ import Foundation
 import HoldfastAgents
 import HoldfastProcess
 import LocalHTTPServer
+import TestTags
 import TestWorld
 import Testing
 
 @testable import HoldfastCrashTesting
 
 /// `holdfast verify agent`, as its user runs it.
-@Suite("The command of crash tests", .serialized, .timeLimit(.minutes(10)))
-struct SlowCommandTests {
+@Suite("The command of crash tests", .serialized, .timeLimit(.minutes(10)), .tags(.slowLoads)) struct SlowCommandTests {
     private static let program = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
         .appending(path: "holdfast").path
 

@@ -4,13 +4,14 @@ import HoldfastChaos
 import HoldfastHistory
 import HoldfastProcess
 import LocalHTTPServer
+import TestTags
 import TestWorld
 import Testing
 
 @testable import HoldfastCrashTesting
 
 /// How effects and processes are seen, and what the test says if it sees too little.
-@Suite("What crash tests observe", .serialized, .timeLimit(.minutes(10)))
+@Suite("What crash tests observe", .serialized, .timeLimit(.minutes(10)), .tags(.slowLoads))
 struct SlowObservationTests {
     @Test(arguments: [
         ("start: .*", "start: 'true'", "never asked the stand-in model"),

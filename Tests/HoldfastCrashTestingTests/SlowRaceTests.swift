@@ -1,12 +1,12 @@
 import HoldfastAgents
 import HoldfastHistory
+import TestTags
 import Testing
 
 @testable import HoldfastCrashTesting
 
 /// The proof that the test bites: Tests/CrashTesting/clerk.py is found with each weak protection, and with no good one.
-@Suite("Verdicts of race tests", .serialized, .timeLimit(.minutes(10)))
-struct SlowRaceTests {
+@Suite("Verdicts of race tests", .serialized, .timeLimit(.minutes(10)), .tags(.slowLoads)) struct SlowRaceTests {
     private static let deposits = String(CrashFile.raceExample.replacing(/(?m)^start: .*/, with: ""))
     private static let checkedDeposits = deposits.replacing(
         #""PUT /accounts/{name}""#, with: #""PUT /accounts/{name}", version: If-Match"#)

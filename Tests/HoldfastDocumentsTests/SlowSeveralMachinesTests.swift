@@ -3,10 +3,12 @@ import HoldfastAgents
 import HoldfastDocuments
 import HoldfastProcess
 import HoldfastRedis
+import TestTags
 import TestWorld
 import Testing
 
-@Suite("Workers that share only the store", .timeLimit(.minutes(5))) struct SlowSeveralMachinesTests {
+@Suite("Workers that share only the store", .timeLimit(.minutes(5)), .tags(.slowPeers))
+struct SlowSeveralMachinesTests {
     @Test func allWorkersHaveTheSameFacts() async throws {
         try await Site.with { site in
             let tools = "tools: [{memory: customers}]"

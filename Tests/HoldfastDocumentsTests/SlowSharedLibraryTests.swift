@@ -4,12 +4,13 @@ import HoldfastHTTP
 import HoldfastProcess
 import HoldfastRuntime
 import RedisFixture
+import TestTags
 import TestWorld
 import Testing
 
 @testable import HoldfastDocuments
 
-@Suite("Libraries in PostgreSQL", .timeLimit(.minutes(10))) struct SlowSharedLibraryTests {
+@Suite("Libraries in PostgreSQL", .timeLimit(.minutes(10)), .tags(.slowPeers)) struct SlowSharedLibraryTests {
     private static func long(_ word: String, paragraphs: Int = 150) -> [UInt8] {
         Array(
             (1...paragraphs).map { "\(word) \($0) " + String(repeating: "x", count: 1100) }.joined(separator: "\n\n")

@@ -6,10 +6,13 @@ import HoldfastMCP
 import HoldfastProcess
 import HoldfastRedis
 import HoldfastTesting
+import TestTags
 import Testing
 
 /// Ours beside Python's `mcp`, in both directions and both protocols.
-@Suite(.timeLimit(.minutes(3)), .enabled(if: PythonMCP.isInstalled, "run `make setup` and scripts/rq-venv.sh"))
+@Suite(
+    .timeLimit(.minutes(3)), .enabled(if: PythonMCP.isInstalled, "run `make setup` and scripts/rq-venv.sh"),
+    .tags(.slowPeers))
 struct PythonPeerTests {
     private let context = ToolContext(runID: "r", step: 1, index: 0)
 

@@ -1,9 +1,10 @@
 import Foundation
 import HoldfastProcess
 import HoldfastTesting
+import TestTags
 import Testing
 
-@Suite(.timeLimit(.minutes(4)), .enabled(if: Examples.areInstalled, "run scripts/examples-venv.sh"))
+@Suite(.timeLimit(.minutes(4)), .enabled(if: Examples.areInstalled, "run scripts/examples-venv.sh"), .tags(.slowPeers))
 struct ShopExampleTests {
     @Test func twoCustomersAreServedAndOneIsErased() async throws {
         try await TestCluster.with { servers in

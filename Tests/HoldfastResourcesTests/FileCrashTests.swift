@@ -1,11 +1,12 @@
 import Foundation
 import HoldfastLocks
 import HoldfastResources
+import TestTags
 import TestWorld
 import Testing
 
 /// The file adapter is stopped, failed or cut off at every single call that it makes, and what is left is judged.
-@Suite(.serialized) struct FileCrashTests {
+@Suite(.serialized, .tags(.slowLocks)) struct FileCrashTests {
     enum Scenario: CaseIterable, Sendable { case fresh, existing, tidying }
     enum End: CaseIterable, Sendable { case death, powerLoss }
 

@@ -1,13 +1,14 @@
 import Foundation
 import HoldfastCluster
 import HoldfastProcess
+import TestTags
 import Testing
 
 @Suite("The example of insurance claims", .timeLimit(.minutes(3))) struct InsuranceClaimTests {
     @Test func everyClaimIsPaidOnceWhileProcessesAreKilled() async throws { try await demonstrate() }
 }
 
-@Suite(.timeLimit(.minutes(3))) struct SlowInsuranceClaimTests {
+@Suite(.timeLimit(.minutes(3)), .tags(.slowLoads)) struct SlowInsuranceClaimTests {
     @Test func itRunsOnARedisCluster() async throws {
         try await withTemporaryCluster(nodes: 0, shards: 3, partitions: 6) {
             try await demonstrate(["--store", $0.storeURLs[0]])

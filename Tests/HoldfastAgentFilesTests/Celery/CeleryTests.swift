@@ -2,6 +2,7 @@ import HoldfastJobs
 import HoldfastProcess
 import HoldfastRedis
 import RedisFixture
+import TestTags
 import TestWorld
 import Testing
 
@@ -90,7 +91,7 @@ enum CeleryChecks {
     }
 }
 
-@Suite(.timeLimit(.minutes(3))) struct CeleryThroughRedisTests {
+@Suite(.timeLimit(.minutes(3)), .tags(.slowPeers)) struct CeleryThroughRedisTests {
     @Test func aTaskIsSentOnce() async throws { try await CeleryChecks.aTaskIsSentOnce(.redis) }
 
     @Test func tasksTravelThroughTLS() async throws { try await CeleryChecks.tasksTravelThroughTLS(.redis) }
@@ -148,7 +149,7 @@ enum CeleryChecks {
     }
 }
 
-@Suite(.timeLimit(.minutes(3)), RabbitMQTrait()) struct CeleryThroughRabbitMQTests {
+@Suite(.timeLimit(.minutes(3)), RabbitMQTrait(), .tags(.slowPeers)) struct CeleryThroughRabbitMQTests {
     @Test(arguments: [CeleryPeer.Route.rabbitMQ, .rabbitMQAndRedis])
     func aTaskIsSentOnce(_ route: CeleryPeer.Route) async throws { try await CeleryChecks.aTaskIsSentOnce(route) }
 

@@ -2,6 +2,7 @@ import AgentFaults
 import Foundation
 import HoldfastAgents
 import HoldfastProcess
+import TestTags
 import Testing
 
 /// A worker process ends itself at a moment, and another worker goes on: no effect happens twice.
@@ -12,19 +13,25 @@ import Testing
         var description: String { "\(point) \(visit)" }
     }
 
-    /// Every call of the scripts that write, before it is sent, behind it, and with its answer; and every call of a
-    /// tool, before and after its effect.
-    static let all: [Moment] =
+    /// Every call of the scripts that write, before it is sent, behind it, and with its answer.
+    static let writes: [Moment] =
         [("take", 1), ("agent.append", 6), ("complete", 1)].flatMap { script, visits in
             ["unsent", "sent", "answered"].flatMap { moment in
                 (1...visits).map { Moment(point: "\(script):\(moment)", visit: $0) }
             }
         }
-        + [AgentPoint.decided, AgentPoint.effected].flatMap { point in (1...4).map { Moment(point: point, visit: $0) } }
 
-    @Test func noEffectHappensTwice() async throws {
+    /// Every call of a tool, before and after its effect.
+    static let effects: [Moment] =
+        [AgentPoint.decided, AgentPoint.effected].flatMap { point in (1...4).map { Moment(point: point, visit: $0) } }
+
+    @Test(.tags(.alone)) func aKillAroundAnEffectRepeatsNone() async throws { try await Self.sweep(Self.effects) }
+
+    @Test(.tags(.slowRuns)) func aKillAroundAWriteRepeatsNoEffect() async throws { try await Self.sweep(Self.writes) }
+
+    private static func sweep(_ moments: [Moment]) async throws {
         try await PurchaseFixture.with { fixture in
-            for (index, moment) in Self.all.enumerated() {
+            for (index, moment) in moments.enumerated() {
                 try await Self.crash(at: moment, run: "run-\(index)", fixture)
             }
         }

@@ -4,6 +4,7 @@ import HoldfastJobs
 import HoldfastRedis
 import HoldfastRuntime
 import HoldfastTesting
+import TestTags
 import TestWorld
 import Testing
 
@@ -11,7 +12,7 @@ import Testing
 
 /// Lets a run pay, and then cuts the store's log at a seeded place, as a power failure does. `HOLDFAST_SEEDS` says how
 /// many trials there are, in twenties.
-@Suite(.timeLimit(.minutes(30))) struct CallSearchWithLossTests {
+@Suite(.timeLimit(.minutes(30)), .tags(.slowRuns)) struct CallSearchWithLossTests {
     enum Kind: String, CaseIterable { case local, job, child, jobOfChild }
 
     private struct Nothing: Codable {}

@@ -5,10 +5,11 @@ import HoldfastLocks
 import HoldfastRedis
 import HoldfastResources
 import HoldfastRuntime
+import TestTags
 import TestWorld
 import Testing
 
-@Suite(.serialized, .timeLimit(.minutes(4))) struct SlowPartitionedJobsTests {
+@Suite(.serialized, .timeLimit(.minutes(4)), .tags(.slowPeers)) struct SlowPartitionedJobsTests {
     private struct Failure: Error {}
 
     private func handlers(_ ran: Log<String> = Log()) -> HandlerRegistry {

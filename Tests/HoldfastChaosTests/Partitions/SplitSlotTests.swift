@@ -5,11 +5,12 @@ import HoldfastLocks
 import HoldfastRedis
 import HoldfastResources
 import HoldfastRuntime
+import TestTags
 import TestWorld
 import Testing
 
 /// Moves of a partition that stop halfway, on a real cluster.
-@Suite(.serialized, .timeLimit(.minutes(4))) struct SlowSplitSlotTests {
+@Suite(.serialized, .timeLimit(.minutes(4)), .tags(.slowPeers)) struct SlowSplitSlotTests {
     private func problems(_ cluster: LocalCluster) async throws -> [String] {
         await StoreDiagnosis.examine(try RedisConfiguration(url: cluster.storeURLs[0])).problems.filter(\.isError)
             .map { "\($0.what): \($0.remedy)" }

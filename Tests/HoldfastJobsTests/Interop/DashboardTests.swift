@@ -1,12 +1,13 @@
 import HoldfastCluster
 import HoldfastRedis
 import RedisFixture
+import TestTags
 import Testing
 
 @testable import HoldfastJobs
 
 /// rq-dashboard, over HTTP, on our queues: its pages of queues, of every registry and of single jobs.
-@Suite(.serialized, .timeLimit(.minutes(3))) struct DashboardTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .tags(.slowPeers)) struct DashboardTests {
     @Test(arguments: Python.all) func itsPagesReadOurQueues(_ python: Python) async throws {
         var handlers = HandlerRegistry()
         handlers.register("mytasks.add") { (numbers: [Int], _) in numbers.reduce(0, +) }

@@ -1,13 +1,14 @@
 import Foundation
 import HoldfastCluster
 import HoldfastRedis
+import TestTags
 import TestWorld
 import Testing
 
 @testable import HoldfastJobs
 
 /// What RQ's users do with a job's whole life, across the border of the languages, with both versions of rq.
-@Suite(.serialized, .timeLimit(.minutes(5))) struct InteropTests {
+@Suite(.serialized, .timeLimit(.minutes(5)), .tags(.slowPeers)) struct InteropTests {
     struct Broken: Error {}
     struct Sum: Decodable { let a: Int, b: Int }
 

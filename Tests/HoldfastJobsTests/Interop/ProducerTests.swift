@@ -2,12 +2,13 @@ import Foundation
 import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
+import TestTags
 import Testing
 
 @testable import HoldfastJobs
 
 /// What a producer and a handler can say, against Python's real rq, both ways.
-@Suite(.timeLimit(.minutes(4))) struct ProducerTests {
+@Suite(.timeLimit(.minutes(4)), .tags(.slowPeers)) struct ProducerTests {
     struct Resize: Job {
         static let name = "mytasks.resize"
 

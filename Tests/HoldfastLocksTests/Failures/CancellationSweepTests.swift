@@ -2,6 +2,7 @@ import HoldfastRedis
 import HoldfastRuntime
 import LockFaults
 import Synchronization
+import TestTags
 import TestWorld
 import Testing
 
@@ -10,7 +11,7 @@ import Testing
 
 /// Cancels an operation at its first step, at its second, and so on until it gets through. After each there is no key,
 /// no task, no timer, no listener and no unanswered request left.
-@Suite(.serialized) struct CancellationSweepTests {
+@Suite(.serialized, .tags(.slowLocks)) struct CancellationSweepTests {
     private final class Victim: Sendable {
         private let task = Mutex<Task<Void, any Error>?>(nil)
 

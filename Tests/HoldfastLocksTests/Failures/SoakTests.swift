@@ -3,12 +3,13 @@ import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
 import LockSoak
+import TestTags
 import Testing
 
 @testable import HoldfastLocks
 
 /// A short soak: many cycles with failures among them leave nothing behind. The long one is `make soak`.
-@Suite(.serialized) struct SoakTests {
+@Suite(.serialized, .tags(.slowLoads)) struct SoakTests {
     private func soak(
         _ cycles: Int, asks: LockClusterConfiguration.Asking = .all, patience: Duration = .seconds(30),
         beforeTheEnd: @escaping @Sendable (LockCluster) async throws -> Void = { _ in }

@@ -15,6 +15,16 @@ HERE = Path(__file__).parent
 os.environ["HOLDFAST_EMBEDDED"] = "off"
 
 
+def pytest_configure(config):
+    config.addinivalue_line("markers", "slow: belongs to `make test-slow`, and not to `make test`")
+
+
+def pytest_itemcollected(item):
+    # The folders have the frameworks and the search.
+    if item.path.parent != HERE:
+        item.add_marker("slow")
+
+
 @pytest.fixture(scope="session")
 def cluster():
     # The servers would outlive a test run that is ended from outside.

@@ -15,6 +15,7 @@ from support import PATIENCE, eventually, state
 from holdfast_agents._program import find_program
 
 HEAD = "import sys, holdfast_agents as hf\n"
+pytestmark = pytest.mark.slow
 COUNT = """
 with hf.lock("count") as lease:
     count = (lease.read() or 0) + 1

@@ -11,6 +11,7 @@ import pytest
 
 from holdfast_agents._program import find_program
 
+pytestmark = pytest.mark.slow
 PACKAGE = Path(__file__).parent.parent
 
 

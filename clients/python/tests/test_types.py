@@ -14,6 +14,7 @@ import holdfast_agents as hf
 PACKAGE = Path(__file__).parents[1]
 
 
+@pytest.mark.slow
 def test_mypy_finds_exactly_the_wrong_lines():
     program = PACKAGE / "tests/apps/typed.py"
     command = [sys.executable, "-m", "mypy", "--follow-imports=silent", "src/holdfast_agents/__init__.py", program]
