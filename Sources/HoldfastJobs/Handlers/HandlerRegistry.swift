@@ -14,6 +14,8 @@ public struct HandlerRegistry: Sendable {
     var deliversWebhooks = false
     /// Queues of callbacks at which workers wait for jobs. They look at the others once a second.
     package var urgent: Set<QueueName> = []
+    /// Workers of their parent queue serve these too.
+    package var subqueues: (any Subqueues)?
     /// Runs the jobs of whole modules, whose functions have no handlers of their own.
     package var interpreter: Interpreter?
     /// The lock nodes for ``JobContext/withLock(_:ttl:wait:_:)``. The worker does not close the cluster.

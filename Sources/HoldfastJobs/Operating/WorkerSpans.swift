@@ -16,10 +16,7 @@ struct WorkerSpans: Sendable {
         body: () async throws -> Value
     ) async throws -> Value {
         guard let tracer else { return try await body() }
-        var context = ServiceContext.topLevel
-        if let carrier = await carrier() {
-            tracer.extract(carrier, into: &context, using: TraceCarrier.Extraction())
-        }
+        let context: ServiceContext = await carrier()?.context(tracer) ?? .topLevel
         let span: any Span = tracer.startAnySpan("holdfast.job.run", context: context, ofKind: .consumer)
         defer { span.end() }
         span.attributes["job.id"] = info.jobID.text

@@ -1,4 +1,4 @@
-import HoldfastRedis
+package import HoldfastRedis
 
 extension JobScripts {
     /// How many expired entries of registries one call of ``repair`` removes.
@@ -16,7 +16,7 @@ extension JobScripts {
     /// An execution has its lease as long as it is in `rq:wip`. The test and the renewal are atomic, so a lease that
     /// was taken away never comes back. The first renewal also creates RQ's records of the execution. The lease itself
     /// is written last, so an error before that renews nothing.
-    static let renew = RedisScript(
+    package static let renew = RedisScript(
         name: "renew",
         Lua.prelude + Lua.lenient + Lua.attempt + Lua.release + Lua.enrol + """
             local worker, lease, margin = ARGV[2], tonumber(ARGV[3]) / 1000, tonumber(ARGV[4])

@@ -49,7 +49,8 @@ extension JobScripts {
             if some then
               if call('EXISTS', pauses[1]) == 1 then return { '*', 0, STAMP, '', 0 } end
               for at = 10, #ARGV do
-                if call('EXISTS', pauses[at - 8]) == 1 then
+                local parent = string.match(ARGV[at], '^(.+)\(QueueName.subqueueMark)') or ARGV[at]
+                if call('EXISTS', pauses[at - 8], P .. ':paused:' .. parent) > 0 then
                   closed[#closed + 1] = ARGV[at]
                   closed[ARGV[at]] = true
                 end
@@ -189,8 +190,11 @@ extension JobScripts {
             out[1], out[2], out[3], out[4] = table.concat(closed, ','), skipped, STAMP, trouble
             out[5] = (taken >= want or full or skipped >= 1000) and 1 or 0
             -- The jobs that this worker leaves wake the next one.
-            for at = 10, out[5] == 1 and KEYS[1] and #ARGV or 0 do
-              if not closed[ARGV[at]] and call('EXISTS', P .. ':queue:' .. ARGV[at]) == 1 then ring(ARGV[at]) end
+            for at = 10, out[5] == 1 and #ARGV or 0 do
+              local queue = ARGV[at]
+              if hasBell(queue) and not closed[queue] and call('EXISTS', P .. ':queue:' .. queue) == 1 then
+                ring(queue)
+              end
             end
             for _, key in ipairs(some and { waking, batches } or {}) do
               -- Maintenance reports an error here.

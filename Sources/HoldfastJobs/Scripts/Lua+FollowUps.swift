@@ -1,21 +1,33 @@
 extension Lua {
-    /// `spawn(queue, id, name, arguments, description, timeout, retries, intervals, jitter, due)` creates a job that
-    /// runs now, or at `due` (Unix seconds).
+    /// - `spawn(queue, id, name, arguments, description, timeout, retries, intervals, jitter, due)` creates a job that
+    ///   runs now, or at `due` (Unix seconds). It has two halves:
+    /// - `writeJob(…, jitter, status, field, value, …)` writes the record, and returns whether it could.
+    /// - `offerJob(queue, id, due)` passes it to the workers.
     package static let spawn = """
-        local function spawn(queue, id, name, arguments, description, timeout, retries, intervals, jitter, due)
+        local function writeJob(
+          queue, id, name, arguments, description, timeout, retries, intervals, jitter, status, ...)
           -- Some values of foreign records can be decoded but not encoded, such as 1e999. They must not end the script
           -- in the middle of a batch.
           local valid, text = pcall(cjson.encode, arguments)
-          if not valid then return end
+          if not valid then return false end
           call('HSET', P .. ':job:' .. id, 'data', '[' .. cjson.encode(name) .. ', null, [], ' .. text .. ']',
-            'origin', queue, 'status', due and 'scheduled' or 'queued', 'created_at', ISO, 'enqueued_at', ISO,
+            'origin', queue, 'status', status, 'created_at', ISO, 'enqueued_at', ISO,
             'description', description, 'timeout', timeout, 'retries_left', retries, 'retry_intervals', intervals,
-            'hf_retry_jitter', jitter)
+            'hf_retry_jitter', jitter, ...)
+          return true
+        end
+        local function offerJob(queue, id, due)
           call('SADD', P .. ':queues', P .. ':queue:' .. queue)
           if due then
             call('ZADD', P .. ':scheduled:' .. queue, string.format('%.3f', due), id)
           elseif call('RPUSH', P .. ':queue:' .. queue, id) == 1 then
             ring(queue)
+          end
+        end
+        local function spawn(queue, id, name, arguments, description, timeout, retries, intervals, jitter, due)
+          local status = due and 'scheduled' or 'queued'
+          if writeJob(queue, id, name, arguments, description, timeout, retries, intervals, jitter, status) then
+            offerJob(queue, id, due)
           end
         end
 

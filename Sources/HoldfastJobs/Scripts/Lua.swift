@@ -16,8 +16,8 @@ package enum Lua {
     /// - `field(hash, name)` returns a field, or ''.
     /// - `int(number)` returns a whole number as text. Use it for commands that run once per job: Redis writes the
     ///   numbers that a script passes with 17 digits, which costs more than the rest of the command.
-    /// - `ring(queue)`: call it after a push into an empty queue. On a cluster it wakes one idle worker, see
-    ///   ``Worker/waitForBells(in:)``.
+    /// - `ring(queue)`: call it after a push into an empty queue. If the queue `hasBell`, it wakes one idle worker, see
+    ///   ``Worker/waitForBells(of:in:_:)``.
     package static let prelude = """
         local P = ARGV[1]
         local call = redis.call
@@ -53,8 +53,9 @@ package enum Lua {
           end
           return text
         end
+        local function hasBell(queue) return KEYS[1] or string.find(queue, '\(QueueName.subqueueMark)', 1, true) end
         local function ring(queue)
-          local bell = KEYS[1] and P .. ':hf:bell:' .. queue
+          local bell = hasBell(queue) and P .. ':hf:bell:' .. queue
           if not bell or redis.pcall('LLEN', bell) ~= 0 then return end
           redis.pcall('RPUSH', bell, '')
           redis.pcall('EXPIRE', bell, 60)

@@ -31,5 +31,13 @@ public struct QueueName: Sendable, Hashable, CustomStringConvertible {
 
     private static let callbacksSuffix = ".callbacks"
 
+    /// Stands between the parent's name and the own name of one of the ``Subqueues``.
+    package static let subqueueMark: String = ":hf:"
+
+    /// Nil unless this is a subqueue.
+    package var parent: QueueName? {
+        text.ranges(of: Self.subqueueMark).last.map { QueueName(unchecked: String(text[..<$0.lowerBound])) }
+    }
+
     public var description: String { text }
 }

@@ -9,7 +9,7 @@ package struct TraceCarrier: Sendable, Hashable {
     /// Longer fields are ignored. `tracestate` alone may have 512 bytes.
     static let maximumBytes = 8192
 
-    var headers: [String: String] = [:]
+    package var headers: [String: String] = [:]
 
     /// The context of the current task; nil if there is none, or if the process has not set up tracing.
     package static func current(_ instrument: any Instrument = InstrumentationSystem.instrument) -> TraceCarrier? {
@@ -19,10 +19,17 @@ package struct TraceCarrier: Sendable, Hashable {
         return carrier.headers.isEmpty ? nil : carrier
     }
 
-    init() {}
+    package init(headers: [String: String] = [:]) { self.headers = headers }
+
+    /// The context that these headers name.
+    package func context(_ instrument: any Instrument) -> ServiceContext {
+        var context: ServiceContext = .topLevel
+        instrument.extract(self, into: &context, using: Extraction())
+        return context
+    }
 
     /// Nil if the field cannot be read. Then the execution starts a new trace.
-    init?(_ bytes: [UInt8]) {
+    package init?(_ bytes: [UInt8]) {
         guard bytes.count <= Self.maximumBytes,
             let headers = try? JSONDecoder().decode([String: String].self, from: Data(bytes))
         else { return nil }

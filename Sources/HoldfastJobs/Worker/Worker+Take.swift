@@ -17,7 +17,7 @@ extension Worker {
                 RedisArgument(WorkerConfiguration.margin), RedisArgument(count), RedisArgument(digits),
                 RedisArgument(Execution.Terms.usualTimeout), RedisArgument(Execution.Terms.usualKeep),
                 delay == .zero ? "" : RedisArgument(configuration.concurrency),
-            ] + queueArguments(followUpQueues + order)
+            ] + queueArguments(followUpQueues + addingSubqueues(to: order))
         let now = runtime.now
         // A second more, because the server's timer can be late.
         let latest = delay == .zero ? now : now.advanced(by: delay + .seconds(1))
@@ -77,6 +77,7 @@ extension Worker {
         // Paused queues may have jobs, and under `rq suspend` all queues. Only maintenance looks at those again.
         if areEmpty && reply.closed != ["*"] {
             partition.wasEmpty.signal()
+            partition.subqueuesWereEmpty.signal()
             for queue in watchedQueues where !reply.closed.contains(queue.name.text[...]) { queue.wasEmpty.signal() }
         }
         if let trouble {

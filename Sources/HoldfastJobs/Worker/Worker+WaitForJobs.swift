@@ -12,7 +12,12 @@ extension Worker {
         let isDraining = await withTaskGroup(of: Void.self) { group in
             for queue in watchedQueues { group.addTask { await self.waitForJobs(in: queue) } }
             for partition in partitions where !configuration.burst && client.configuration.partition != nil {
-                group.addTask { await self.waitForBells(in: partition) }
+                group.addTask {
+                    await self.waitForBells(of: self.followUpQueues + self.queues, in: partition, partition.wasEmpty)
+                }
+            }
+            if let subqueues, !configuration.burst {
+                for partition in partitions { group.addTask { await self.watch(subqueues, in: partition) } }
             }
             defer { group.cancelAll() }
             return await drainRequest.value { drainRequest.resolve(false) }

@@ -12,6 +12,7 @@ public final class Worker: Sendable {
     public let queues: [QueueName]
     /// The queues of callbacks and webhooks. The worker serves them before ``queues``.
     let followUpQueues: [QueueName]
+    let subqueues: (any Subqueues)?
     public let configuration: WorkerConfiguration
     let client: RedisClient
     let partitions: [WorkerPartition]
@@ -56,6 +57,7 @@ public final class Worker: Sendable {
         self.queues = queues
         let deliveries = (handlers.deliversWebhooks ? [WebhookDelivery.queue] : []).filter { !queues.contains($0) }
         followUpQueues = queues.map(\.callbacks).filter { !queues.contains($0) } + deliveries
+        subqueues = handlers.subqueues.flatMap { queues.contains($0.parent) ? $0 : nil }
         self.configuration = configuration
         self.client = client
         self.handlers = handlers
@@ -117,7 +119,7 @@ public final class Worker: Sendable {
         loopWakeUp.signal()
     }
 
-    var allQueues: [QueueName] { followUpQueues + queues }
+    var allQueues: [QueueName] { followUpQueues + queues + (subqueues?.all ?? []) }
 
     func queueArguments(_ queues: [QueueName]) -> [RedisArgument] { queues.map { RedisArgument($0.text) } }
 

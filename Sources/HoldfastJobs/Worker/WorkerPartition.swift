@@ -23,6 +23,7 @@ struct WorkerPartition: Sendable {
     let metaWriter: MetaWriter
     /// Signalled when a take has found its queues empty.
     let wasEmpty: WakeUp = WakeUp()
+    let subqueuesWereEmpty: WakeUp = WakeUp()
 
     init(_ index: Int, _ client: RedisClient, keys: RQKeys, logger: Logger) {
         (self.index, self.client, self.keys) = (index, client, keys.on(client))
