@@ -21,10 +21,11 @@ extension AgentRuns {
         }
         repeat add((each workflows).name, (each workflows).program)
         let known = programs
-        serve(in: &handlers, observe: observe) { request in
+        let performer: Performers = { request in
             if let program = known[request.agent] { return .program(program) }
             return try await agent(request).map { .agent($0) }
         }
+        serve(in: &handlers, names: Set(known.keys), observe: observe, performer: performer)
     }
 
     /// Starts a run of a workflow. The same input under the same id starts it only once, even after its end.

@@ -1,4 +1,4 @@
-import HoldfastAgents
+public import HoldfastAgents
 
 /// A durable program: code that does its work in steps.
 ///
@@ -18,6 +18,8 @@ import HoldfastAgents
 public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: Sendable {
     /// The name under which runs are started, 1 to 200 bytes.
     public let name: String
+    /// The limits for its runs, where their requests set none.
+    public var limits: RunLimits = RunLimits()
     let body: @Sendable (WorkflowRun, Input) async throws -> Output
 
     public init(_ name: String, _ body: @escaping @Sendable (WorkflowRun, Input) async throws -> Output) {
@@ -38,7 +40,7 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
     }
 
     var program: RunProgram {
-        RunProgram { driver, request in
+        RunProgram(limits: limits) { driver, request in
             do {
                 let input = try Stored.input(request.input, as: Input.self)
                 let output = try await body(WorkflowRun(driver), input)

@@ -42,6 +42,8 @@ public final class AgentCatalogue: Sendable {
     /// The functions of jobs that these agents start only after an approval.
     public var guardedFunctions: Set<String> { known.withLock { Set($0.agents.values.flatMap(\.guardedFunctions)) } }
 
+    package var names: Set<String> { known.withLock { Set($0.agents.keys) } }
+
     var agents: [AgentDescription] { known.withLock { Array($0.agents.values) } }
 
     /// A run that asks for more than the files here do.

@@ -8,9 +8,13 @@ extension AgentRuns.Service {
     /// After this many crashes of its workers a run fails, because it would probably crash the next worker too.
     private static let mostCrashes = 4
 
-    func execute(_ run: String, _ context: JobContext) async throws {
+    /// - Parameter opening: The run, if the caller has just read it.
+    /// - Throws: `HandBack` if the owner stops, and `RetryLater`.
+    func execute(
+        _ run: String, _ owner: LeaseHolder, _ opening: (record: RunRecord, entries: [RunEntry])? = nil
+    ) async throws -> RunExit {
         do {
-            try await proceed(with: run, context)
+            return try await proceed(with: run, owner, opening)
         } catch RunError.store(let error) {
             if Task.isCancelled { throw CancellationError() }
             // If the job failed, no worker would continue the run. So the job is retried: when the store works again,
@@ -19,60 +23,75 @@ extension AgentRuns.Service {
         }
     }
 
-    private func proceed(with run: String, _ context: JobContext) async throws {
+    private func proceed(
+        with run: String, _ owner: LeaseHolder, _ opening: (record: RunRecord, entries: [RunEntry])?
+    ) async throws -> RunExit {
+        var known: (record: RunRecord, entries: [RunEntry])? = opening
         while true {
-            // Both reads share a round trip.
-            async let early: [RunEntry]? = try? journals.entries(of: run, in: runs.store)
-            guard let record = try await runs.store.record(of: run), !record.status.isOver else {
-                _ = await early
-                journals.remove(run)
-                return left(.interrupted)
-            }
-            // The entries must not be older than the record. Newer ones count as news.
-            var entries: [RunEntry] = await early ?? []
-            if entries.last?.number != record.entries { entries = try await journals.entries(of: run, in: runs.store) }
+            if known == nil { known = try await read(run) }
+            guard let (record, entries) = known.take() else { return .interrupted }
             guard case .created(var request)? = entries.first?.event else {
                 throw RunError.damaged("the journal does not begin with a request")
             }
             request.context.secrets = record.secrets
-            let (performer, failure) = try await performer(of: request, record, entries)
-            let crashes: Int = context.crashes
+            guard let (performer, failure) = try await performer(of: request, record, entries, owner) else {
+                journals.remove(run)
+                return .interrupted
+            }
+            let crashes: Int = owner.job?.crashes ?? 0
             let mistake: String? = crashes >= Self.mostCrashes ? "it has crashed its workers \(crashes) times" : failure
+            let admission: RunAdmission = RunAdmission(request, performer.limits, entries)
+            let (spans, locks): (AgentSpans, RunLocks) = (.system, RunLocks(runs.client.runtime))
             do {
-                let exit: RunExit = try await AgentSpans.system.invoke(
-                    run, agent: request.agent, thread: request.thread, by: performer
-                ) { [request] in
-                    let locks: RunLocks = RunLocks(runs.client.runtime)
-                    do throws(RunError) {
-                        let exit: RunExit = try await drive(
-                            performer, mistake, request, record, entries, context, locks)
-                        await locks.releaseAll()
-                        return exit
-                    } catch {
-                        await locks.releaseAll()
-                        throw error
+                let exit: RunExit = try await spans.continuing(owner.job == nil ? record.trace : nil) {
+                    try await spans.invoke(run, agent: request.agent, thread: request.thread, by: performer) {
+                        try await runs.store.cancelling(run, at: admission.deadline) {
+                            try await drive(performer, mistake, request, record, entries, admission, owner, locks)
+                        }
                     }
                 }
+                await locks.releaseAll()
                 if exit == .interrupted { throw HandBack() }
                 if exit != .waiting { journals.remove(run) }
-                return left(exit)
-            } catch RunError.forgotten {
+                return exit
+            } catch {
+                await locks.releaseAll()
                 // The next iteration reads what the store has kept, and continues from there.
-            } catch RunError.lostOwnership {
+                if case RunError.forgotten = error { continue }
+                guard case RunError.lostOwnership = error else { throw error }
                 // Another worker has the run and continues it. The store refuses the outcome of this execution.
                 if Task.isCancelled { throw CancellationError() }
-                return left(.interrupted)
+                return .interrupted
             }
         }
     }
 
-    /// The performer of a run, or else the reason why the run fails.
+    /// - Returns: nil if the run is over or gone.
+    private func read(_ run: String) async throws -> (record: RunRecord, entries: [RunEntry])? {
+        // Both reads share a round trip.
+        async let early: [RunEntry]? = try? journals.entries(of: run, in: runs.store)
+        guard let record = try await runs.store.record(of: run), !record.status.isOver else {
+            _ = await early
+            journals.remove(run)
+            return nil
+        }
+        // The entries must not be older than the record. Newer ones count as news.
+        if let entries = await early, entries.last?.number == record.entries { return (record, entries) }
+        return (record, try await journals.entries(of: run, in: runs.store))
+    }
+
+    /// The performer of a run, or else the reason why the run fails. Nil if the run has gone to other workers.
     /// - Throws: `RetryLater` if another worker may be able to execute it.
     private func performer(
-        of request: RunRequest, _ record: RunRecord, _ entries: [RunEntry]
-    ) async throws -> (RunPerformer, String?) {
+        of request: RunRequest, _ record: RunRecord, _ entries: [RunEntry], _ owner: LeaseHolder
+    ) async throws -> (RunPerformer, String?)? {
+        var isUnknown: Bool = false
         do {
-            if let known = try await directory(request) { return (known, nil) }
+            if let known = try await directory(request) {
+                router?.learn(request.agent)
+                return (known, nil)
+            }
+            isUnknown = true
             throw RetryLater(after: .seconds(5), maximum: .max, "this worker does not know the agent \(request.agent)")
         } catch {
             if Task.isCancelled { throw CancellationError() }
@@ -81,20 +100,31 @@ extension AgentRuns.Service {
             let canEnd: Bool = !entries.haveUndoableSteps
             if record.isCancelled, canEnd { return (.placeholder(for: entries), "\(error)") }
             guard error is RetryLater else { return (.placeholder(for: entries), "\(error)") }
-            let watchers = RunTextStream(record.run, runs.store)
-            watchers.explain("a worker says: \(error)")
-            try? await watchers.flush()
+            // A worker that executes other runs of this name must stay at their queue, so it puts this one off.
+            if isUnknown, let router, !router.knows(request.agent) {
+                if try await !router.forward(record, from: owner.activation, needsCode: !canEnd, in: runs.store) {
+                    await explain(error, to: record.run)
+                }
+                return nil
+            }
+            await explain(error, to: record.run)
             // A cancellation may have come while this job was running, and then has not replaced it.
             if canEnd, try await runs.store.isCancelled(record.run) { return (.placeholder(for: entries), "\(error)") }
             throw error
         }
     }
 
-    private func marks(of run: String, _ context: JobContext) -> MarkLog? {
+    private func explain(_ delay: any Error, to run: String) async {
+        let watchers = RunTextStream(run, runs.store)
+        watchers.explain("a worker says: \(delay)")
+        try? await watchers.flush()
+    }
+
+    private func marks(of run: String, _ job: JobContext?) -> MarkLog? {
         guard let witness = runs.witness else { return nil }
-        if let marks = witness.marks(of: run, in: runs.store, workersLocks: context.locks) { return marks }
-        if !isAttached, unwitnessed.isFirst() {
-            context.logger.info("without lock nodes, a store that loses writes can make a run repeat an effect")
+        if let marks = witness.marks(of: run, in: runs.store, workersLocks: job?.locks) { return marks }
+        if let job, unwitnessed.isFirst() {
+            job.logger.info("without lock nodes, a store that loses writes can make a run repeat an effect")
         }
         return nil
     }
@@ -102,24 +132,23 @@ extension AgentRuns.Service {
     /// Executes a run until it is over, waits, or must be handed on.
     private func drive(
         _ performer: RunPerformer, _ mistake: String?, _ request: RunRequest, _ record: RunRecord,
-        _ entries: [RunEntry], _ context: JobContext, _ locks: RunLocks
+        _ entries: [RunEntry], _ admission: RunAdmission, _ owner: LeaseHolder, _ locks: RunLocks
     ) async throws(RunError) -> RunExit {
         let run: String = record.run
-        let activation = RunJournal.Activation(
-            queue: context.queue.text, job: context.jobID.text, execution: context.executionID,
-            leaseEnd: { context.leaseDeadline })
         var journal = RunJournal(
-            run: run, store: runs.store, activation: activation, most: runs.mostKept ?? -1, owned: record.owned,
+            run: run, store: runs.store, activation: owner.activation, most: runs.mostKept ?? -1, owned: record.owned,
             wakes: record.wakes, seen: entries.last?.number ?? 0)
         journal.retention = request.retention
         if case .agent(let agent) = performer { journal.retention = journal.retention.completed(by: agent.retention) }
         journal.retention = journal.retention.completed(by: runs.workerRetention)
+        journal.deadline = admission.deadline
+        journal.ended = { [ended] in ended(run, request.agent, $0) }
         func host(_ runtime: any Runtime) -> RunHost {
             RunHost(
-                name: context.workerName, runtime: runtime, observe: { observe(run, $0) },
-                isStopping: { context.isWorkerStopping }, marks: marks(of: run, context),
-                workWitness: runs.witness?.work(of: record, in: runs.store, workersLocks: context.locks),
-                nodes: runs.locks ?? runs.witness?.locks ?? context.locks, locks: locks, context: request.context,
+                name: owner.name, runtime: runtime, observe: { observe(run, $0) }, isStopping: owner.isStopping,
+                marks: marks(of: run, owner.job),
+                workWitness: runs.witness?.work(of: record, in: runs.store, workersLocks: owner.job?.locks),
+                nodes: runs.locks ?? runs.witness?.locks ?? owner.job?.locks, locks: locks, context: request.context,
                 processes: runs.processes)
         }
         switch performer {
@@ -130,25 +159,34 @@ extension AgentRuns.Service {
                 agent: agent, outage: outage,
                 executor: CallExecutor(state, entries, journal, on: host(agent.runtime), timeLimit: agent.limits.time))
             if let mistake { driver.state.end(.failed, mistake) }
+            guard try await driver.executor.admit(admission) else { return .waiting }
             let exit: RunExit = try await driver.drive()
             if case .over = exit { await agent.release?(run) }
-            if exit == .interrupted, isAttached, try await driver.executor.pause() { return .waiting }
+            if exit == .interrupted, pauses, try await driver.executor.pause() { return .waiting }
             return exit
         case .program(let program):
             journal.movesLargeResults = true
             let whole: [RunEntry] = try await runs.store.completed(entries, of: run)
-            let executor = CallExecutor(StepState(), whole, journal, on: host(runs.client.runtime))
+            var executor = CallExecutor(StepState(), whole, journal, on: host(runs.client.runtime))
+            guard try await executor.admit(admission) else { return .waiting }
             let driver = StepDriver(StepRunner(executor))
-            let exit: RunExit = try await driver.drive(program, mistake: mistake)
+            let exit: RunExit = try await driver.drive(program, mistake: mistake, trace: record.trace)
             // The run has ended in any case. After a failure here, its checkpoints stay until the thread's next end.
             if case .over = exit, program.keepsCheckpoints { try? await runs.store.expireCheckpoints(of: run) }
-            if exit == .interrupted, isAttached, try await driver.pause() { return .waiting }
+            if exit == .interrupted, pauses, try await driver.pause() { return .waiting }
             return exit
         }
     }
 }
 
 extension RunPerformer {
+    fileprivate var limits: RunLimits {
+        switch self {
+        case .agent(let agent): RunLimits(concurrency: agent.concurrency)
+        case .program(let program): program.limits
+        }
+    }
+
     /// Stands in for an agent or a workflow that this worker cannot make. It can only end the run.
     fileprivate static func placeholder(for entries: [RunEntry]) -> RunPerformer {
         if entries.areOfWorkflow {

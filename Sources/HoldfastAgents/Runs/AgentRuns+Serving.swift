@@ -20,29 +20,41 @@ extension AgentRuns {
         in handlers: inout HandlerRegistry, observe: @escaping @Sendable (String, AgentEvent) -> Void = { _, _ in },
         agent: @escaping Directory
     ) {
-        serve(in: &handlers, Service(runs: self, directory: Self.performers(agent), observe: observe))
+        serve(in: &handlers, names: [], observe: observe, performer: Self.performers(agent))
     }
 
     /// Registers the handlers for runs of agents and of other programs.
+    /// - Parameters:
+    ///   - names: Names that `performer` knows.
+    ///   - isComplete: Whether it knows no others.
+    ///   - ended: Gets the id, the name and the end of each run that these workers end.
     package func serve(
-        in handlers: inout HandlerRegistry, observe: @escaping @Sendable (String, AgentEvent) -> Void,
-        performer: @escaping Performers
+        in handlers: inout HandlerRegistry, names: Set<String>, isComplete: Bool = false,
+        observe: @escaping @Sendable (String, AgentEvent) -> Void = { _, _ in },
+        ended: @escaping @Sendable (String, String, RunEnd) -> Void = { _, _, _ in }, performer: @escaping Performers
     ) {
-        serve(in: &handlers, Service(runs: self, directory: performer, observe: observe))
-    }
-
-    static func performers(_ agents: @escaping Directory) -> Performers {
-        { request in try await agents(request).map { .agent($0) } }
-    }
-
-    func serve(in handlers: inout HandlerRegistry, _ service: Service) {
-        // The end of a job reaches its run through this queue.
-        if !service.isAttached { handlers.urgent.insert(queue.callbacks) }
+        let router: RunRouter = RunRouter(self, names: names, isComplete: isComplete)
+        let service: Service = Service(runs: self, directory: performer, observe: observe, router: router, ended: ended)
+        handlers.subqueues = router
         handlers.register(RunScripts.function) { (call: RunCall, context: JobContext) in
             var service: Service = service
             service.runs = with(store.part(of: context))
-            try await service.execute(call.run, context)
+            _ = try await service.execute(call.run, LeaseHolder(context))
         }
+        handlers.register(Self.startFunction) { (call: StartCall, context: JobContext) in
+            try await startScheduled(call.request, policy: ThreadPolicy(rawValue: call.policy) ?? .reject, context)
+        }
+        serveCallbacks(in: &handlers)
+    }
+
+    package static func performers(_ agents: @escaping Directory) -> Performers {
+        { request in try await agents(request).map { .agent($0) } }
+    }
+
+    /// Registers the handlers that wake runs.
+    func serveCallbacks(in handlers: inout HandlerRegistry) {
+        // The end of a job reaches its run through this queue.
+        handlers.urgent.insert(queue.callbacks)
         handlers.register(RunScripts.alarmFunction) { (call: AlarmCall, context: JobContext) in
             try await Self.untilStored {
                 _ = try await store.part(of: context).locate(call.run)
@@ -53,9 +65,6 @@ extension AgentRuns {
             try await Self.untilStored {
                 for (gate, limit) in call.gates { try await SharedGates(store).release(call.member, gate, limit) }
             }
-        }
-        handlers.register(Self.startFunction) { (call: StartCall, context: JobContext) in
-            try await startScheduled(call.request, policy: ThreadPolicy(rawValue: call.policy) ?? .reject, context)
         }
         handlers.register(RunScripts.watchFunction) { (watch: JobWatch, context: JobContext) in
             // A failure would end the repetitions, and the next one makes up for this one.
@@ -70,16 +79,15 @@ extension AgentRuns {
         }
     }
 
-    /// Moves runs that a process executed on a private queue, and that lost this process, to the queue of the workers.
-    /// It also gives a new job to runs whose own job was canceled or deleted. Workers of agents call this every few
-    /// seconds.
+    /// Gives a new job to runs whose own job was canceled or deleted, and to runs that a process of an earlier release
+    /// has left on its private queue. Workers of agents call this every few seconds.
     ///
-    /// - Returns: the ids of these runs.
+    /// - Returns: the ids of the runs that have left a private queue.
     /// - Throws: ``RunError``
     @discardableResult
     public func adoptOrphans() async throws(RunError) -> [String] {
         try await store.partitions.concurrentMap { part throws(RunError) in
-            try await part.takeOver(RunScripts.adopt, [20, 15_000], afterOutage: Self.attachedLease)
+            try await part.takeOver(OwnerScripts.adopt, [20, 15_000], afterOutage: Self.attachedLease)
         }.flatMap { $0?.array ?? [] }.compactMap(\.text)
     }
 
@@ -109,9 +117,10 @@ extension AgentRuns {
         /// How long a run waits, in total, for a model that does not answer.
         var outage: Duration = .seconds(3600)
         /// Whether an interrupted run waits until somebody resumes it. Otherwise another worker continues it at once.
-        var isAttached = false
-        /// Called when a run no longer needs this worker.
-        var left: @Sendable (RunExit) -> Void = { _ in }
+        var pauses: Bool = false
+        /// Nil in a process that executes only its own run.
+        var router: RunRouter?
+        var ended: @Sendable (_ run: String, _ name: String, RunEnd) -> Void = { _, _, _ in }
         let journals: JournalCache = JournalCache()
         let unwitnessed: OnceFlag = OnceFlag()
     }

@@ -5,7 +5,22 @@ import HoldfastRuntime
 /// Ends cancelled runs in this process. Many programs execute their runs themselves, and have no worker to do that.
 extension AgentRuns {
     /// The lease of a process that has died ends within this time.
-    private static let leasePatience: Duration = .seconds(7)
+    private static let leasePatience: Duration = attachedLease + .seconds(2)
+
+    /// The runs that are ready to go on, but that no process executes and whose name no worker knows. A worker that has
+    /// died counts for up to ten more seconds. A run is left out if the store does not answer.
+    public func unserved(among runs: [RunInfo]) async -> [RunInfo] {
+        await runs.filter { $0.status == .queued || $0.status == .running }.concurrentMap { run -> RunInfo? in
+            (try? await store.holding(run.id).attendance(of: run.id))?.isUnattended == true ? run : nil
+        }.compactMap(\.self)
+    }
+
+    /// Tells a person about the result of ``unserved(among:)``. Nil if that is empty.
+    package static func advice(onUnserved runs: [RunInfo]) -> String? {
+        guard !runs.isEmpty else { return nil }
+        let names: String = Set(runs.map(\.agent)).sorted().prefix(10).joined(separator: ", ")
+        return "No worker serves \(names). Start one: hf.serve in Python, or 'holdfast worker agents --agents FOLDER'."
+    }
 
     /// Ends a cancelled workflow if no worker would, and if it has nothing to undo.
     ///
@@ -46,19 +61,16 @@ extension AgentRuns {
     /// - Returns: whether the run has ended.
     @discardableResult
     private func endCancelled(_ run: String, in store: RunStore) async -> Bool {
-        var service: Service = Service(runs: self, directory: { _ in nil }, observe: { _, _ in })
-        service.isAttached = true
+        let service: Service = Service(runs: self, directory: { _ in nil }, observe: { _, _ in })
         for one in (try? await store.tree(of: run)) ?? [] {
-            let own: QueueName = privateQueue()
             guard (try? await store.isCancelled(one)) == true,
                 (try? await store.entries(of: one))?.haveUndoableSteps == false,
-                (try? await store.attach(one, to: own)) == .attached
+                let attachment = try? await store.attach(one, as: newExecution()).get()
             else { continue }
             // Somebody may have resumed the run meanwhile. It then needs its code, and goes back to the workers.
-            _ = await client.runtime.race(until: client.runtime.now.advanced(by: Self.leasePatience)) { [service] in
-                try? await work(for: one, in: store, on: own, service)
+            _ = await client.runtime.race(until: client.runtime.now.advanced(by: Self.leasePatience)) {
+                try? await work(on: attachment, service)
             }
-            _ = try? await store.attach(one, to: queue)
         }
         do { return try await store.attendance(of: run) == nil } catch { return false }
     }
@@ -70,32 +82,14 @@ extension RunStore {
         let isCancelled: Bool
         /// Whether a process holds its lease.
         let isExecuted: Bool
-        /// Whether it is ready to go on, but no process executes it and no worker serves its queue.
+        /// Whether it is ready to go on, but no process executes it and no worker knows its name.
         let isUnattended: Bool
     }
 
     /// - Returns: nil if the run has ended, or does not exist.
     fileprivate func attendance(of run: String) async throws(RunError) -> Attendance? {
-        let reply: RedisReply = try await call(Self.attendanceScript, [RedisArgument(run)])
+        let reply: RedisReply = try await call(OwnerScripts.attendance, [RedisArgument(run)])
         let flags: [Bool] = (reply.array ?? []).map { $0.integer == 1 }
         return flags.count == 3 ? Attendance(isCancelled: flags[0], isExecuted: flags[1], isUnattended: flags[2]) : nil
     }
-
-    /// Tells who takes care of a run.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id.
-    /// - Returns: 1 or 0 for each member of `Attendance`; nothing if the run has ended, or does not exist.
-    private static let attendanceScript: RedisScript = RedisScript(
-        name: "agent.attendance",
-        RunLua.prelude + """
-            if not live(ARGV[2]) then return {} end
-            local known = call('HMGET', run(ARGV[2]), 'status', 'queue', 'job', 'home', 'stop')
-            local execution = known[3] and string.match(field(P .. ':job:' .. known[3], 'hf_execution'), ':(%w+)$')
-            local ends = execution and call('ZSCORE', P .. ':lease:' .. known[2], known[3] .. ':' .. execution)
-            local isExecuted = ends and tonumber(ends) > NOW
-            local isReady = known[1] == 'queued' or known[1] == 'running'
-            local isUnattended = isReady and not isExecuted and call('SCARD', P .. ':workers:' .. known[4]) == 0
-            return { known[5] and 1 or 0, isExecuted and 1 or 0, isUnattended and 1 or 0 }
-            """)
 }

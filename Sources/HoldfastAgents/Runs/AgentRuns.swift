@@ -38,6 +38,7 @@ public struct AgentRuns: Sendable {
     var processes: ProcessWatch = .live
     var store: RunStore
 
+    package var keys: RQKeys { store.keys }
     public var client: RedisClient { store.client }
 
     public init(_ client: RedisClient, keys: RQKeys = .standard) {
@@ -77,7 +78,7 @@ public struct AgentRuns: Sendable {
         settings: JSONValue = .null, by: String = ""
     ) async throws(RunError) -> Started {
         let request = RunRequest(agent: agent, input: input, settings: settings, thread: thread)
-        return try await start(request, id: id, policy, by: by, on: queue)
+        return try await start(request, id: id, policy: policy, by: by)
     }
 
     /// Starts a run, like ``start(_:_:id:thread:policy:settings:by:)``.
@@ -92,30 +93,30 @@ public struct AgentRuns: Sendable {
         if let webhook {
             do { try Webhook(webhook, on: .finished).validate() } catch { throw .invalid(error.message) }
         }
-        return try await start(request, id: id, policy, by: by, on: queue, webhook: webhook)
+        let begun: Begun = try await start(request, id: id, policy, by: by, as: "", webhook: webhook)
+        return Started(id: begun.id, isNew: begun.isNew)
     }
 
-    /// - Parameter first: The queue of the worker that begins the run. If that worker ends, ``queue`` gets the run.
+    /// - Parameter execution: That of an ``Attachment`` which takes the run at once. Empty leaves it to the workers.
     func start(
-        _ request: RunRequest, id: String?, _ policy: ThreadPolicy, by: String, on first: QueueName,
+        _ request: RunRequest, id: String?, _ policy: ThreadPolicy, by: String, as execution: String,
         webhook: String? = nil
-    ) async throws(RunError) -> Started {
+    ) async throws(RunError) -> Begun {
         try Self.check(request, id: id ?? "-")
         do { try await client.recordLayout() } catch { throw .store(error) }
         let required: RedisClient? = try await store.requiredPartition(for: request)
-        func create(_ id: String, in partition: RedisClient, _ token: String) async throws(RunError) -> Started {
+        func create(_ id: String, in partition: RedisClient, _ token: String) async throws(RunError) -> Begun {
             try await with(store.part(in: partition))
-                .create(request, id: id, policy, by: by, on: first, webhook: webhook, reservation: token)
+                .create(request, id: id, policy, by: by, as: execution, webhook: webhook, reservation: token)
         }
         guard let id else {
-            let random: () -> String = { client.runtime.randomHex(bytes: 8) }
-            let id: String = required.map { client.id(in: $0, random) } ?? random()
-            return try await create(id, in: required ?? client.partition(hashing: id), "")
+            let partition: RedisClient = if let required { required } else { await client.availablePartition() }
+            return try await create(client.id(in: partition) { client.runtime.randomHex(bytes: 8) }, in: partition, "")
         }
         let partition: RedisClient = required ?? client.partition(hashing: id)
         // The id of a call's run derives from that of its parent, which is unique. So the parent needs no other shard.
         guard client.isPartitioned, request.inherited == nil else { return try await create(id, in: partition, "") }
-        let outcome: IDReservation.Outcome<Started> = try await IDReservation(
+        let outcome: IDReservation.Outcome<Begun> = try await IDReservation(
             .run, ids: [id], keys: store.keys, store: client
         ).create(in: partition, wrap: RunError.store, redis: \.redis) { token throws(RunError) in
             try await create(id, in: partition, token)
@@ -130,27 +131,32 @@ public struct AgentRuns: Sendable {
     /// Starts a run in this store's own partition.
     /// - Parameter reservation: The token of an `IDReservation`, or empty if the id needs none.
     private func create(
-        _ request: RunRequest, id: String, _ policy: ThreadPolicy, by: String, on first: QueueName, webhook: String?,
+        _ request: RunRequest, id: String, _ policy: ThreadPolicy, by: String, as execution: String, webhook: String?,
         reservation: String
-    ) async throws(RunError) -> Started {
+    ) async throws(RunError) -> Begun {
         let secrets: String = request.context.secrets.isEmpty ? "" : JSONValue(texts: request.context.secrets).text
         var request: RunRequest = request
         if request.startedBy == nil, !by.isEmpty { request.startedBy = by }
         let cancellation = RunEvent.cancelled(reason: "the run \(id) replaces it", by: by)
+        let sent: Instant = client.runtime.now
         let reply = try await store.call(
             RunScripts.create,
             [
                 RedisArgument(id), RedisArgument(RunNames.digest(request.identity.text)),
-                RedisArgument(RunNames.stem(of: id)), RedisArgument(first.text), RedisArgument(queue.text),
+                RedisArgument(RunNames.stem(of: id)), RedisArgument(execution), RedisArgument(queue.text),
                 RedisArgument(retention.wholeSeconds), RedisArgument(request.thread ?? ""),
                 RedisArgument(policy.rawValue), RedisArgument(request.parent ?? ""), RedisArgument(request.agent),
                 RedisArgument(RunEvent.created(request).json.text), RedisArgument(cancellation.json.text),
-                RedisArgument(AgentSpans.system.start(id, agent: request.agent)), RedisArgument(webhook ?? ""),
+                RedisArgument(AgentSpans.system.start(id, request)), RedisArgument(webhook ?? ""),
                 request.inherited == nil ? 0 : 1, RedisArgument(secrets), RedisArgument(reservation),
             ] + request.attachments.arguments)
         switch (reply.array?.first?.text, reply.array?.last?.text) {
-        case ("created", _): return Started(id: id, isNew: true)
-        case ("exists", _): return Started(id: id, isNew: false)
+        case ("taken", _):
+            let attachment: Attachment = try Attachment(
+                reply.array ?? [], run: id, execution: execution, sent: sent, in: store)
+            return Begun(id: id, isNew: true, execution: execution, attachment: attachment)
+        case ("created", _): return Begun(id: id, isNew: true, execution: execution)
+        case ("exists", _): return Begun(id: id, isNew: false, execution: execution)
         case ("busy", let active?): throw .threadBusy(thread: request.thread ?? "", run: active)
         case ("orphan", _): throw .wrongState("the run \(request.parent ?? "") is ending, and starts no other run")
         case ("limit", _): throw .wrongState("the limit of runs that this task may start is reached")
@@ -167,6 +173,10 @@ public struct AgentRuns: Sendable {
             throw .invalid("the \(name) must have 1 to \(Agent.longestRunID) bytes, not \(text.utf8.count)")
         }
         try request.context.check()
+        try request.limits.check()
+        if let delay = request.delay, !(.zero...RunLimits.longestSpan).contains(delay) {
+            throw .invalid("the delay of a run must be 0 to \(RunLimits.longestSpan), not \(delay)")
+        }
         guard request.attachments.reduce(0, { $0 + $1.bytes.count }) <= [ModelAttachment].requestBytes else {
             throw .invalid(
                 "the attachments of an input have at most \([ModelAttachment].requestBytes >> 20) MiB together")

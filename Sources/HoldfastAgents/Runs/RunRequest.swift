@@ -1,3 +1,5 @@
+package import HoldfastJobs
+
 /// What a run is asked to do. Equal requests under one id are the same run.
 public struct RunRequest: Sendable, Hashable {
     /// The name under which the workers know the agent.
@@ -17,6 +19,15 @@ public struct RunRequest: Sendable, Hashable {
     public var context: RunContext = RunContext()
     /// Pictures and PDFs that belong to the input. In the journal, the input ends with their markers.
     public var attachments: [ModelAttachment] = []
+    /// These come before the limits of its agent or workflow.
+    public var limits: RunLimits = RunLimits()
+    /// The run begins so long after its start. It has its thread meanwhile.
+    public var delay: Duration?
+    /// The budget of a workflow's models; see ``RunProgram/mostTokens``.
+    package var mostTokens: Double?
+    package var mostCost: Double?
+    /// The span in another process that starts the run. The journal does not have it.
+    package var trace: TraceCarrier?
     /// Limits for this run that come before those of its agent.
     package var retention: RunRetention = RunRetention()
     /// The messages before the input. Nil for those that the thread remembers.
@@ -58,6 +69,6 @@ public struct RunRequest: Sendable, Hashable {
     /// Makes the request independent of the thread, the parent and the person of its run, for a copy.
     mutating func detach() {
         (thread, parent, tokens, inherited, startedBy) = (nil, nil, nil, nil, nil)
-        isOfEarlierRelease = false
+        (isOfEarlierRelease, delay) = (false, nil)
     }
 }

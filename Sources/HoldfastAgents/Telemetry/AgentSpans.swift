@@ -19,15 +19,22 @@ struct AgentSpans: Sendable {
     static var system: AgentSpans { AgentSpans(InstrumentationSystem.tracer) }
 
     /// Begins the trace of a run, or continues the trace of the caller.
-    /// - Returns: the trace context that the run's jobs store. Empty if tracing is off.
-    func start(_ run: String, agent: String) -> [UInt8] {
-        guard let tracer else { return [] }
+    /// - Returns: the trace context that the run's jobs store. Empty if neither this process nor the caller traces.
+    func start(_ run: String, _ request: RunRequest) -> [UInt8] {
+        guard let tracer else { return request.trace?.encoded ?? [] }
+        let agent: String = request.agent
         let span: any Span = tracer.startAnySpan(
-            "start_agent \(agent)", context: .current ?? .topLevel, ofKind: .producer)
+            "start_agent \(agent)", context: request.trace?.context(tracer) ?? .current ?? .topLevel, ofKind: .producer)
         defer { span.end() }
         span.attributes["gen_ai.agent.name"] = agent
         span.attributes["holdfast.run.id"] = run
         return ServiceContext.withValue(span.context) { TraceCarrier.current(tracer)?.encoded } ?? []
+    }
+
+    /// Runs `body` below the span that has started a run. On a worker, the span of the run's job does that.
+    func continuing(_ trace: TraceCarrier?, _ body: () async throws -> RunExit) async throws -> RunExit {
+        guard let tracer, let trace else { return try await body() }
+        return try await ServiceContext.withValue(trace.context(tracer)) { try await body() }
     }
 
     /// The span is an error if the run fails or reaches a limit. A run that waits or is cancelled has not failed.

@@ -21,11 +21,19 @@ extension BridgeSession {
         let runs: AgentRuns = try await servers.runs()
         guard let info = try await runs.info(run) else { throw AgentRuns.notFound(run) }
         let end: RunEnd? = info.status.isOver ? try await runs.end(of: run) : nil
-        return [
-            "id": .string(info.id), "name": .string(info.agent), "status": .string(info.status.rawValue),
-            "thread": .text(info.thread), "reason": .text(end?.reason), "result": .text(end?.text),
-            "not_undone": .array(end?.notUndone.map { .string($0) } ?? []), "changed": .bool(end?.isChanged == true),
-            "questions": info.status == .waiting ? try await questions(of: run) : [],
+        var report: [String: JSONValue] = Self.report(run, name: info.agent, thread: info.thread, info.status, end)
+        if info.status == .waiting { report["questions"] = try await questions(of: run) }
+        report["unserved"] = .bool(await !runs.unserved(among: [info]).isEmpty)
+        return .object(report)
+    }
+
+    static func report(
+        _ run: String, name: String, thread: String?, _ status: RunStatus, _ end: RunEnd?
+    ) -> [String: JSONValue] {
+        [
+            "id": .string(run), "name": .string(name), "status": .string(status.rawValue), "thread": .text(thread),
+            "reason": .text(end?.reason), "result": .text(end?.text), "changed": .bool(end?.isChanged == true),
+            "not_undone": .array(end?.notUndone.map { .string($0) } ?? []), "questions": [], "unserved": false,
         ]
     }
 
@@ -100,24 +108,6 @@ extension BridgeSession {
             try fields.text("question"), asked: try fields.optionalInteger("asked").map(WallTime.init(microseconds:)),
             RunDecision(verdict, by: try fields.optionalText("by") ?? person))
         return .null
-    }
-}
-
-extension Fields {
-    func runRequest() throws(BridgeError) -> RunRequest {
-        var request: RunRequest = RunRequest(
-            agent: try text("name"), input: try text("input"), thread: try optionalText("thread"))
-        request.context = RunContext(try textsByName("context"), secrets: try textsByName("secrets"))
-        request.labels = try textsByName("labels")
-        do { try RunLabels.check(request.labels) } catch { throw BridgeError(error) }
-        return request
-    }
-
-    func threadPolicy() throws(BridgeError) -> AgentRuns.ThreadPolicy {
-        guard let policy = AgentRuns.ThreadPolicy(rawValue: try optionalText("on_busy") ?? "reject") else {
-            throw BridgeError(.invalid, "on_busy must be reject, queue, interrupt or replace")
-        }
-        return policy
     }
 }
 

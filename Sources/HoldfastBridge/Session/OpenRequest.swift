@@ -9,6 +9,7 @@ final class OpenRequest: Sendable {
         var lease: Lease?
         var longestPause: Duration?
         var isExpired: Bool = false
+        var isStopped: Bool = false
     }
 
     let id: Int64
@@ -40,7 +41,12 @@ final class OpenRequest: Sendable {
         if expires { cancel() }
     }
 
-    func stop() { stopping.resolve(()) }
+    var isStopped: Bool { state.withLock { $0.isStopped } }
+
+    func stop() {
+        state.withLock { $0.isStopped = true }
+        stopping.resolve(())
+    }
 
     /// Returns when the client asks for an orderly end, or the task is cancelled.
     func stopped() async { await stopping.value { stopping.resolve(()) } }

@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastJobs
 import HoldfastRuntime
 import Synchronization
 
@@ -18,6 +19,7 @@ final class RemoteExecution: Sendable {
         /// The request with which the client has ended the code. It gets the attempts of undos.
         var end: (request: Int64, RunEnd)?
         var hasLeft: Bool = false
+        var token: Int64 = 0
     }
 
     private let request: Int64
@@ -47,7 +49,8 @@ final class RemoteExecution: Sendable {
 
     /// Takes the steps of one message together, so that they can run at the same time.
     func ask(_ steps: [(request: Int64, fields: Fields)], with rest: CodeMessage) {
-        var message: CodeMessage = rest
+        var (message, context): (CodeMessage, StepContext) = (rest, self.context)
+        context.token = state.withLock { $0.token }
         for (request, fields) in steps {
             do {
                 if mode.keepsCheckpoints, fields["undo"] != nil {
@@ -102,12 +105,16 @@ final class RemoteExecution: Sendable {
         let channel: StepChannel = await driver.channel(
             isIndependent: mode.isIndependent, keepsCheckpoints: mode.keepsCheckpoints
         ) { [peer, request] in peer.send($0, execution: number, of: request) }
-        state.withLock { $0.open = (driver, channel) }
+        let token: Int64 = await driver.token
+        let trace: [String: String] = (TraceCarrier.current() ?? wanted.trace)?.headers ?? [:]
+        state.withLock { ($0.open, $0.token) = ((driver, channel), token) }
         peer.tell(
             "execute", to: request,
             [
                 "execution": .integer(number), "run": .string(driver.run), "name": .string(wanted.agent),
-                "input": .string(wanted.input), "thread": .text(wanted.thread), "token": .integer(context.token),
+                "input": .string(wanted.input), "thread": .text(wanted.thread), "token": .integer(token),
+                "settings": wanted.settings["client"] ?? .null, "trace": .object(trace.mapValues { .string($0) }),
+                "context": .object(wanted.context.all.mapValues { .string($0) }),
                 "masks": .array(
                     driver.mask.forms.map { [.string($0.text), .string($0.mask)] }),
             ])

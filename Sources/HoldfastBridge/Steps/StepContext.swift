@@ -10,7 +10,7 @@ struct StepContext: Sendable {
     let peer: Peer
     let runs: AgentRuns
     /// The fencing token of the execution.
-    let token: Int64
+    var token: Int64 = 0
 
     /// - Parameters:
     ///   - request: Gets the attempts of the step.
@@ -73,6 +73,7 @@ struct StepContext: Sendable {
         @Sendable func send(_ call: Peer.Call, adding more: [String: JSONValue] = [:]) async throws -> JSONValue {
             var (request, fields): (Int64, [String: JSONValue]) = address(call.context)
             fields.merge(call.context.fields(token: call.context.token?.rawValue ?? token)) { $1 }
+            fields["trace"] = TraceCarrier.current().map { .object($0.headers.mapValues { .string($0) }) }
             if call.arguments != arguments { fields["arguments"] = call.arguments }
             return try await peer.attempt(for: request, fields.merging(more) { $1 }, call)
         }

@@ -31,8 +31,8 @@ extension ConnectionOptions {
 }
 
 extension AgentHost {
-    /// Runs `body`, a worker, with handlers that execute runs of agents too. Meanwhile it brings runs whose terminal
-    /// was killed back to the workers.
+    /// Runs `body`, a worker, with handlers that execute runs of agents too. Meanwhile it brings runs whose job was
+    /// deleted back to the workers.
     func executingRuns(
         _ handlers: HandlerRegistry, _ body: @escaping @Sendable (HandlerRegistry) async throws -> Void
     ) async throws {
@@ -48,7 +48,7 @@ extension AgentHost {
             }
         }
         var handlers = handlers
-        runs.serve(in: &handlers, agent: agent)
+        runs.serve(in: &handlers, names: files?.names ?? [], performer: AgentRuns.performers(agent))
         let complete = handlers
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await body(complete) }

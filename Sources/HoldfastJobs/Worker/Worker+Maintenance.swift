@@ -37,6 +37,7 @@ extension Worker {
 
     func maintainOnce() async {
         _ = await partitions.concurrentMap { [self] partition in
+            await subqueues?.refresh(in: partition.client)
             while await maintainQueues(in: partition) {}
             await maintainLimits(in: partition)
         }
@@ -93,8 +94,6 @@ extension Worker {
     }
 
     private func mayRepair(_ partition: WorkerPartition) async throws(RedisError) -> Bool {
-        // A worker that goes on beyond its lease must not take the execution away from itself.
-        if configuration.outageTolerance > .zero, !running.isEmpty { return false }
         let server: String = try await partition.client.serverIdentity()
         let now: Instant = client.runtime.now
         return state.withLock {

@@ -27,16 +27,12 @@ public struct WorkerConfiguration: Sendable, Hashable {
     public var maximumIdle: Duration?
     /// False if the observer tells people of the events. Then the log does not repeat them.
     package var logsEvents = true
-    /// How long a handler goes on after the end of a lease that the store has neither renewed nor refused. It lets a
-    /// short lease outlast a failover. Another worker may have the job by then, so use it only for handlers whose
-    /// writes are fenced.
-    package var outageTolerance: Duration = .zero
 
     /// How many seconds the scores in `rq:wip` lie after the end of the lease. RQ's own maintenance (also `rq info`)
     /// fails a started job whose score has passed, unless the job has retries left. Our repair runs the job again, so
     /// it must come first. If no Holdfast worker is left, Python's maintenance takes over after this time. It is fixed
     /// because all workers of a queue must agree.
-    static let margin = 600
+    package static let margin = 600
     /// After how many seconds without a heartbeat a worker disappears from RQ's lists.
     static let staysListed = 60
     /// For how long after its last heartbeat a worker keeps its name: for its lease. At least 3 s, so that an idle
@@ -94,6 +90,6 @@ public struct WorkerConfiguration: Sendable, Hashable {
     var limits: WorkerStateMachine.Limits {
         WorkerStateMachine.Limits(
             concurrency: concurrency, burst: burst, maximumJobs: maximumJobs, maximumIdle: maximumIdle,
-            unwinding: unwinding, outageTolerance: outageTolerance)
+            unwinding: unwinding)
     }
 }

@@ -18,7 +18,7 @@ extension WorkerStateMachine {
                 _ = addDeadline(deadline)
             } else if entry.abandonAt != nil {
                 due.append(.abandonment(entry.execution))
-            } else if leaseEnd(of: entry) <= now {
+            } else if entry.execution.lease.deadline <= now {
                 due.append(.interruption(entry.execution, .leaseExpired))
             } else {
                 due.append(.interruption(entry.execution, .timedOut))
@@ -42,18 +42,13 @@ extension WorkerStateMachine {
         return true
     }
 
-    /// When the worker gives up an execution whose lease is not renewed.
-    private func leaseEnd(of entry: Entry) -> Instant {
-        guard case .running = entry.handler else { return entry.execution.lease.deadline }
-        return entry.execution.lease.deadline.advanced(by: limits.outageTolerance)
-    }
-
     private func deadline(of entry: Entry) -> Instant? {
         switch (entry.handler, entry.interruption) {
         case (.returned, _): nil
-        case (.notStarted, _): leaseEnd(of: entry)
+        case (.notStarted, _): entry.execution.lease.deadline
         case (.running(_, let since), nil):
-            entry.execution.timeout.map { min(leaseEnd(of: entry), since.advanced(by: $0)) } ?? leaseEnd(of: entry)
+            entry.execution.timeout.map { min(entry.execution.lease.deadline, since.advanced(by: $0)) }
+                ?? entry.execution.lease.deadline
         case (.running, _): entry.abandonAt
         }
     }

@@ -42,7 +42,6 @@ struct WorkerStateMachine {
         var maximumJobs: Int?
         var maximumIdle: Duration?
         var unwinding: Duration = .seconds(2)
-        var outageTolerance: Duration = .zero
     }
 
     let limits: Limits

@@ -10,11 +10,11 @@ extension CallExecutor {
     mutating func passWitness(_ attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder]) async throws(RunError) -> Bool
     {
         let effects: [AgentLoop.PlannedCall] = attempts.filter { $0.tool.effect != .pure }
-        let (run, store): (String, RunStore) = (run, store)
+        let (run, began, store): (String, WallTime?, RunStore) = (run, journal.began, store)
         guard !effects.isEmpty else { return true }
         var questions: [Int: LostCalls.Loss] = [:]
         var wait: ToolWait = .until(runtime.wallTime)
-        switch try await witness?.mark(effects, of: run, in: store) {
+        switch try await witness?.mark(effects, of: run, began: began, in: store) {
         case nil: return true
         case .marked(let marks)?:
             var isUsual: Bool = !Task.isCancelled

@@ -31,8 +31,9 @@ struct WitnessedRun: Sendable {
 
     /// - Parameter calls: Attempts with an effect, which the journal already shows as begun.
     mutating func mark(
-        _ calls: [AgentLoop.PlannedCall], of run: String, in store: RunStore
+        _ calls: [AgentLoop.PlannedCall], of run: String, began: WallTime?, in store: RunStore
     ) async throws(RunError) -> Verdict {
+        self.activation = self.activation ?? began
         let activation: WallTime = try await activationTime(of: run, in: store)
         let own: [CallMark] = calls.map { call in
             CallMark(
@@ -61,7 +62,7 @@ struct WitnessedRun: Sendable {
         }
     }
 
-    /// The time of this activation's first entry. Only the store knows it, so it is read once.
+    /// The time of this activation's first entry. It is read only if the reply to its write was lost.
     private mutating func activationTime(of run: String, in store: RunStore) async throws(RunError) -> WallTime {
         if let activation { return activation }
         let entries: [RunEntry] = try await store.entries(of: run, after: start)

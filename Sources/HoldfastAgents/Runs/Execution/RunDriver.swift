@@ -19,7 +19,6 @@ struct RunDriver: Sendable {
     var runtime: any Runtime { agent.runtime }
 
     mutating func drive() async throws(RunError) -> RunExit {
-        guard try await executor.admit(agent.concurrency) else { return .waiting }
         for tool in agent.tools.tools where tool.rules.names.recheck != nil { executor.readers[tool.name] = tool }
         try await executor.begin(opening: try await opening())
         while true {

@@ -108,30 +108,17 @@ public struct RunConcurrency: Sendable, Hashable {
 }
 
 extension RunStore {
-    /// - Returns: the number of the first gate that is full, from 1, or 0.
-    fileprivate func admit(_ run: String, at gates: [RunConcurrency.Gate]) async throws(RunError) -> Int {
-        if whole.isPartitioned { return try await SharedGates(self).admit(run, at: gates) }
-        return Int(try await call(RunConcurrency.admit, [RedisArgument(run)] + gates.arguments).integer ?? 0)
+    /// - Returns: the first gate that is full, or nil if the run has all its slots.
+    func admit(_ run: String, at gates: [RunConcurrency.Gate]) async throws(RunError) -> RunConcurrency.Gate? {
+        guard !gates.isEmpty else { return nil }
+        let full: Int =
+            whole.isPartitioned
+            ? try await SharedGates(self).admit(run, at: gates)
+            : Int(try await call(RunConcurrency.admit, [RedisArgument(run)] + gates.arguments).integer ?? 0)
+        return gates.indices.contains(full - 1) ? gates[full - 1] : nil
     }
 }
 
 extension [RunConcurrency.Gate] {
     var arguments: [RedisArgument] { flatMap { [RedisArgument($0.name), RedisArgument($0.limit)] } }
-}
-
-extension CallExecutor {
-    /// Takes the run's slots. A cancelled run needs none, since it only ends.
-    /// - Returns: false if the run waits for one.
-    mutating func admit(_ concurrency: RunConcurrency) async throws(RunError) -> Bool {
-        let gates: [RunConcurrency.Gate] = state.request.map(concurrency.gates) ?? []
-        while !gates.isEmpty, state.calls.cancellation == nil {
-            let full: Int = try await store.admit(run, at: gates)
-            guard gates.indices.contains(full - 1) else { break }
-            let reason: String = "a free slot: \(gates[full - 1].subject) has \(gates[full - 1].limit) at once"
-            let due: WallTime? =
-                store.whole.isPartitioned ? runtime.wallTime.advanced(by: SharedGates.checkInterval) : nil
-            if try await suspend(.waiting(reason, isOutage: false), until: due) { return false }
-        }
-        return true
-    }
 }

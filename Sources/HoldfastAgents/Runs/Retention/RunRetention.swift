@@ -64,7 +64,7 @@ public struct RunRetention: Sendable, Hashable {
               local age, most = string.match(rule, '^(%S+) (%S+)$')
               age, most = tonumber(age), tonumber(most)
               if age >= 0 then
-                for _, key in ipairs({ run(id), journal(id), files(id) }) do call('EXPIRE', key, int(age)) end
+                for _, key in ipairs({ run, journal, files, stream }) do call('EXPIRE', key(id), int(age)) end
                 call('ZADD', P .. ':hf:expiring', int(SEC + age), status .. ':' .. id)
                 unlistExpired(10)
               end
@@ -80,7 +80,7 @@ public struct RunRetention: Sendable, Hashable {
                 -- The run may have been resumed since, or another run may have its id.
                 local known = call('HMGET', run(one), 'status', 'agent', 'thread', 'parent')
                 if known[1] == status and known[2] == agent and not live(known[4]) then
-                  call('DEL', run(one), journal(one), files(one))
+                  call('DEL', run(one), journal(one), files(one), stream(one))
                   call('ZREM', P .. ':hf:expiring', status .. ':' .. one)
                   call('ZADD', P .. ':hf:checkpoints:due', 'XX', 0, one)
                   unlist(one, status)

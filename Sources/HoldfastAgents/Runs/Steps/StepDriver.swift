@@ -1,3 +1,4 @@
+import HoldfastJobs
 package import HoldfastRuntime
 
 /// Passes the steps that a workflow's code asks for to the run's journal and to their tools.
@@ -49,6 +50,9 @@ package actor StepDriver {
 
     /// Whether this worker still has the lease of the run.
     package nonisolated var hasLease: Bool { runtime.now < leaseEnd() }
+
+    /// See ``RunJournal/token``. The code must read it before its first step.
+    package var token: Int64 { runner?.executor.journal.token ?? 0 }
 
     /// - Returns: the outcomes of the steps. Nil if the code asks for them while other steps are executed.
     package func perform(_ orders: [StepOrder], width: Int? = nil) async throws(Halt) -> [StepResult]? {
@@ -122,11 +126,13 @@ package actor StepDriver {
     }
 
     /// Executes the code of the workflow until the run is over or waits.
-    func drive(_ program: RunProgram, mistake: String?) async throws(RunError) -> RunExit {
+    func drive(_ program: RunProgram, mistake: String?, trace: TraceCarrier?) async throws(RunError) -> RunExit {
         defer { program.left() }
-        guard var runner, let request = runner.executor.state.request else { return .interrupted }
+        guard var runner, var request = runner.executor.state.request else { return .interrupted }
         self.runner = nil
-        runner.executor.state.models.budget = RunBudget(tokens: program.mostTokens, cost: program.mostCost)
+        runner.executor.state.models.budget = RunBudget(
+            tokens: program.mostTokens ?? request.mostTokens, cost: program.mostCost ?? request.mostCost)
+        (request.context, request.trace) = (runner.executor.host.context, trace)
         try await runner.executor.begin()
         self.runner = runner
         let end: RunEnd = if let mistake { RunEnd(changed: mistake) } else { await execute(program, request) }
@@ -250,8 +256,11 @@ package struct RunProgram: Sendable {
     package var mostCost: Double?
     /// Whether the code keeps checkpoints of its own, which must expire with the run.
     package var keepsCheckpoints: Bool = false
+    package var limits: RunLimits
 
-    package init(body: @escaping @Sendable (StepDriver, RunRequest) async -> RunEnd) { self.body = body }
+    package init(limits: RunLimits = RunLimits(), body: @escaping @Sendable (StepDriver, RunRequest) async -> RunEnd) {
+        (self.limits, self.body) = (limits, body)
+    }
 }
 
 /// Executes a run: an agent, or the code of a workflow.

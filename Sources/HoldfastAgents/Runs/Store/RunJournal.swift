@@ -40,6 +40,15 @@ struct RunJournal: Sendable {
     var retention: RunRetention = RunRetention()
     /// Whether large results are stored beside the journal.
     var movesLargeResults: Bool = false
+    /// A run that waits is woken then at the latest.
+    var deadline: WallTime?
+    /// Called when the store has the end of the run.
+    var ended: @Sendable (RunEnd) -> Void = { _ in }
+    /// A fencing token, from the first write on. That write proves that this worker has the run, so every later owner
+    /// of the run or of its thread gets a larger one.
+    private(set) var token: Int64?
+    /// The time of the first write, by the store's clock. Nil also if its first reply was lost.
+    private(set) var began: WallTime?
     private var position: Int
     /// The number of the last entry that this worker has read or written.
     private(set) var seen: Int
@@ -62,6 +71,8 @@ struct RunJournal: Sendable {
         var execution: String
         /// When the lease ends if it is not renewed.
         var leaseEnd: @Sendable () -> Instant
+
+        var arguments: [RedisArgument] { [RedisArgument(queue), RedisArgument(job), RedisArgument(execution)] }
     }
 
     /// - Parameters:
@@ -109,7 +120,7 @@ struct RunJournal: Sendable {
     mutating func suspend(
         _ event: RunEvent, until due: WallTime?, after known: Int? = nil, summary: RunSummary
     ) async throws(RunError) -> Answer {
-        let change = Change(status: .waiting, due: due, mostWakes: known ?? wakes)
+        let change = Change(status: .waiting, due: [due, deadline].compactMap(\.self).min(), mostWakes: known ?? wakes)
         return try await write(adding: [(event, "")], change, summary)
     }
 
@@ -118,7 +129,9 @@ struct RunJournal: Sendable {
     mutating func finish(
         _ last: [(event: RunEvent, mark: String)], _ change: Change, summary: RunSummary
     ) async throws(RunError) -> Answer {
-        try await write(adding: last, change, summary)
+        let answer: Answer = try await write(adding: last, change, summary)
+        if case .written = answer, case .finished(let end)? = last.last?.event { ended(end) }
+        return answer
     }
 
     /// Reads new entries that people and other runs have written, without writing anything.
@@ -172,7 +185,11 @@ struct RunJournal: Sendable {
         waited += start.duration(to: lastReply)
         switch reply.array?.first?.text {
         case "ok", "news":
-            guard let parts = reply.array, parts.count == 5 else { break }
+            guard let parts = reply.array, parts.count >= 5 else { break }
+            if parts.count == 7 {
+                token = parts[5].text.flatMap { Int64($0) }
+                began = parts[6].text.flatMap { Int64($0) }.map(WallTime.init(microseconds:))
+            }
             (newest, wakes) = (Int(parts[1].integer ?? 0), Int(parts[2].integer ?? 0))
             (below, leftAbove) = (RunBudget(text: parts[3].text), RunBudget(text: parts[4].text))
             if reply.array?.first?.text == "news" { return .news }

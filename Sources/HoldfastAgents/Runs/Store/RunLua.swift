@@ -1,13 +1,15 @@
 import HoldfastJobs
+import HoldfastRuntime
 
 /// Lua functions that the scripts of runs share.
 enum RunLua {
-    /// - `run(id)`, `journal(id)`, `children(id)`, `files(id)`, `thread(name)`, `line(name)`: the keys.
+    /// - `run(id)`, `journal(id)`, `children(id)`, `files(id)`, `stream(id)`, `thread(name)`, `line(name)`: the keys.
     /// - `MS`, `micros`: the server's time.
     /// - `live(id)`: returns the id if this run exists and has not ended, else nil.
-    /// - `move(id, status)`: changes the status of a run.
+    /// - `move(id, status, old, field, value, …)`: changes a run's status and further fields. `old` may be nil.
     /// - `write(id, kind, data)`: appends one entry. `tell(id)`: announces new entries.
-    /// - `activate(id)`: enqueues the job that continues a run.
+    /// - `activate(id, taker, queue)`: enqueues the job that continues a run, in its queue; see ``RunRouter``.
+    ///   With a `taker` the job is already taken, by this execution of an ``Attachment``. Returns queue and job.
     /// - `wake(id)`: activates a run that waits. If a worker is about to let the run wait, the worker learns of the
     ///   wake. A run whose job will not run gets a new one.
     /// - `jobState(id)`: the status of that job, or ''. `restart(id)`: replaces it.
@@ -30,6 +32,8 @@ enum RunLua {
             local function journal(id) return P .. ':hf:journal:' .. id end
             local function children(id) return P .. ':hf:children:' .. id end
             local function files(id) return P .. ':hf:files:' .. id end
+            local function stream(id) return P .. ':hf:stream:' .. id end
+            local function routes(home) return P .. ':hf:routes:' .. home end
             local function decode(text) return text and text ~= '' and cjson.decode(text) or {} end
             local function thread(name) return P .. ':hf:thread:' .. name end
             local function line(name) return P .. ':hf:line:' .. name end
@@ -40,10 +44,10 @@ enum RunLua {
             end
             -- A user without the channel is refused, and that must not end a script in the middle.
             local function tell(id) redis.pcall(KEYS[1] and 'SPUBLISH' or 'PUBLISH', P .. ':hf:watch:' .. id, '') end
-            local function move(id, status)
-              local old = field(run(id), 'status')
+            local function move(id, status, old, ...)
+              old = old or field(run(id), 'status')
               if old ~= '' then call('ZREM', P .. ':hf:runs:' .. old, id) end
-              call('HSET', run(id), 'status', status, 'updated', int(MS))
+              call('HSET', run(id), 'status', status, 'updated', int(MS), ...)
               call('ZADD', P .. ':hf:runs:' .. status, int(MS), id)
             end
             local function write(id, kind, data)
@@ -51,14 +55,31 @@ enum RunLua {
               call('XADD', journal(id), int(number) .. '-0', 'kind', kind, 'at', micros, 'data', data)
               tell(id)
             end
-            local function activate(id)
-              local known = call('HMGET', run(id), 'queue', 'stem', 'trace')
-              local job = known[2] .. '-' .. int(call('HINCRBY', run(id), 'activations', 1))
-              call('HSET', run(id), 'job', job)
-              spawn(known[1], job, '\(RunScripts.function)', { run = id }, 'agent run ' .. id, '-1', '0', '[]', '0')
-              call('HSET', P .. ':job:' .. job, 'result_ttl', '0')
-              if known[3] ~= '' then call('HSET', P .. ':job:' .. job, 'hf_trace', known[3]) end
-              move(id, 'queued')
+            local function activate(id, taker, queue)
+              local known = call('HMGET', run(id), 'home', 'stem', 'trace', 'activations', 'agent', 'status', 'stop',
+                'awaited')
+              -- Any worker can end a cancelled run.
+              queue = queue or not known[7] and call('HGET', routes(known[1]), known[5]) or known[1]
+              local number = int((known[4] or 0) + 1)
+              local job = known[2] .. '-' .. number
+              -- The process that waits for the run's turn in its thread gets it before the workers do.
+              local due = known[6] == 'pending' and not known[7] and tonumber(known[8])
+              due = due and due > NOW and due
+              local more = taker and { 'started_at', ISO, 'worker_name', taker, 'hf_token', '1', 'hf_executions', '1',
+                'hf_execution', queue .. ':' .. taker } or {}
+              if known[3] ~= '' then more = { 'hf_trace', known[3], unpack(more) } end
+              writeJob(queue, job, '\(RunScripts.function)', { run = id }, 'agent run ' .. id, '-1', '0', '[]', '0',
+                taker and 'started' or due and 'scheduled' or 'queued', 'result_ttl', '0', unpack(more))
+              if taker then
+                local ends, member = NOW + \(AgentRuns.attachedLease.seconds), job .. ':' .. taker
+                call('ZADD', P .. ':wip:' .. queue, int(math.ceil(ends) + \(WorkerConfiguration.margin)), member)
+                call('ZADD', P .. ':lease:' .. queue, string.format('%.6f', ends), member)
+              else
+                offerJob(queue, job, due)
+              end
+              move(id, 'queued', known[6] or '', 'activations', number, 'job', job, 'queue', queue,
+                'taker', taker or '')
+              return queue, job
             end
             local function jobState(id) return field(P .. ':job:' .. field(run(id), 'job'), 'status') end
             local function restart(id)
@@ -66,6 +87,7 @@ enum RunLua {
               for _, registry in ipairs({ 'scheduled', 'failed', 'canceled' }) do
                 call('ZREM', P .. ':' .. registry .. ':' .. known[2], known[1])
               end
+              call('LREM', P .. ':queue:' .. known[2], 1, known[1])
               call('DEL', P .. ':job:' .. known[1], P .. ':results:' .. known[1])
               activate(id)
             end
@@ -76,8 +98,9 @@ enum RunLua {
               if status == 'waiting' then return activate(id) end
               if status == 'pending' then return end
               local state = jobState(id)
-              -- A worker that cannot serve the agent has put the job off, but any worker can end a cancelled run.
-              local isLate = state == 'scheduled' and field(run(id), 'stop') ~= ''
+              -- The job may wait for a worker that knows the agent, but any worker can end a cancelled run.
+              local known = call('HMGET', run(id), 'stop', 'queue', 'home')
+              local isLate = known[1] and (state == 'scheduled' or state == 'queued' and known[2] ~= known[3])
               if isLate or state == '' or state == 'canceled' or state == 'stopped' or state == 'failed' then
                 restart(id)
               end
@@ -126,7 +149,7 @@ enum RunLua {
             end
             local function forget(id, status)
               call('ZREM', P .. ':hf:runs:' .. status, id)
-              call('DEL', run(id), journal(id), files(id))
+              call('DEL', run(id), journal(id), files(id), stream(id))
             end
             \(RunStore.remoteLua)
             local function wakeAll(waiters)
@@ -138,17 +161,17 @@ enum RunLua {
             \(RunRetention.lua)
             local function finish(id, status, memory, most, rule)
               local known = call('HMGET', run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
-                'secrets', 'files', 'retains')
-              move(id, status)
+                'secrets', 'files', 'retains', 'streams', 'status')
+              move(id, status, known[12])
               if known[6] or known[7] then vacate(id) end
               -- Other runs may be resumed, and then need their secrets.
               if known[8] and status == 'completed' then call('HDEL', run(id), 'secrets') end
-              call('ZREM', P .. ':hf:attached', id)
               local keep, index = tonumber(known[3]), P .. ':hf:runs:' .. status
               if keep >= 0 then
                 call('EXPIRE', run(id), int(keep))
                 call('EXPIRE', journal(id), int(keep))
                 if known[9] then call('EXPIRE', files(id), int(keep)) end
+                if known[11] then call('EXPIRE', stream(id), int(keep)) end
                 local old = call('ZRANGEBYSCORE', index, '-inf', int(MS - keep * 1000), 'LIMIT', 0, 100)
                 for _, one in ipairs(old) do
                   if call('EXISTS', run(one)) == 0 then call('ZREM', index, one) end
@@ -209,44 +232,6 @@ enum RunLua {
                 end
                 wake(one)
               end
-            end
-
-            """
-
-    /// `transfer(id, queue)` moves a run to another queue, see ``RunScripts/attach``.
-    static let transfer =
-        Lua.release + """
-            local function transfer(id, target)
-              local known = call('HMGET', run(id), 'status', 'queue', 'job', 'home')
-              local status, queue, job = known[1], known[2], known[3]
-              if not status then return { 'none' } end
-              if over[status] then return { 'over', status } end
-              if status == 'pending' then
-                call('HSET', run(id), 'queue', target)
-                return { 'pending' }
-              end
-              if status ~= 'waiting' then
-                local hash = P .. ':job:' .. job
-                local execution = string.match(field(hash, 'hf_execution'), ':(%w+)$')
-                local ends = execution and call('ZSCORE', P .. ':lease:' .. queue, job .. ':' .. execution)
-                if ends and tonumber(ends) > NOW then
-                  return { 'busy', field(hash, 'worker_name'), math.ceil((tonumber(ends) - NOW) * 1000) }
-                end
-                if execution then release(queue, job, execution, field(hash, 'worker_name')) end
-                call('LREM', P .. ':queue:' .. queue, 1, job)
-                call('ZREM', P .. ':scheduled:' .. queue, job)
-                call('DEL', hash)
-              end
-              if queue ~= known[4] and queue ~= target then
-                -- The queue was private to a process that no longer needs it.
-                call('SREM', P .. ':queues', P .. ':queue:' .. queue)
-                call('DEL', P .. ':workers:' .. queue)
-              end
-              call('HSET', run(id), 'queue', target)
-              call(target == known[4] and 'ZREM' or 'ZADD', P .. ':hf:attached',
-                unpack(target == known[4] and { id } or { int(MS), id }))
-              activate(id)
-              return { 'attached' }
             end
 
             """

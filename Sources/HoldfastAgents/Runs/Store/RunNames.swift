@@ -43,9 +43,9 @@ package enum RunNames {
         return false
     }
 
-    /// Whether this is the queue of all runs, or one that is private to a process.
+    /// Whether this is the queue of all runs, one of its subqueues, or a private queue of an earlier release.
     static func isOfRuns(queue: String) -> Bool {
-        queue == QueueName.agents.text
+        queue == QueueName.agents.text || queue.utf8.starts(with: "\(QueueName.agents)\(QueueName.subqueueMark)".utf8)
             || queue.hasPrefix(queuePrefix) && isHex(queue.dropFirst(queuePrefix.count), count: queueDigits)
     }
 

@@ -8,6 +8,7 @@ extension RunRequest {
         var request = self
         (request.tokens, request.inherited, request.labels, request.startedBy) = (nil, nil, [:], nil)
         (request.settings, request.retention) = (.null, RunRetention())
+        (request.limits, request.delay, request.mostTokens, request.mostCost) = (RunLimits(), nil, nil, nil)
         // The digest of a request must be the same in every release.
         (request.isOfEarlierRelease, request.history) = (true, nil)
         return request.json
@@ -28,6 +29,10 @@ extension RunRequest {
         if !labels.isEmpty { members["labels"] = JSONValue(texts: labels) }
         if !context.values.isEmpty { members["context"] = JSONValue(texts: context.values) }
         members["startedBy"] = startedBy.map { .string($0) }
+        if limits != RunLimits() { members["limits"] = limits.json }
+        members["delayMilliseconds"] = delay.map { .integer($0.milliseconds) }
+        members["mostTokens"] = mostTokens.map(JSONValue.number)
+        members["mostCost"] = mostCost.map(JSONValue.number)
         members["keptMilliseconds"] = retention.age.map { .integer($0.milliseconds) }
         members["keptRuns"] = retention.runs.map { .integer(Int64($0)) }
         return .object(members)
@@ -50,6 +55,9 @@ extension RunRequest {
         labels = reader.json["labels"]?.texts ?? [:]
         context.values = reader.json["context"]?.texts ?? [:]
         startedBy = reader.json["startedBy"]?.string
+        limits = RunLimits(stored: reader.json["limits"])
+        delay = reader.json["delayMilliseconds"]?.integer.map { .milliseconds($0) }
+        (mostTokens, mostCost) = (reader.json["mostTokens"]?.double, reader.json["mostCost"]?.double)
         retention.age = reader.json["keptMilliseconds"]?.integer.map { .milliseconds($0) }
         retention.runs = reader.json["keptRuns"]?.integer.map { Int($0) }
     }

@@ -14,14 +14,15 @@ import HoldfastRedis
 /// | `P:hf:files:ID` | its attachments, by their digests, and the entries with large results |
 /// | `P:hf:runs:STATUS` | the runs with one status, by the time of its last change |
 /// | `P:hf:approvals` | open questions, `ID:STEP:INDEX`, by the time when they were asked |
-/// | `P:hf:attached` | runs that a process executes on a private queue |
+/// | `P:hf:attached` | runs that a process of an earlier release executes on a private queue |
 /// | `P:hf:thread:NAME`, `P:hf:line:NAME` | a conversation: its active run, memory and reads, and the runs that wait |
 /// | `P:hf:watch:ID` | the channel that announces new entries |
 enum RunScripts {
     static let all = [
-        create, append, decide, say, cancel, wake, reopen, attach, adopt, remove, RunIndexScript.update,
+        create, append, decide, say, cancel, wake, reopen, remove, RunIndexScript.update,
         AgentRuns.voteScript, RunStore.attachScript, RunConcurrency.admit, ModelRate.reserve, RunStore.forgetScript,
-        RunStore.awaitClaimScript,
+        RunStore.awaitClaimScript, OwnerScripts.attach, OwnerScripts.handBack, OwnerScripts.adopt,
+        RouteScripts.announce, RouteScripts.forward,
     ]
 
     /// The function of the jobs that execute runs.
@@ -42,13 +43,14 @@ enum RunScripts {
     /// Starts a run, unless its id is in use.
     ///
     /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; digest of the request; stem of its jobs' ids; queue; the queue of the workers that continue
-    ///   the run if it leaves this queue; seconds to keep it after its end, or -1; thread or ''; what to do if the
+    /// - ARGV: prefix; id; digest of the request; stem of its jobs' ids; the execution that takes the run at once, or
+    ///   ''; the queue of its workers; seconds to keep it after its end, or -1; thread or ''; what to do if the
     ///   thread has an active run (`reject`, `queue`, `interrupt`, `replace`); parent or ''; agent; data of the first
     ///   entry; data of the entry that cancels the active run; the trace of the run, in the form that jobs store, or
     ///   ''; the URL of its webhook or ''; 1 if a call of the parent starts it, else 0; the secrets of its context
     ///   as JSON, or ''; the token of an ``IDReservation``, or ''; then the digest and the bytes of each attachment.
-    /// - Returns: `{'created'}`; `{'exists', status}` the same request has started the run before; `{'other'}` the id
+    /// - Returns: `{'created'}`; `{'taken', queue, job, record, first entry}` the execution has the new run;
+    ///   `{'exists', status}` the same request has started the run before; `{'other'}` the id
     ///   belongs to another request; `{'busy', id}` the thread has this active run; `{'orphan'}` the parent is ending;
     ///   `{'limit'}` the runs above may start no more runs.
     /// Atomic: two requests at the same time start one run, a thread never has two active runs, and a cancellation of
@@ -84,22 +86,24 @@ enum RunScripts {
               charge(parent, { runs = 1 })
             end
             if parent ~= '' then call('SADD', children(parent), id) end
-            call('HSET', run(id), 'digest', digest, 'stem', ARGV[4], 'queue', ARGV[5], 'home', ARGV[6],
+            call('HSET', run(id), 'digest', digest, 'stem', ARGV[4], 'queue', ARGV[6], 'home', ARGV[6],
               'keep', ARGV[7], 'thread', name, 'parent', parent, 'agent', ARGV[11], 'created', micros,
               'trace', ARGV[14], 'webhook', ARGV[15])
             if ARGV[17] ~= '' then call('HSET', run(id), 'secrets', ARGV[17]) end
             attach(id, 19)
             write(id, 'created', ARGV[12])
-            if ARGV[5] ~= ARGV[6] then call('ZADD', P .. ':hf:attached', int(MS), id) end
+            local taker = ARGV[5] ~= '' and ARGV[5]
             if not active then
               if name ~= '' then
                 call('HSET', thread(name), 'active', id)
                 call('PERSIST', thread(name))
               end
-              activate(id)
-              return { 'created' }
+              local queue, job = activate(id, taker)
+              if not taker then return { 'created' } end
+              local record = call('HMGET', run(id), \(RunRecord.names.map { "'\($0)'" }.joined(separator: ", ")))
+              return { 'taken', queue, job, record, call('XRANGE', journal(id), '-', '+')[1] }
             end
-            move(id, 'pending')
+            move(id, 'pending', '', 'awaited', taker and \(OwnerScripts.awaitedUntil) or '')
             if policy ~= 'queue' then
               -- The runs that wait are superseded too. They keep their places, so the thread learns their inputs in
               -- order.
@@ -129,11 +133,13 @@ enum RunScripts {
     ///   The mark of `asked` is the place of its call. That of `deferred` is `job:ID` for a job that is cancelled
     ///   with the run, `run:ID` for a run whose end wakes it, or ''. That of `carried` is the command that copies
     ///   its reads to the thread. The mark of other kinds lists the places whose questions are closed, separated by
-    ///   spaces.
+    ///   spaces. The job of an ``Attachment`` ends with the write that lets its run wait or end.
     /// - Returns: `{'ok', entries, wakes, below, left}`, also if these entries were written before. `below` is what the
     ///   runs below have used, and `left` what those above have left, as JSON of ``RunBudget`` or ''. The same with
     ///   `'news'`: the run has been woken since, and nothing is written. `{'lost'}` this worker no longer has the run;
-    ///   `{'gap', count}` the store has lost entries of the workers.
+    ///   `{'gap', count}` the store has lost entries of the workers. The status `running` adds a fencing token, and the
+    ///   time of the entries if this call has written them. Tokens never stay behind the clock, so they also grow if
+    ///   the store forgets their counter.
     /// Atomic: only the run's current worker writes, the parent of an ended run is always woken, and each token is
     /// counted once.
     static let append = RedisScript(
@@ -142,13 +148,20 @@ enum RunScripts {
             local id, queue, job, execution = ARGV[2], ARGV[3], ARGV[4], ARGV[5]
             local position, status, count = tonumber(ARGV[6]), ARGV[8], (#ARGV - 12) / 4
             local known = call('HMGET', run(id), 'job', 'owned', 'entries', 'wakes', 'parent', 'below', 'jobs',
-              'slots', 'gate', 'blocked')
-            \(ownerGuard)
+              'slots', 'gate', 'blocked', 'status', 'taker', 'webhook')
             local owned, entries, wakes = tonumber(known[2] or 0), tonumber(known[3]), tonumber(known[4] or 0)
             local parent, jobs = known[5], known[7] or ''
             local function reply(word, used)
-              return { word, entries, wakes, known[6] or '', parent ~= '' and cjson.encode(charge(parent, used)) or '' }
+              local above = parent ~= '' and cjson.encode(charge(parent, used)) or ''
+              if status ~= 'running' then return { word, entries, wakes, known[6] or '', above } end
+              local counter = P .. ':hf:run-token'
+              local token = string.format('%.0f', math.max((call('GET', counter) or 0) + 1, tonumber(micros)))
+              call('SET', counter, token)
+              return { word, entries, wakes, known[6] or '', above, token, owned == position and micros or '' }
             end
+            -- The last write of an attachment is sent again if its reply is lost.
+            if known[12] == execution .. ' left' and owned == position + count then return reply('ok', {}) end
+            \(ownerGuard)
             local function await(other)
               -- A child wakes its parent in any case.
               if field(run(other), 'parent') == id then return end
@@ -206,22 +219,29 @@ enum RunScripts {
                 if more > 0 then used[name] = more end
               end
             end
-            call('HSET', run(id), 'owned', int(owned + count), 'entries', int(entries), 'summary', ARGV[10])
+            local taker = known[12] or ''
+            if taker == execution and status ~= '' and status ~= 'running' then
+              local member = job .. ':' .. execution
+              taker = taker .. ' left'
+              call('ZREM', P .. ':wip:' .. queue, member)
+              call('ZREM', P .. ':lease:' .. queue, member)
+              call('DEL', P .. ':job:' .. job, P .. ':execution:' .. member, P .. ':executions:' .. job,
+                P .. ':worker:' .. execution .. ':executions')
+            end
+            call('HSET', run(id), 'owned', int(owned + count), 'entries', int(entries), 'summary', ARGV[10],
+              'taker', taker)
             if status == 'running' then
-              move(id, status)
+              move(id, status, known[11])
               if known[9] then vacate(id) end
               -- A run that was resumed, or that an earlier release has started, is not among the children yet.
               if parent ~= '' then call('SADD', children(parent), id) end
             elseif status == 'waiting' then
-              -- Any worker may continue the run when it is woken.
-              call('HSET', run(id), 'queue', field(run(id), 'home'))
-              call('ZREM', P .. ':hf:attached', id)
-              move(id, status)
+              move(id, status, known[11])
               if known[8] and not known[9] then vacate(id) end
               if ARGV[9] ~= '' then alarm(id, tonumber(ARGV[9])) end
             elseif status ~= '' then
               -- The end is the last entry.
-              report(id, entries, status, ARGV[#ARGV - 2])
+              if known[13] ~= '' then report(id, entries, status, ARGV[#ARGV - 2]) end
               local most, rule = string.match(ARGV[12], '^(%S+) ?(.*)$')
               finish(id, status, ARGV[11], tonumber(most), rule ~= '' and rule or nil)
             end
@@ -358,52 +378,10 @@ enum RunScripts {
             call('PERSIST', run(id))
             call('PERSIST', journal(id))
             call('PERSIST', files(id))
+            call('PERSIST', stream(id))
             write(id, 'reopened', ARGV[3])
             activate(id)
             return { 'ok' }
-            """)
-
-    /// Moves a run to another queue, so that a worker of that queue continues it.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; queue.
-    /// - Returns: `{'attached'}`; `{'none'}`; `{'over', status}`; `{'pending'}` the thread has another active run;
-    ///   `{'busy', worker, ms}` this worker executes the run, and its lease ends after this time if it is not renewed.
-    /// Atomic: the new job replaces the old one, so two workers never get the run.
-    static let attach = RedisScript(
-        name: "agent.attach",
-        RunLua.prelude + RunLua.transfer + """
-            return transfer(ARGV[2], ARGV[3])
-            """)
-
-    /// Moves runs whose process has ended from its private queue to the queue of all workers. Also gives a new job to
-    /// runs whose job somebody has canceled, stopped or deleted. A job that has failed stays, so that people see why.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; how many runs to check; for how many ms a run may wait for its process.
-    /// - Returns: the ids of the runs that were moved.
-    /// Atomic: for the same reason as ``attach``.
-    static let adopt = RedisScript(
-        name: "agent.adopt",
-        RunLua.prelude + RunLua.transfer + """
-            local adopted = {}
-            for _, id in ipairs(call('ZRANGE', P .. ':hf:attached', 0, tonumber(ARGV[2]) - 1)) do
-              local known = call('HMGET', run(id), 'status', 'updated', 'home')
-              -- Move the run to the end of the set, so that all runs are checked in turn.
-              call('ZADD', P .. ':hf:attached', int(MS), id)
-              if not known[1] or over[known[1]] then
-                call('ZREM', P .. ':hf:attached', id)
-              elseif known[1] == 'running' or MS - tonumber(known[2]) > tonumber(ARGV[3]) then
-                if transfer(id, known[3])[1] == 'attached' then adopted[#adopted + 1] = id end
-              end
-            end
-            for _, status in ipairs({ 'queued', 'running' }) do
-              for _, id in ipairs(call('ZRANDMEMBER', P .. ':hf:runs:' .. status, ARGV[2]) or {}) do
-                local state = field(run(id), 'status') == status and jobState(id)
-                if state == '' or state == 'canceled' or state == 'stopped' then restart(id) end
-              end
-            end
-            return adopted
             """)
 
     /// Deletes an ended run.

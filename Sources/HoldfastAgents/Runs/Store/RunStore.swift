@@ -89,9 +89,10 @@ struct RunStore: Sendable {
 
 /// The record of a run: what the store keeps beside the journal.
 struct RunRecord: Sendable {
-    static let fields: [RedisArgument] = [
+    static let fields: [RedisArgument] = names.map { RedisArgument($0) }
+    static let names: [String] = [
         "status", "owned", "wakes", "agent", "created", "updated", "thread", "parent", "summary", "entries",
-        "stop", "secrets",
+        "stop", "secrets", "trace",
     ]
 
     let run: String
@@ -112,6 +113,8 @@ struct RunRecord: Sendable {
     let isCancelled: Bool
     /// Those of its context.
     let secrets: [String: String]
+    /// The span that has started the run.
+    let trace: TraceCarrier?
 
     /// The tokens of the run and of the runs that it started.
     var usage: TokenUsage {
@@ -138,6 +141,7 @@ struct RunRecord: Sendable {
         entries = Int(number(9))
         isCancelled = text(10) != nil
         secrets = text(11).flatMap { try? JSONValue(text: $0) }?.texts ?? [:]
+        trace = text(12).flatMap { TraceCarrier(Array($0.utf8)) }
     }
 }
 

@@ -1,0 +1,80 @@
+import HoldfastJobs
+import HoldfastRedis
+import HoldfastRuntime
+
+/// The meaning of a run's limits for one activation, computed from its journal.
+struct RunAdmission: Sendable {
+    let concurrency: RunConcurrency
+    /// The end of its delay, and its rate. Both are nil once the run has begun.
+    private(set) var start: WallTime?
+    private(set) var rate: ModelRate?
+    /// Nil once the run is cancelled.
+    private(set) var deadline: WallTime?
+
+    /// - Parameter usual: The limits of the run's agent or workflow.
+    init(_ request: RunRequest, _ usual: RunLimits, _ entries: [RunEntry]) {
+        let limits: RunLimits = request.limits.completed(by: usual)
+        concurrency = limits.concurrency
+        rate = limits.rate.map { ModelRate(name: "runs:\(request.agent)", requests: $0.runs, per: $0.window) }
+        for entry in entries {
+            switch entry.event {
+            case .created:
+                start = request.delay.map(entry.at.advanced)
+                deadline = limits.deadline.map((start ?? entry.at).advanced)
+            case .reopened: deadline = limits.deadline.map(entry.at.advanced)
+            case .cancelled: deadline = nil
+            case .begun: (start, rate) = (nil, nil)
+            default: break
+            }
+        }
+    }
+}
+
+extension CallExecutor {
+    /// Lets a run pass its delay, its gates and its rate. A cancelled run needs none of them, since it only ends.
+    /// - Returns: false if the run waits.
+    mutating func admit(_ admission: RunAdmission) async throws(RunError) -> Bool {
+        while state.calls.cancellation == nil, let (reason, due) = try await obstacle(admission) {
+            if try await suspend(.waiting(reason, isOutage: false), until: due) { return false }
+        }
+        return true
+    }
+
+    /// The rate comes last, so that it counts a run at the moment when it begins.
+    private func obstacle(_ admission: RunAdmission) async throws(RunError) -> (reason: String, due: WallTime?)? {
+        if let start = admission.start, start > runtime.wallTime {
+            return ("its start at \(RQTime.format(start))", start)
+        }
+        if let gate = try await store.admit(run, at: state.request.map(admission.concurrency.gates) ?? []) {
+            let due: WallTime? =
+                store.whole.isPartitioned ? runtime.wallTime.advanced(by: SharedGates.checkInterval) : nil
+            return ("a free slot: \(gate.subject) has \(gate.limit) at once", due)
+        }
+        guard let rate = admission.rate, let pause = try await store.reserve(rate, for: run) else { return nil }
+        return ("its turn: \(rate.requests) runs may begin in \(rate.window)", runtime.wallTime.advanced(by: pause))
+    }
+}
+
+extension RunStore {
+    private static let lateReason: String = "its deadline has passed"
+
+    /// Cancels a run if its deadline has passed, or passes while `body` executes it.
+    func cancelling(_ run: String, at deadline: WallTime?, _ body: () async throws -> RunExit) async throws -> RunExit {
+        guard let deadline else { return try await body() }
+        let runtime: any Runtime = client.runtime
+        if deadline <= runtime.wallTime {
+            _ = try await cancel(run, reason: Self.lateReason, by: "")
+            return try await body()
+        }
+        return try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask {
+                try await runtime.sleep(until: runtime.instant(of: deadline))
+                while (try? await cancel(run, reason: Self.lateReason, by: "")) == nil {
+                    try await runtime.sleep(for: .milliseconds(500))
+                }
+            }
+            defer { group.cancelAll() }
+            return try await body()
+        }
+    }
+}

@@ -1,0 +1,80 @@
+import HoldfastAgents
+import HoldfastJobs
+import HoldfastRuntime
+
+/// The client as a worker.
+extension BridgeSession {
+    /// Takes the runs of the client's workflows, and starts scheduled runs, until the client stops that.
+    func serve(_ request: OpenRequest) async throws -> JSONValue {
+        let (fields, runs): (Fields, AgentRuns) = (request.fields, try await servers.witnessedRuns())
+        var configuration: WorkerConfiguration = WorkerConfiguration()
+        configuration.concurrency = Int(try fields.optionalInteger("concurrency") ?? 4)
+        configuration.lease = try fields.span("lease") ?? configuration.lease
+        configuration.grace = try fields.span("grace") ?? configuration.grace
+        // Somebody may be reading the stream of a run whose process has died.
+        configuration.maintenanceInterval = .milliseconds(500)
+        configuration.logsEvents = !fields.flag("reports")
+        let worker: Worker = try Worker(
+            queues: [runs.queue], client: runs.client, handlers: try handlers(for: request, runs),
+            configuration: configuration, keys: runs.keys
+        ) { [self] in report($0, to: request) }
+        request.hold(for: configuration.lease)
+        try await withThrowingTaskGroup(of: Void.self) { [runtime] group in
+            group.addTask {
+                await request.stopped()
+                worker.shutdown()
+            }
+            group.addTask {
+                repeat { _ = try? await runs.adoptOrphans() } while (try? await runtime.sleep(for: .seconds(2))) != nil
+            }
+            group.addTask {
+                var scheduler: CronScheduler = CronScheduler(client: runs.client, keys: runs.keys)
+                scheduler.logsEvents = false
+                try? await scheduler.run()
+            }
+            defer { group.cancelAll() }
+            try await worker.run()
+        }
+        return .null
+    }
+
+    private func handlers(for request: OpenRequest, _ runs: AgentRuns) throws -> HandlerRegistry {
+        let fields: Fields = request.fields
+        let skipping: Set<String> = Set(try fields.texts("checkpoints"))
+        var limits: [String: RunLimits] = [:]
+        for name in try fields.texts("workflows") { limits[name] = try Fields(fields["limits"]?[name] ?? [:]).limits() }
+        let ended: @Sendable (String, String, RunEnd) -> Void = { [self] run, name, end in
+            let facts: [String: JSONValue] = [
+                "run": .string(run), "name": .string(name), "status": .string(end.status.rawValue),
+                "reason": .string(end.reason),
+            ]
+            report("ended", facts, to: request)
+        }
+        let performer: AgentRuns.Performers = { [self, limits] wanted in
+            guard let own = limits[wanted.agent] else { return nil }
+            var code: RunProgram = program(for: request, keepsCheckpoints: skipping.contains(wanted.agent), runs)
+            code.limits = own
+            return .program(code)
+        }
+        var handlers: HandlerRegistry = HandlerRegistry()
+        runs.serve(in: &handlers, names: Set(limits.keys), isComplete: true, ended: ended, performer: performer)
+        return handlers
+    }
+
+    private func report(_ event: WorkerEvent, to request: OpenRequest) {
+        let trouble: String
+        switch event {
+        case .started(let name): return report("serving", ["worker": .string(name)], to: request)
+        case .troubled(let error), .outcomeDropped(_, let error): trouble = "\(error)"
+        case .failed(let job, let reason, _): trouble = "the job \(job.jobID) has failed: \(reason)"
+        case .leaseLost(let job): trouble = "this worker has lost the lease of the job \(job.jobID)"
+        case .recovered(let job): trouble = "the job \(job.jobID) had lost its worker, and is \(job.action.rawValue)"
+        default: return
+        }
+        report("trouble", ["message": .string(trouble)], to: request)
+    }
+
+    private func report(_ event: String, _ facts: [String: JSONValue], to request: OpenRequest) {
+        if request.fields.flag("reports") { peer.tell(event, to: request.id, facts) }
+    }
+}

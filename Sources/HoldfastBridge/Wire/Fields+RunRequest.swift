@@ -1,0 +1,48 @@
+import HoldfastAgents
+import HoldfastJobs
+
+/// The fields that start a run.
+extension Fields {
+    func runRequest() throws(BridgeError) -> RunRequest {
+        var request: RunRequest = RunRequest(
+            agent: try text("name"), input: try text("input"), thread: try optionalText("thread"))
+        request.context = RunContext(try textsByName("context"), secrets: try textsByName("secrets"))
+        request.labels = try textsByName("labels")
+        do { try RunLabels.check(request.labels) } catch { throw BridgeError(error) }
+        request.limits = try Fields(self["limits"] ?? [:]).limits()
+        request.delay = try span("delay")
+        (request.mostTokens, request.mostCost) = (try budget("tokens"), try budget("cost"))
+        if self["trace"] != nil { request.trace = TraceCarrier(headers: try textsByName("trace")) }
+        if let settings = try optionalText("settings") { request.settings = ["client": .string(settings)] }
+        return request
+    }
+
+    func limits() throws(BridgeError) -> RunLimits {
+        var limits: RunLimits = RunLimits(deadline: try span("deadline"))
+        limits.concurrency.runs = try optionalInteger("runs").map { Int($0) }
+        let perContext: Fields = Fields(self["per_context"] ?? [:])
+        for (name, _) in perContext.json.object ?? [:] {
+            limits.concurrency.perContext[name] = Int(try perContext.integer(name))
+        }
+        if let rate = self["rate"].map(Fields.init) {
+            limits.rate = RunLimits.Rate(runs: Int(try rate.integer("runs")), per: try rate.span("per") ?? .seconds(60))
+        }
+        do { try limits.check() } catch { throw BridgeError(error) }
+        return limits
+    }
+
+    private func budget(_ limit: String) throws(BridgeError) -> Double? {
+        guard let given = Fields(self["budget"] ?? [:])[limit] else { return nil }
+        guard let amount = given.real, amount > 0 else {
+            throw BridgeError(.invalid, "\(limit) of a budget must be a number above 0, not \(given.text)")
+        }
+        return amount
+    }
+
+    func threadPolicy() throws(BridgeError) -> AgentRuns.ThreadPolicy {
+        guard let policy = AgentRuns.ThreadPolicy(rawValue: try optionalText("on_busy") ?? "reject") else {
+            throw BridgeError(.invalid, "on_busy must be reject, queue, interrupt or replace")
+        }
+        return policy
+    }
+}
