@@ -28,20 +28,23 @@ struct AgentList: AsyncParsableCommand {
 
     func run() async throws {
         let filter: RunFilter = try selection.filter()
-        let found: RunPage = try await connection.withAgentRuns { runs in
+        let (found, unserved): (RunPage, [RunInfo]) = try await connection.withAgentRuns { runs in
             var all: RunPage = try await runs.find(filter, limit: limit)
             while let next = all.next, all.runs.count < limit {
                 let page: RunPage = try await runs.find(filter, before: next, limit: limit - all.runs.count)
                 (all.runs, all.next) = (all.runs + page.runs, page.next)
             }
-            return all
+            return (all, await runs.unserved(among: all.runs.map(\.info)))
         }
-        try show(found.runs)
+        try show(found.runs, unserved: Set(unserved.map(\.id)))
+        if let advice = AgentRuns.advice(onUnserved: unserved) { try output.remark(advice) }
         if found.next != nil { try output.remarkOnRest("there are more: see --limit") }
     }
 
-    private func show(_ runs: [ListedRun]) throws {
-        if output.json { return try Output.standard.json(runs.map(RunRow.init)) }
+    private func show(_ runs: [ListedRun], unserved: Set<String>) throws {
+        if output.json {
+            return try Output.standard.json(runs.map { RunRow($0, isUnserved: unserved.contains($0.info.id)) })
+        }
         if output.quiet { return try runs.forEach { try Output.standard.line(Output.standard.shown($0.info.id)) } }
         if runs.isEmpty { return try output.remark("No runs found.") }
         var table = Table(["run", "state", "turns", "tokens", "since", "thread", "agent", "labels"], right: [2, 3])
@@ -75,15 +78,18 @@ struct AgentShow: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let (listed, entries, questions, blocked) = try await connection.withAgentRuns { runs in
+        let (listed, entries, questions, blocked, unserved) = try await connection.withAgentRuns { runs in
             let entries = try await runs.entries(of: id)
             let blocked: [String] = try await runs.runs(blockedBy: id)
-            return (try await runs.listed([id]).first, entries, try await runs.approvals(of: id), blocked)
+            let listed: [ListedRun] = try await runs.listed([id])
+            let unserved: [RunInfo] = await runs.unserved(among: listed.map(\.info))
+            return (listed.first, entries, try await runs.approvals(of: id), blocked, unserved)
         }
         guard let listed else { throw CommandFailure("the run \(id) was deleted while it was read") }
         let info: RunInfo = listed.info
         if output.json {
-            return try Output.standard.line(RunRow.json(listed, entries, blocked: blocked).text.visibleJSON)
+            let json: JSONValue = try RunRow.json(listed, entries, blocked: blocked, isUnserved: !unserved.isEmpty)
+            return try Output.standard.line(json.text.visibleJSON)
         }
         let palette = Palette(for: .standard)
         if case .created(let request)? = entries.first?.event {
@@ -106,6 +112,7 @@ struct AgentShow: AsyncParsableCommand {
         if !blocked.isEmpty {
             try Output.standard.line("runs that wait for its open write: \(blocked.joined(separator: ", "))".visible)
         }
+        if let advice = AgentRuns.advice(onUnserved: unserved) { try Output.standard.line(advice.visible) }
         let state = info.status.style.map { $0(info.status.rawValue, palette) } ?? info.status.rawValue
         let exception: RunEnd? = report.end?.failure.traceback == nil ? nil : report.end
         let reason = (exception?.failure.summary ?? report.end?.explanation).map { ": \($0.visible)" } ?? ""
@@ -142,6 +149,8 @@ struct AgentWatch: AsyncParsableCommand {
 
     func run() async throws {
         try await connection.withAgentRuns { runs in
+            let unserved: [RunInfo] = await runs.unserved(among: try await runs.info(id).map { [$0] } ?? [])
+            if let advice = AgentRuns.advice(onUnserved: unserved) { try output.remark(advice) }
             let session = AgentSession(runs, run: id, output.runForm) { try Output.standard.line($0) }
             let outcome = try await session.show {
                 try await runs.follow(id) { _ in true }
@@ -168,8 +177,11 @@ struct RunRow: Encodable {
     var labels: [String: String]
     var startedBy: String?
     var cost: Double?
+    /// Left out unless it is true.
+    var unserved: Bool?
 
-    init(_ listed: ListedRun) {
+    init(_ listed: ListedRun, isUnserved: Bool) {
+        unserved = isUnserved ? true : nil
         let info: RunInfo = listed.info
         (labels, startedBy, cost) = (listed.labels, listed.startedBy, listed.cost)
         run = info.id
@@ -185,8 +197,11 @@ struct RunRow: Encodable {
     }
 
     /// - Parameter blocked: The runs that wait for this one's write, if they were looked up.
-    static func json(_ listed: ListedRun, _ entries: [RunEntry], blocked: [String]? = nil) throws -> JSONValue {
-        guard case .object(var members) = try JSONValue(encoding: RunRow(listed)) else { return .null }
+    static func json(_ listed: ListedRun, _ entries: [RunEntry], blocked: [String]? = nil, isUnserved: Bool = false)
+        throws -> JSONValue
+    {
+        let row: RunRow = RunRow(listed, isUnserved: isUnserved)
+        guard case .object(var members) = try JSONValue(encoding: row) else { return .null }
         members["blockedRuns"] = blocked.map { .array($0.map(JSONValue.string)) }
         members["entries"] = .array(
             entries.map { entry in

@@ -1,3 +1,4 @@
+import HoldfastAgents
 import HoldfastJobs
 import HoldfastRuntime
 
@@ -25,7 +26,9 @@ extension Dashboard {
         }
         groups.sort { $0.jobs.count > $1.jobs.count }
         let sampled: Set<String> = Set(failing.filter { $0.counts.failed > share }.map(\.name))
-        let verdict = WorkVerdict(overview)
+        let hasRoutedRuns: Bool = overview.queues.contains { $0.counts.queued > 0 && $0.servedName != $0.name }
+        let queued: [RunInfo] = hasRoutedRuns ? (try? await services.runs.list([.queued])) ?? [] : []
+        let verdict = WorkVerdict(overview, unserved: await services.runs.unserved(among: queued))
         let view = WorkView(now: services.runtime.wallTime, mayOperate: mayOperate)
         func sum(_ count: KeyPath<QueueCounts, Int>) -> Int {
             overview.queues.reduce(0) { $0 + $1.counts[keyPath: count] }
@@ -52,23 +55,30 @@ extension Dashboard {
     }
 }
 
+extension JobsOverview.QueueInfo {
+    /// Workers list only the parent of a subqueue.
+    fileprivate var servedName: String { (try? QueueName(name))?.parent?.text ?? name }
+}
+
 /// Whether work flows, in one sentence.
 struct WorkVerdict: Sendable, Hashable {
     let tone: Tone
     let headline: String
     let advice: String
 
-    init(_ overview: JobsOverview) {
+    init(_ overview: JobsOverview, unserved: [RunInfo]) {
         let served = Set(overview.workers.flatMap(\.queues))
         let waiting = overview.queues.filter { $0.counts.queued > 0 }
         let failed = overview.queues.reduce(0) { $0 + $1.counts.failed }
-        let stranded = waiting.first { !$0.isPaused && !served.contains($0.name) }
+        let stranded = waiting.first { !$0.isPaused && !served.contains($0.servedName) }
         if overview.isSuspended {
             (tone, headline) = (.bad, "All workers are suspended")
             advice = "They finish their jobs and take no others until you resume them: rq resume."
+        } else if let sentence = AgentRuns.advice(onUnserved: unserved) {
+            (tone, headline, advice) = (.bad, "Some runs have no worker", sentence)
         } else if let stranded {
             (tone, headline) = (.bad, "\(stranded.counts.queued.of("job")) of \(stranded.name) have no worker")
-            advice = "Start one that serves this queue: holdfast worker \(stranded.name.shellWord)"
+            advice = "Start one that serves this queue: holdfast worker \(stranded.servedName.shellWord)"
         } else if let paused = waiting.first(where: \.isPaused) {
             (tone, headline) = (.wait, "\(paused.name) is paused, and \(paused.counts.queued.of("job")) wait in it")
             advice = "Jobs that run continue. Resume the queue below."

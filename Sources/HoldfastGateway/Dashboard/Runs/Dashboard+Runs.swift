@@ -54,12 +54,14 @@ extension Dashboard {
             let whole = view.link(newest?.number ?? 1)
             return "<h2>Answer</h2><p class=\"sheet said\">\(.cut(text, rest: whole))</p>"
         }
+        let unserved: Markup? = await unservedNotice([run])
+        let headline: String = Self.headline(run, steps.last { $0.ended == nil }, questions: open.count, end)
         return Page(
-            .runs, open.isEmpty ? run.status.tone : .wait,
-            Self.headline(run, steps.last { $0.ended == nil }, questions: open.count, end),
+            .runs, open.isEmpty && unserved == nil ? run.status.tone : .wait,
+            unserved == nil ? headline : "\(run.agent) waits for a worker",
             refresh: run.status.isOver ? 10 : 1,
             """
-            \(Self.facts(listed, view, timeline, task: entries))
+            \(unserved ?? "")\(Self.facts(listed, view, timeline, task: entries))
             \(try await cards(open, call.caller))
             \(answer ?? "")\(end.map(Self.failure) ?? "")
             \(Markup(end?.unused ?? []) { "<p class=\"risk\">Not used: \(.cut($0, to: 600))</p>" })
@@ -71,6 +73,12 @@ extension Dashboard {
             \(.when(isCut, "<p class=\"quiet\">Show the later steps with: holdfast agent show \(id.shellWord)</p>"))
             \(call.caller.scopes.contains(.run) ? Self.controls(run, isCut ? [] : entries) : "")
             """)
+    }
+
+    /// Nil if each of these runs has a worker, or needs none.
+    func unservedNotice(_ runs: [RunInfo]) async -> Markup? {
+        AgentRuns.advice(onUnserved: await services.runs.unserved(among: runs))
+            .map { "<p class=\"risk\" id=\"unserved\">\($0)</p>" }
     }
 
     private func questions(of run: RunInfo, _ caller: Caller) async throws -> [OpenApproval] {
