@@ -40,9 +40,9 @@ from .maps import AsyncMap, Map
 from .reports import Answer, Erasure, ListedRun, Question, RunInfo, RunPage, RunStatus, Schedule
 from .retries import Retry
 from .runs import Run, SyncRun, current_run
-from .serving import serve, serve_async
 from .steps import Step
 from .tools import Effect, Tool, tool
+from .workers import Serving, serve, serve_async, serving
 from .workflows import Workflow, workflow
 
 __version__ = RELEASE
@@ -94,6 +94,7 @@ __all__ = [
     "RunStatus",
     "RunWaiting",
     "Schedule",
+    "Serving",
     "StaleToken",
     "Step",
     "StepFailed",
@@ -116,6 +117,7 @@ __all__ = [
     "run_sync",
     "serve",
     "serve_async",
+    "serving",
     "set_default_client",
     "tool",
     "workflow",

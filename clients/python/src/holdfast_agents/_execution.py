@@ -31,6 +31,7 @@ class Execution:
         self._is_closed = False
         self._timers: _timers.Timers | None = None
         self._tasks: set[asyncio.Task[None]] = set()
+        self._open_steps = 0
         self._patches: dict[str, bool] = {}
         # Functions that are called after their step has ended, with their arguments, by the id of that step.
         self._undos: dict[int, tuple[Step, Any]] = {}
@@ -39,6 +40,11 @@ class Execution:
     @property
     def is_suspended(self) -> bool:
         return self._has_left or self.owner.is_aborted(self.number)
+
+    @property
+    def has_open_steps(self) -> bool:
+        """Whether a function runs, or the engine may be about to call one or to record its result."""
+        return self._open_steps > 0 or bool(self._tasks)
 
     def suspend(self) -> Suspended:
         self._has_left = True
@@ -171,12 +177,15 @@ class Execution:
 
     async def _complete(self, step: Step | None, fields: Message, request: Request, blocks: bool) -> Any:
         asked = StepRequest(self, request, step, fields)
+        self._open_steps += step is not None
         try:
             reply = await asked.reply(blocks)
         except BaseException as error:
             if not self.leaves_as_crash(error) and not self._is_closed:
                 asked.withdraw(blocks)
             raise
+        finally:
+            self._open_steps -= step is not None
         await self.turns.take(reply, blocks)
         if self._has_ended and not blocks:
             raise asyncio.CancelledError  # The code has left this task behind.

@@ -6,7 +6,7 @@ import asyncio
 import threading
 from typing import TYPE_CHECKING, Any
 
-from . import _turns, calls
+from . import _tracing, _turns, calls
 from ._attempts import Attempt
 from ._blocking import CancelScope, finish
 from ._connection import Message, Request
@@ -104,7 +104,8 @@ class StepRequest:
             else:
                 run_hooks("before", call)
                 edited = step._edited(asked, arguments) if "arguments" in event else step
-                value = await Attempt(edited, request, number).call(blocks)
+                with _tracing.attempt(call, event.get("trace")):
+                    value = await Attempt(edited, request, number).call(blocks)
                 run_hooks("after", call)
                 answer = step._answer(value)
             request.connection.send({"op": "answer", "call": number, **answer})

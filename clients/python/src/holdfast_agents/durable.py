@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from dataclasses import asdict, dataclass, replace
-from typing import Any
+from typing import Any, TypeVar
 
 from . import _tracing, calls, runs
 from ._blocking import finish
 from ._causes import record_origin
-from ._connection import result
+from ._connection import Message, Request, result
 from ._execution import Execution
 from ._values import to_text
 from .client import Client, OnBusy, default_client
@@ -20,6 +20,10 @@ from .errors import LeaseLost, RunFailed, RunWaiting, Suspended, describe
 from .limits import Limits
 from .reports import RunInfo
 from .runs import Run, SyncRun
+
+T = TypeVar("T")
+
+_tasks: set[asyncio.Task[Any]] = set()
 
 
 async def run_async(
@@ -44,7 +48,27 @@ async def run_async(
     """Execute `function` as the run `id`, and return its result as JSON. The same call after a crash takes it up.
 
     Raises `RunWaiting` if the run needs a person, `RunBusy` if another process executes it for more than `patience`
-    seconds, `LeaseLost`, `RunFailed`, and what `function` raises.
+    seconds, `LeaseLost`, `RunFailed`, and what `function` raises. If the caller is cancelled, the steps that are
+    running finish in the background, and then the workers get the run.
+
+    Args:
+        name: The name of the workflow. A worker that serves this name continues the run if this process leaves it.
+        function: The run's code. It gets the run as its only argument.
+        input: A value for `run.input`. An id with another input raises `OtherRequest`.
+        id: The id of the run, 1 to 200 bytes; random by default.
+        thread: The conversation of the run. Only one run of a thread is active at a time.
+        on_busy: If the thread has an active run: `"reject"` this one, `"queue"` it, or cancel the other with
+            `"interrupt"` or `"replace"`.
+        context: Texts by name, which steps read from `hf.call().context`.
+        secrets: Like `context`, but masked in all that the run records.
+        patience: The seconds to wait while another process executes the run, or behind a run that nobody executes.
+        reopen: Whether to continue a run that has failed.
+        checkpoints: Whether the code resumes from its own checkpoints. Each step then needs a `key`, and has no `undo`.
+        client: The client to use instead of the default one.
+        width: The most steps that execute at once; eight by default.
+        labels: Texts by name, by which people find the run.
+        budget: The run stops when its models have used this up.
+        limits: How many runs execute at once, how often they begin, and how long this one may take.
     """
     order = Order(
         name, input, id, thread, on_busy, context, secrets, patience, reopen, checkpoints, client, width, labels,
@@ -72,7 +96,27 @@ def run_sync(
     budget: Budget | None = None,
     limits: Limits | None = None,
 ) -> Any:
-    """Like `run_async`, for blocking code."""
+    """Like `run_async`, for blocking code.
+
+    Args:
+        name: The name of the workflow. A worker that serves this name continues the run if this process leaves it.
+        function: The run's code. It gets the run as its only argument.
+        input: A value for `run.input`. An id with another input raises `OtherRequest`.
+        id: The id of the run, 1 to 200 bytes; random by default.
+        thread: The conversation of the run. Only one run of a thread is active at a time.
+        on_busy: If the thread has an active run: `"reject"` this one, `"queue"` it, or cancel the other with
+            `"interrupt"` or `"replace"`.
+        context: Texts by name, which steps read from `hf.call().context`.
+        secrets: Like `context`, but masked in all that the run records.
+        patience: The seconds to wait while another process executes the run, or behind a run that nobody executes.
+        reopen: Whether to continue a run that has failed.
+        checkpoints: Whether the code resumes from its own checkpoints. Each step then needs a `key`, and has no `undo`.
+        client: The client to use instead of the default one.
+        width: The most steps that execute at once; eight by default.
+        labels: Texts by name, by which people find the run.
+        budget: The run stops when its models have used this up.
+        limits: How many runs execute at once, how often they begin, and how long this one may take.
+    """
     order = Order(
         name, input, id, thread, on_busy, context, secrets, patience, reopen, checkpoints, client, width, labels,
         budget, limits,
@@ -97,6 +141,9 @@ class Order:
     labels: Mapping[str, str] | None = None
     budget: Budget | None = None
     limits: Limits | None = None
+    delay: float | None = None
+    settings: str | None = None
+    """Another process needs this to continue the run. It is no part of the run's identity."""
 
 
 async def attach(order: Order, function: Callable[[Any], Any], blocks: bool) -> RunInfo:
@@ -114,36 +161,96 @@ async def attach(order: Order, function: Callable[[Any], Any], blocks: bool) -> 
         labels=dict(order.labels or {}),
         budget=order.budget and asdict(order.budget),
         limits=order.limits and order.limits._fields(),
+        delay=order.delay,
+        settings=order.settings,
         trace=_tracing.carrier(),
         patience=order.patience,
         reopen=order.reopen,
         checkpoints=order.checkpoints,
         independent=True,
     )
-    failure: Exception | None = None
-    is_lost = False
-    try:
-        while not is_lost and "event" in (message := await request.receive(blocks)):
-            if message["event"] == "execute":
-                execution = Execution(request, message, is_attached=True, width=order.width)
-                failure = await execute(Run(execution, client, order.checkpoints), function, blocks)
-                is_lost = request.has_aborted(execution.number)
-    except BaseException as error:
-        request.cancel()
-        if not isinstance(error, (KeyboardInterrupt, GeneratorExit)):
-            # After the reply, the next call finds the run free.
-            await request.reply(blocks)
-        raise
-    if is_lost:
-        request.cancel()
-    reply = await request.reply(blocks)
-    if reply.get("error", {}).get("code") == "cancelled":
-        raise LeaseLost(f"this process has lost the run {message.get('run', order.id)}: call it again to take it up")
+    attachment = _Attachment(request, order, client, function)
+    reply = await (attachment.execute(blocks) if blocks else attachment.execute_in_task())
     info = RunInfo._read(result(reply))
     if blocks and info.questions and not client.questions(info.id):
         # A step has held this thread beyond its time limit, and its late result has answered the question about it.
         return await attach(replace(order, id=info.id), function, blocks)
-    return _completed(info, failure)
+    return _completed(info, attachment.failure)
+
+
+class _Attachment:
+    """The executions of one run in the caller's process."""
+
+    def __init__(self, request: Request, order: Order, client: Client, function: Callable[[Any], Any]) -> None:
+        self._request, self._order, self._client, self._function = request, order, client, function
+        self._execution: Execution | None = None
+        self.failure: Exception | None = None
+
+    async def execute(self, blocks: bool) -> Message:
+        request, order = self._request, self._order
+        is_lost = False
+        try:
+            while not is_lost and "event" in (message := await request.receive(blocks)):
+                if message["event"] == "execute":
+                    self._execution = Execution(request, message, is_attached=True, width=order.width)
+                    run = Run(self._execution, self._client, order.checkpoints)
+                    self.failure = await execute(run, self._function, blocks)
+                    is_lost = request.has_aborted(self._execution.number)
+        except BaseException as error:
+            request.cancel()
+            if not isinstance(error, (KeyboardInterrupt, GeneratorExit)):
+                # After the reply, the next call finds the run free.
+                await request.reply(blocks)
+            raise
+        if is_lost:
+            request.cancel()
+        reply = await request.reply(blocks)
+        if reply.get("error", {}).get("code") == "cancelled":
+            id = message.get("run", order.id)
+            raise LeaseLost(f"this process has lost the run {id}: call it again to take it up")
+        return reply
+
+    async def execute_in_task(self) -> Message:
+        """The task outlives a cancelled caller, such as a request whose browser has gone, while steps are running."""
+        task = _keep(self._outcome())
+        # A task that is cancelled before its first line would leave the request open.
+        task.add_done_callback(lambda _: self._request.cancel() if task.cancelled() else None)
+        try:
+            await asyncio.wait([task])
+        except asyncio.CancelledError:
+            if self._is_busy:
+                self._request.stop()
+                _keep(self._leave_after_steps(task))
+            else:
+                task.cancel()
+                await asyncio.wait([task])
+            raise
+        if isinstance(outcome := task.result(), BaseException):
+            raise outcome
+        return outcome
+
+    @property
+    def _is_busy(self) -> bool:
+        return self._execution is not None and self._execution.has_open_steps
+
+    async def _outcome(self) -> Message | BaseException:
+        # A task that ends with SystemExit or KeyboardInterrupt would stop the event loop, and not reach the caller.
+        try:
+            return await self.execute(blocks=False)
+        except BaseException as error:
+            return error
+
+    async def _leave_after_steps(self, task: asyncio.Task[Any]) -> None:
+        while self._is_busy and not task.done():
+            await asyncio.wait([task], timeout=0.05)
+        task.cancel()
+
+
+def _keep(work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+    """The event loop keeps only weak references to its tasks."""
+    _tasks.add(task := asyncio.create_task(work))
+    task.add_done_callback(_tasks.discard)
+    return task
 
 
 def _completed(info: RunInfo, failure: Exception | None) -> RunInfo:
