@@ -256,3 +256,51 @@ def test_a_job_that_cannot_work_is_refused(client):
     for method in "result", "status", "cancel":
         with pytest.raises(hf.NotFound):
             getattr(client.job("none"), method)()
+
+
+def test_a_schedule_fires_on_a_python_worker_alone(client, buy, name):
+    client.schedule(name, "@every 1s", buy, {"order": "7"}, labels={"from": name})
+    with served(buy):
+        runs = eventually(lambda: client.runs(labels={"from": name}, status="completed"), pause=0.1)
+        client.unschedule(name)
+    assert buy.handle(runs[0].id).result() == Receipt("7", 5)
+
+
+def test_a_timeout_says_that_nobody_serves_the_run(client, buy, name):
+    with pytest.raises(hf.ResultTimeout, match=f"no worker serves {name}"):
+        buy.start("7").result(0)
+
+
+def test_each_form_of_a_delay_holds_a_run_back(client, buy):
+    hour = timedelta(hours=1)
+    later = [buy.start("7", delay=delay) for delay in (3600, hour, datetime.now() + hour)]
+    with served(buy):
+        assert buy.start("8", delay=datetime.now(timezone.utc) - hour).result(PATIENCE).order == "8"
+        assert [handle.wait(0.2).status for handle in later] == ["waiting"] * 3
+    for wrong in {"delay": -1}, {"delay": "soon"}, {"budget": hf.Budget(tokens=0)}, {"limits": hf.Limits(runs=0)}:
+        with pytest.raises(hf.Invalid):
+            buy.start("7", **wrong)
+
+
+def test_a_run_has_the_limits_of_its_workflow_unless_it_gets_its_own(client, name):
+    @hf.workflow(name=name, limits=hf.Limits(deadline=0.2))
+    def hurried(run):
+        run.ask("now?")
+
+    with served(hurried):
+        patient = hurried.start(limits=hf.Limits(deadline=3600))
+        with pytest.raises(hf.RunFailed, match="deadline"):
+            hurried.start().result(PATIENCE)
+        assert patient.wait(PATIENCE).questions
+
+
+def test_a_handle_sends_events_and_reads_the_stream(client, name):
+    async def rest(after):
+        return [event.kind async for event in client.aio.stream(handle, after)]
+
+    echo = hf.Workflow(lambda run: hf.emit_text(run.receive("word")), name=name)
+    handle = echo.start()
+    assert [handle.send("word", "hello", key="1"), client.send(handle, "word", "hello", key="1")] == [True, False]
+    with served(echo):
+        text, end = handle.stream()
+    assert (text.text, end.status, asyncio.run(rest(text.cursor))) == ("hello", "completed", ["end"])
