@@ -1,5 +1,6 @@
 import HoldfastAgentFiles
 import HoldfastAgents
+import HoldfastRedis
 import Testing
 
 @Suite(.timeLimit(.minutes(1))) struct ApproverTests {
@@ -13,7 +14,8 @@ import Testing
             _ = try await world.journal(file)
             let question = try #require(try await world.runs.approvals().first).question
             #expect(question.approvers == 2 && question.excludesStarter)
-            #expect(try await world.runs.isGuarded(function: "billing.pay") == (name == "pay"))
+            let listed = try await world.runs.client.send(RedisCommand("SISMEMBER", "rq:hf:guarded", "billing.pay"))
+            #expect(listed.integer == (name == "pay" ? 1 : 0))
         }
     }
 }

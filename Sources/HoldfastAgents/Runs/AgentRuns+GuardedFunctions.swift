@@ -10,12 +10,7 @@ extension AgentRuns {
     /// - Throws: ``RunError``
     public func guardFunctions(_ functions: Set<String>) async throws(RunError) {
         guard !functions.isEmpty else { return }
-        _ = try await store.send(RedisCommand("SADD", arguments: [guardedKey] + functions.map { RedisArgument($0) }))
+        let key: RedisArgument = RedisArgument(store.keys.guarded)
+        _ = try await store.send(RedisCommand("SADD", arguments: [key] + functions.map { RedisArgument($0) }))
     }
-
-    package func isGuarded(function: String) async throws(RunError) -> Bool {
-        try await store.send(RedisCommand("SISMEMBER", guardedKey, RedisArgument(function))).integer == 1
-    }
-
-    private var guardedKey: RedisArgument { RedisArgument("\(store.keys.prefix):hf:guarded") }
 }

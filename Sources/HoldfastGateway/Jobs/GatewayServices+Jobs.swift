@@ -93,13 +93,8 @@ extension GatewayServices {
         }
         let queue = try Queue(body["queue"]?.string ?? "default", client: store, keys: keys)
         try await check(job: body["id"]?.string, body["function"]?.string ?? "", in: queue.name.text, call.caller)
-        if let objection = try await jobGuard.objection(
-            function: body["function"]?.string ?? "", queue: queue.name.text, id: body["id"]?.string, store: store,
-            keys: keys)
-        {
-            throw Refusal(.forbidden, "internal", objection)
-        }
-        let job = NewJob(payload, options: options)
+        let job: NewJob = try await jobGuard.admit(
+            NewJob(payload, options: options), to: queue, isIDDerived: body["id"]?.string == nil)
         // An id that the client chose may be used again after the job has ended, as everywhere.
         guard body["id"] == nil, let id = options.id else {
             return enqueued(try await queue.enqueue([job])[0], isNew: true)

@@ -43,6 +43,7 @@ extension Refusal {
         case .invalid, .unreadable: self.init(.badRequest, "invalid", error.message)
         case .tooLarge: self.init(.contentTooLarge, "too-large", error.message)
         case .noSuchJob, .noSuchWorker: self.init(.notFound, "not-found", error.message)
+        case .forbidden: self.init(.forbidden, "internal", error.message)
         case .alreadyLive: self.init(.conflict, "live", error.message)
         case .wrongState: self.init(.conflict, "state", error.message)
         default:

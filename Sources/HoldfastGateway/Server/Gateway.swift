@@ -90,8 +90,10 @@ public struct Gateway: Sendable {
         let (limits, runtime) = (configuration.limits, store.runtime)
         var jobGuard: JobGuard = configuration.jobs
         jobGuard.guardedFunctions = { [agents] in
-            await withTaskExecutorPreference(globalConcurrentExecutor) {
-                Set(agents?().agents.flatMap(\.guardedFunctions) ?? [])
+            // The offer may read files. Without one, the request need not leave its event loop.
+            guard let agents else { return [] }
+            return await withTaskExecutorPreference(globalConcurrentExecutor) {
+                Set(agents().agents.flatMap(\.guardedFunctions))
             }
         }
         return GatewayServices(

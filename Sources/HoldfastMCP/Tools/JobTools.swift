@@ -48,20 +48,15 @@ struct JobTools: Sendable {
                     ])),
             ]), effect: .idempotent
         ) { arguments, _ in
-            if let objection = try await jobGuard.objection(
-                function: arguments.text("function"), queue: arguments.text("queue"), id: arguments.text("id"),
-                store: store, keys: keys)
-            {
-                throw ToolError.refused(objection)
-            }
-            return try await perform { () async throws(JobsError) in
+            try await perform { () async throws(JobsError) in
                 let id = try JobID(arguments.text("id"))
                 let queue = try Queue(arguments.text("queue"), client: store, keys: keys)
                 let payload = try JobPayload(
                     function: arguments.text("function"),
                     argumentsJSON: (arguments["arguments"]?.array ?? []).map(\.text),
                     keywordsJSON: arguments["named_arguments"]?.text)
-                let job = NewJob(payload, options: JobOptions(id: id, resultTTL: .span(Self.retention)))
+                let job: NewJob = try await jobGuard.admit(
+                    NewJob(payload, options: JobOptions(id: id, resultTTL: .span(Self.retention))), to: queue)
                 if try await queue.enqueueOnce(job) { return Self.report(id, .queued, isNew: true) }
                 return Self.report(id, try await queue.fetch(id)?.status ?? .finished, isNew: false)
             }

@@ -1,5 +1,4 @@
 package import HoldfastJobs
-package import HoldfastRedis
 
 /// Keeps outside callers, such as HTTP clients and models, away from the jobs that Holdfast itself depends on, and
 /// from functions that stand behind an approval.
@@ -19,26 +18,30 @@ public struct JobGuard: Sendable {
     /// They only answer, and people try a new installation with them.
     private static let harmless: Set<String> = ["holdfast.echo", "holdfast.sleep"]
 
-    /// Why a caller may not enqueue this job. Nil if it may.
-    /// - Parameter id: The id that the caller chose, if it chose one.
-    package func objection(
-        function: String, queue: String, id: String?, store: RedisClient, keys: RQKeys
-    ) async throws -> String? {
-        if Self.isInternal(queue: queue), !allowedQueues.contains(queue) {
-            return "the queue \(queue) is Holdfast's own: use another one, or start the server with --allow-queue"
+    /// Checks a job of an outside caller.
+    /// - Parameter isIDDerived: Whether Holdfast has chosen the job's id, and not the caller.
+    /// - Returns: the job to enqueue. The store refuses it then, if it lists the function as guarded.
+    /// - Throws: `JobsError` with `forbidden` if the caller may not enqueue it.
+    package func admit(_ job: NewJob, to queue: Queue, isIDDerived: Bool = false) async throws(JobsError) -> NewJob {
+        if Self.isInternal(queue: queue.name.text), !allowedQueues.contains(queue.name.text) {
+            throw JobsError(
+                .forbidden,
+                "the queue \(queue.name) is Holdfast's own: use another one, or start the server with --allow-queue")
         }
-        if let id, try await Self.isReserved(id: id, store: store, keys: keys) {
-            return "Holdfast gives ids like \(id) to its own jobs: choose another id"
+        if !isIDDerived, let id = job.options.id, try await Self.isReserved(id: id.text, in: queue) {
+            throw JobsError(.forbidden, "Holdfast gives ids like \(id) to its own jobs: choose another id")
         }
-        if allowedFunctions.contains(function) || Self.harmless.contains(function) { return nil }
+        let function: String = try job.payload.function()
+        if allowedFunctions.contains(function) || Self.harmless.contains(function) { return job }
         if function.utf8.starts(with: "holdfast.".utf8) {
-            return "the function \(function) is Holdfast's own: only a server with --allow-function enqueues it"
+            throw JobsError(
+                .forbidden,
+                "the function \(function) is Holdfast's own: only a server with --allow-function enqueues it")
         }
-        let isKnown: Bool = await guardedFunctions().contains(function)
-        let isListed: Bool = try await AgentRuns(store, keys: keys).isGuarded(function: function)
-        guard isKnown || isListed else { return nil }
-        return "the function \(function) stands behind an approval: start its agent, or the server with "
-            + "--allow-function"
+        if await guardedFunctions().contains(function) { throw .guarded(function) }
+        var job: NewJob = job
+        job.options.functionToCheck = function
+        return job
     }
 
     /// Whether a job is one of a run, or is in an internal queue, so that its result is not for callers.
@@ -52,9 +55,9 @@ public struct JobGuard: Sendable {
     }
 
     /// A job that has taken the id of a coming cron job would be executed in its place.
-    private static func isReserved(id: String, store: RedisClient, keys: RQKeys) async throws -> Bool {
+    private static func isReserved(id: String, in queue: Queue) async throws(JobsError) -> Bool {
         if RunNames.isDerived(id: id) { return true }
         guard let entry = id.wholeMatch(of: /(.+)-\d{10}/)?.output.1 else { return false }
-        return try await CronTable(client: store, keys: keys).contains(String(entry))
+        return try await CronTable(client: queue.client, keys: queue.keys).contains(String(entry))
     }
 }
