@@ -206,8 +206,8 @@ let package = Package(
         module(
             "HoldfastMeasurement",
             [
-                "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime",
-                "HoldfastWorkflows", histogram, log,
+                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
+                "HoldfastResources", "HoldfastRuntime", "HoldfastTerminal", "HoldfastWorkflows", histogram, log,
             ]),
         module("HoldfastHistory", ["HoldfastJSON", "HoldfastRuntime"]),
         module("HoldfastCluster", ["HoldfastProcess", "HoldfastRedis", "HoldfastRuntime"]),
@@ -222,9 +222,9 @@ let package = Package(
             "HoldfastChaos",
             [
                 "HoldfastAgents", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastMeasurement", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources",
+                "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources",
                 "HoldfastRuntime", "HoldfastYAML", log, nioCore, nioPosix,
-                algorithms, "HoldfastTerminal",
+                algorithms, histogram, "HoldfastTerminal",
             ]),
         module(
             "HoldfastCrashTesting",
@@ -254,7 +254,7 @@ let package = Package(
             name: "HoldfastBench",
             dependencies: [
                 "CFloor", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastMeasurement",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "LockSoak", arguments,
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LockSoak", arguments,
                 httpTypes, hummingbird, log, nioCore,
             ], path: "Benchmarks/HoldfastBench", swiftSettings: strict),
 

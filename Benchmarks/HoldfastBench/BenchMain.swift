@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import HoldfastCluster
+import HoldfastMeasurement
 import Logging
 
 /// Measures the hot paths on servers of its own, each beside the floor or the peer, in one run. For ratios: absolute
@@ -70,29 +71,27 @@ struct RunCommand: AsyncParsableCommand {
         try await withTemporaryCluster(
             nodes: 5, stores: 1, nodeFsync: fsync.policy, storeFsync: .never, nodeSettings: fsync.settings
         ) { cluster in
-            var tables: [String: [MedianRow]] = [:]
+            var tables: [String: [ContestTable.Row]] = [:]
             if chosen.contains(.locks) {
-                let peers = peers.map { Peers(script: PeerScript(path: $0)) }
-                let table: LockTable = try await LockBenchmark(
+                let peers: PeerScript? = peers.map(PeerScript.init)
+                let table: ContestTable = try await LockBenchmark(
                     cluster: cluster, span: span, rounds: rounds, isBrief: brief, peers: peers
                 ).run()
-                print(table.text)
+                try table.show()
                 tables["locks"] = table.medians
             }
             if chosen.contains(.jobs) {
-                let peers = jobPeers.map { JobPeers(script: PeerScript(path: $0)) }
-                let table: JobTable = try await JobBenchmark(
+                let peers: PeerScript? = jobPeers.map(PeerScript.init)
+                let table: ContestTable = try await JobBenchmark(
                     cluster: cluster, span: span, rounds: rounds, isBrief: brief, peers: peers
                 ).run()
-                print(table.text)
+                try table.show()
                 tables["jobs"] = table.medians
             }
             if let json { try JSONEncoder().encode(tables).write(to: URL(filePath: json)) }
-            if chosen.isSubset(of: [.locks, .jobs]) { return }
-            print(Row.heading)
-            if chosen.contains(.redis) { try await RedisBenchmark(cluster: cluster, span: span).run() }
-            if chosen.contains(.failures) { try await FailureBenchmark(cluster: cluster, span: span).run() }
-            if chosen.contains(.ledger) { try await LedgerBenchmark(cluster: cluster, span: span).run() }
+            if chosen.contains(.redis) { try await RedisBenchmark(cluster: cluster, span: span).run().show() }
+            if chosen.contains(.failures) { try await SilentNodeLoad(on: cluster, for: span).run().show() }
+            if chosen.contains(.ledger) { try await LedgerLoad(on: cluster, for: span).run().show() }
         }
     }
 }

@@ -13,20 +13,30 @@ struct JobBenchmark {
     let span: Duration
     let rounds: Int
     let isBrief: Bool
-    let peers: JobPeers?
+    let peers: PeerScript?
 
-    func run() async throws -> JobTable {
+    private typealias Entry = (name: String, figures: FigureSet)
+
+    func run() async throws -> ContestTable {
         let server = cluster.stores[0]
         let configuration = try RedisConfiguration(url: server.url)
         let control = RedisClient(configuration)
         // Redis rewrites its file when that has doubled: that would meet one contestant, and not another.
         try await control.send(RedisCommand("CONFIG", "SET", "auto-aof-rewrite-percentage", 0))
-        var table = JobTable()
+        var table: ContestTable = ContestTable(
+            "jobs that do nothing",
+            columns: [
+                "jobs": "jobs", "enqueue_per_s": "enqueue/s", "bulk_enqueue_per_s": "bulk/s", "drain_per_s": "drain/s",
+                "drain_per_s_ratio": "of best", "pickup_p50_us": "p50 us", "pickup_p99_us": "p99 us",
+                "round_trips_per_job": "trips", "commands_per_job": "commands", "cpu_us_per_job": "cpu us",
+                "server_cpu_us_per_job": "server us", "rss_mb": "MB",
+            ])
         for round in 1...rounds {
             if rounds > 1 { print("round \(round) of \(rounds)") }
             let jobs = Int(40_000 * span.seconds)
             var load: JobLoad = JobLoad(jobs: jobs)
-            if isBrief { load.pickups = 50 } else { try await addLimits(of: load, to: &table, configuration, control) }
+            if isBrief { load.pickups = 50 }
+            var ours: [Entry] = isBrief ? [] : try await limits(of: load, configuration, control)
             for (workers, concurrency, keepsResults) in [
                 (1, 1, true), (1, 32, true), (4, 32, true), (1, 32, false), (4, 32, false),
             ] where !isBrief || concurrency > 1 && keepsResults == (workers == 1) {
@@ -40,39 +50,51 @@ struct JobBenchmark {
                 })
                 let slots = workers > 1 ? "\(workers) x \(concurrency)" : "\(concurrency) at once"
                 let name = "holdfast, \(slots)" + (keepsResults ? "" : ", no results")
-                table.add(JobResult(figures), of: name, jobs: jobs)
+                ours.append((name, try FigureSet(report: BenchJobsReport(load, figures))))
             }
-            guard let peers else { continue }
-            for peer in try await peers.list() {
-                let jobs = max(100, Int(Double(peer.jobsPerSecond) * span.seconds))
-                try await empty(control)
-                let result = try await peers.run(peer, on: server.port, jobs: jobs)
-                table.add(result, of: peer.name, jobs: jobs)
+            let others: [Entry] = try await runPeers(control)
+            // Ratios refer to the fastest peer, or to the fastest row if there are no peers.
+            let best: Double = (others.isEmpty ? ours : others).compactMap { $0.figures["drain_per_s"] }.max() ?? 0
+            for (name, figures) in ours + others {
+                table.add(figures.compared(with: FigureSet(["drain_per_s": best])), of: name)
             }
         }
         await control.close()
         return table
     }
 
-    private func addLimits(
-        of load: JobLoad, to table: inout JobTable, _ configuration: RedisConfiguration, _ control: RedisClient
-    ) async throws {
+    private func runPeers(_ control: RedisClient) async throws -> [Entry] {
+        guard let peers else { return [] }
+        var entries: [Entry] = []
+        for peer in try await peers.list() {
+            let jobs: Int = max(100, Int(Double(peer.size) * span.seconds))
+            try await empty(control)
+            var figures: FigureSet = try await peers.run(
+                peer, "--port", "\(cluster.stores[0].port)", "--jobs", "\(jobs)")
+            figures["jobs"] = Double(jobs)
+            entries.append((peer.name, figures))
+        }
+        return entries
+    }
+
+    private func limits(
+        of load: JobLoad, _ configuration: RedisConfiguration, _ control: RedisClient
+    ) async throws -> [Entry] {
         let (server, jobs): (ClusterMember, Int) = (cluster.stores[0], load.jobs)
         let floor = JobFloor(configuration, jobs: jobs)
         let pickup = PickupFloor(configuration: configuration, port: server.port, load: load)
         let bulk = BulkFloor(configuration: configuration, port: server.port, load: load)
         try await empty(control)
         var bare = try await floor.runBare()
-        bare.note(pickup: try await pickup.bare())
+        bare.add(try await pickup.bare(), as: "pickup_us")
         try await empty(control)
-        bare.bulk = try bulk.bare()
-        table.add(bare, of: "limit: bare commands", jobs: jobs)
+        bare["bulk_enqueue_per_s"] = try bulk.bare()
         try await empty(control)
         var scripts = try await floor.run()
-        scripts.note(pickup: try await pickup.ours())
+        scripts.add(try await pickup.ours(), as: "pickup_us")
         try await empty(control)
-        scripts.bulk = try await bulk.ours()
-        table.add(scripts, of: "limit: the scripts alone", jobs: jobs)
+        scripts["bulk_enqueue_per_s"] = try await bulk.ours()
+        return [("limit: bare commands", bare), ("limit: the scripts alone", scripts)]
     }
 
     /// Every contestant finds a server without data, and with a file that is not being rewritten.

@@ -21,7 +21,7 @@ struct JobFloor {
     }
 
     /// Batches are taken and recorded by our scripts.
-    func run() async throws -> JobResult {
+    func run() async throws -> FigureSet {
         try await measure { client in
             let digits = { client.runtime.randomHex(bytes: 12) }
             var done = 0
@@ -38,7 +38,7 @@ struct JobFloor {
     }
 
     /// The same records by bare commands: no lease, no test of ownership, and a crash in the middle loses jobs.
-    func runBare() async throws -> JobResult {
+    func runBare() async throws -> FigureSet {
         try await measure { client in
             let prefix = JobLoad.keys.prefix
             let pop = RedisCommand("LPOP", RedisArgument("\(prefix):queue:\(Self.queue)"), RedisArgument(Self.batch))
@@ -56,7 +56,7 @@ struct JobFloor {
         }
     }
 
-    private func measure(_ drain: (RedisClient) async throws -> Int) async throws -> JobResult {
+    private func measure(_ drain: (RedisClient) async throws -> Int) async throws -> FigureSet {
         let client = RedisClient(configuration, scripts: JobScripts.all)
         try await client.ready()
         let queue = Queue(try QueueName(Self.queue), client: client, keys: JobLoad.keys)
@@ -70,9 +70,10 @@ struct JobFloor {
         let elapsed = began.duration(to: client.runtime.now)
         await client.close()
         guard done == jobs else { throw Missing(description: "\(done) of \(jobs) jobs were finished") }
-        var result = JobResult(drain: Double(jobs) / elapsed.seconds)
-        result.clientCPU = (ProcessTime.used - cpu).seconds * 1e6 / Double(jobs)
-        return result
+        return FigureSet([
+            "jobs": Double(jobs), "drain_per_s": Double(jobs) / elapsed.seconds,
+            "cpu_us_per_job": (ProcessTime.used - cpu).inMicroseconds / Double(jobs),
+        ])
     }
 
     // MARK: - Our scripts

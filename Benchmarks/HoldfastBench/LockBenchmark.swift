@@ -12,17 +12,17 @@ struct LockBenchmark {
     let span: Duration
     let rounds: Int
     let isBrief: Bool
-    let peers: Peers?
+    let peers: PeerScript?
 
     private struct Contestant {
         var name: String
         var clients: Int
         /// Whether it also runs in a brief benchmark.
         var isMain: Bool = false
-        var run: () async throws -> LockResult
+        var run: () async throws -> FigureSet
     }
 
-    func run() async throws -> LockTable {
+    func run() async throws -> ContestTable {
         let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
         _ = try await LockCluster.initialize(configuration)
         let floor = try await LockFloor.least(cluster, locks: 1)
@@ -34,22 +34,32 @@ struct LockBenchmark {
         let others = try await LockCluster.connect(askingAll, transport: otherTransport)
         var contestants = try await bounds() + own(locks, transport) + own(others, otherTransport)
         if let peers {
+            let ports: String = cluster.nodes.map { "\($0.port)" }.joined(separator: ",")
             for peer in try await peers.list() {
                 contestants.append(
-                    Contestant(name: peer.name, clients: peer.clients, isMain: peer.clients == 1) {
-                        try await peers.run(peer, on: cluster.nodes.map(\.port), for: span)
+                    Contestant(name: peer.name, clients: peer.size, isMain: peer.size == 1) {
+                        try await peers.run(
+                            peer, "--ports", ports, "--clients", "\(peer.size)", "--seconds", "\(span.seconds)")
                     })
             }
         }
-        var table = LockTable()
+        var table: ContestTable = ContestTable(
+            "acquire and release",
+            columns: [
+                "clients": "clients", "cycles_per_s": "cycles/s", "cycles_per_s_ratio": "of floor", "p50_us": "p50 us",
+                "p50_us_ratio": "of floor", "acquire_p99_us": "p99 us", "acquire_p999_us": "p99.9",
+                "round_trips_per_acquire": "trips", "fast_path_share": "fast", "writes_per_cycle": "writes",
+                "cpu_us_per_cycle": "cpu us", "server_cpu_us_per_cycle": "servers", "hand_over_p50_us": "hand-over",
+            ])
         for round in 1...rounds {
             let least = try await measured(Contestant(name: "C floor", clients: 1) { try await floor.run(for: span) })
-            table.add(least, of: "C floor, one thread", clients: 1, floor: least)
+            table.add(least, of: "C floor, one thread", clients: 1)
             for contestant in contestants where contestant.isMain || !isBrief {
                 let progress = "round \(round) of \(rounds): \(contestant.name), \(contestant.clients) clients\n"
                 FileHandle.standardError.write(Data(progress.utf8))
                 table.add(
-                    try await measured(contestant), of: contestant.name, clients: contestant.clients, floor: least)
+                    try await measured(contestant).compared(with: least), of: contestant.name,
+                    clients: contestant.clients)
             }
         }
         await locks.close()
@@ -84,7 +94,10 @@ struct LockBenchmark {
             let load = LockLoad(clients: clients, names: names, place: place, for: span)
             let whom = locks.configuration.asks == .all ? ", all asked" : ""
             return Contestant(name: name + whom, clients: clients, isMain: names == .own && place == .pool) {
-                LockResult(try await load.run(on: locks, over: transport))
+                try FigureSet(
+                    report: BenchLocksReport(
+                        LockPlan(load: load), try await load.run(on: locks, over: transport),
+                        nodes: cluster.nodes.count, asked: locks.configuration.asks.rawValue, fault: nil))
             }
         }
         return [1, 16, 64].flatMap { clients in
@@ -96,12 +109,22 @@ struct LockBenchmark {
     }
 
     /// With what the servers spent on it.
-    private func measured(_ contestant: Contestant) async throws -> LockResult {
-        let servers = ServerTime(cluster)
-        let before = try servers.used
-        var result = try await contestant.run()
-        let spent = try servers.used - before
-        if result.cycles > 0 { result.serverCPU = spent.seconds * 1e6 / Double(result.cycles) }
+    private func measured(_ contestant: Contestant) async throws -> FigureSet {
+        let before: Duration = try await serverTime()
+        var result: FigureSet = try await contestant.run()
+        let spent: Duration = try await serverTime() - before
+        result["server_cpu_us_per_cycle"] = result["cycles"].map { spent.inMicroseconds / max(1, $0) }
+        result["p50_us"] = result["acquire_p50_us"]
         return result
+    }
+
+    private func serverTime() async throws -> Duration {
+        var total: Duration = .zero
+        for url in cluster.nodeURLs {
+            let client: RedisClient = RedisClient(try RedisConfiguration(url: url))
+            total += try await ServerMeters(client)?.cpu ?? .zero
+            await client.close()
+        }
+        return total
     }
 }

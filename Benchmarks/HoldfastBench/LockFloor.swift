@@ -129,18 +129,19 @@ struct LockFloor {
         (self.take, self.release) = (Floor.Round(takes), Floor.Round(releases))
     }
 
-    func run(for span: Duration) async throws -> LockResult {
+    func run(for span: Duration) async throws -> FigureSet {
         let before = ProcessTime.used
         let (servers, take, release) = (servers, take, release)
         let outcome = try await ClosedLoop(callers: 1, for: span).run(noting: Latencies()) { _, _, notebook in
             let taken = try servers.cycle(take: take, release: release)
             notebook.note { acquire in acquire.record(taken) }
         }
-        var result = LockResult()
-        result.cycles = outcome.turns * locks
-        result.cyclesPerSecond = Double(result.cycles) / outcome.elapsed.seconds
-        result.acquire = .init(outcome.record)
-        result.clientCPU = (ProcessTime.used - before).seconds * 1e6 / Double(max(1, result.cycles))
+        let cycles: Double = Double(outcome.turns * locks)
+        var result: FigureSet = FigureSet([
+            "cycles": cycles, "cycles_per_s": cycles / outcome.elapsed.seconds,
+            "cpu_us_per_cycle": (ProcessTime.used - before).inMicroseconds / max(1, cycles),
+        ])
+        result.add(outcome.record, as: "acquire_us")
         return result
     }
 }

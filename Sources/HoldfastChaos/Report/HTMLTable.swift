@@ -1,10 +1,10 @@
 /// A table of numbers. On a phone each row becomes a block, in which every cell has its heading beside it.
-enum HTMLTable {
+package enum HTMLTable {
     /// - Parameters:
     ///   - heads: The first stands above the names of the rows.
     ///   - rows: Of HTML. The first cell of each is its name.
     ///   - texts: The columns that hold sentences instead of numbers.
-    static func text(_ heads: [String], _ rows: [[String]], texts: Set<Int> = []) -> String {
+    package static func text(_ heads: [String], _ rows: [[String]], texts: Set<Int> = []) -> String {
         func style(_ column: Int) -> String { column == 0 || texts.contains(column) ? "" : " class=\"n\"" }
         let head = heads.enumerated().map { "<th\(style($0))>\($1)</th>" }.joined()
         let body = rows.map { row in

@@ -1,7 +1,7 @@
 import Algorithms
 import Foundation
+import Histogram
 import HoldfastHistory
-import HoldfastMeasurement
 import HoldfastRuntime
 
 /// How long locks were waited for: over the time of the run, and in percentiles of HDR histograms, while nothing was
@@ -10,11 +10,14 @@ struct LatencyChart {
     private static let height = 200.0
     /// Of a percentile something can be said when this many grants are above it.
     private static let evidence = 1.0
+    /// A longer wait counts as this many nanoseconds.
+    private static let longest: UInt64 = 60_000_000_000
 
     private struct Curve {
         var title: String
         var style: String
-        var waits = Latencies()
+        var waits: Histogram<UInt32> = Histogram(
+            highestTrackableValue: LatencyChart.longest, numberOfSignificantValueDigits: .three)
     }
 
     /// When the grant came, and after how many milliseconds.
@@ -35,9 +38,10 @@ struct LatencyChart {
             guard let completed = acquisition.completed else { continue }
             let wait = Duration.nanoseconds(completed - acquisition.invoked)
             grants.append((completed, Double(wait.nanoseconds) / 1e6))
-            all.waits.record(wait)
+            let counted: UInt64 = min(UInt64(max(1, wait.nanoseconds)), Self.longest)
+            _ = all.waits.record(counted)
             let isStruck = ends[history.faults.partitioningIndex { $0.began > completed }] >= acquisition.invoked
-            if isStruck { struck.waits.record(wait) } else { quiet.waits.record(wait) }
+            _ = isStruck ? struck.waits.record(counted) : quiet.waits.record(counted)
         }
         // Decades from a tenth of a millisecond up.
         decades = max(1, ceil(log10(max(1, grants.map(\.wait).max() ?? 1)))) + 1
@@ -80,17 +84,17 @@ struct LatencyChart {
     /// How many powers of ten of the grants are left above a percentile: 0 for 0, 1 for 90, 2 for 99.
     private static func rarity(_ percentile: Double) -> Double { -log10(1 - percentile / 100) }
 
-    private static func isKnown(_ percentile: Double, of waits: Latencies) -> Bool {
-        Double(waits.count) * (1 - percentile / 100) >= evidence
+    private static func isKnown(_ percentile: Double, of waits: Histogram<UInt32>) -> Bool {
+        Double(waits.totalCount) * (1 - percentile / 100) >= evidence
     }
 
-    private static func milliseconds(_ percentile: Double, of waits: Latencies) -> Double? {
+    private static func milliseconds(_ percentile: Double, of waits: Histogram<UInt32>) -> Double? {
         guard percentile == 100 || isKnown(percentile, of: waits) else { return nil }
-        return waits.percentile(percentile).map { Double($0.nanoseconds) / 1e6 }
+        return waits.totalCount == 0 ? nil : Double(waits.valueAtPercentile(percentile)) / 1e6
     }
 
     private func percentiles() -> String {
-        let most = max(1, log10(Double(max(1, all.waits.count))))
+        let most = max(1, log10(Double(max(1, all.waits.totalCount))))
         func x(_ percentile: Double) -> Double { Self.rarity(percentile) / most * Plot.width }
         let shown = Self.marked.filter { Self.rarity($0) <= most }
         var marks = grid
@@ -115,9 +119,9 @@ struct LatencyChart {
     private func table() -> String {
         let shown = [50, 90, 99, 99.9, 100]
         let heads = shown.map { $0 == 100 ? "max" : "p\(Plot.number($0))" }
-        let rows = [all, quiet, struck].filter { $0.waits.count > 0 }.map { curve in
+        let rows = [all, quiet, struck].filter { $0.waits.totalCount > 0 }.map { curve in
             let swatch = curve.style == "all" ? "" : "<i class=\"\(curve.style)\"></i>"
-            return [swatch + curve.title, "\(curve.waits.count)"]
+            return [swatch + curve.title, "\(curve.waits.totalCount)"]
                 + shown.map { Self.milliseconds($0, of: curve.waits).map(Plot.milliseconds) ?? "–" }
         }
         return HTMLTable.text(["", "grants"] + heads, rows)

@@ -6,9 +6,9 @@ import HoldfastHistory
 ///
 /// A drawing is as wide as its screen: only its marks are stretched. Its words stand beside and below it, so that they
 /// can be read on a phone, too.
-struct Plot {
+package struct Plot {
     /// Of the marks, before they are stretched.
-    static let width = 950.0
+    package static let width = 950.0
 
     private let end: Double
 
@@ -17,7 +17,7 @@ struct Plot {
     func x(_ time: Int64) -> Double { min(1, max(0, Double(time) / end)) * Self.width }
 
     /// A tenth of a pixel is enough, and keeps the page small.
-    static func number(_ value: Double) -> String {
+    package static func number(_ value: Double) -> String {
         let tenths = (value * 10).rounded() / 10
         return tenths == tenths.rounded() ? String(Int(tenths)) : String(tenths)
     }
@@ -30,7 +30,7 @@ struct Plot {
         }
     }
 
-    static func hundredths(_ value: Double) -> String {
+    package static func hundredths(_ value: Double) -> String {
         let rounded = (value * 100).rounded() / 100
         return rounded == rounded.rounded() ? String(Int(rounded)) : String(rounded)
     }
@@ -63,12 +63,12 @@ struct Plot {
     }
 
     /// A horizontal line over the whole width.
-    static func rule(y: Double) -> String { "<path class=\"rule\" d=\"M0 \(number(y))H\(number(width))\"/>" }
+    package static func rule(y: Double) -> String { "<path class=\"rule\" d=\"M0 \(number(y))H\(number(width))\"/>" }
 
     /// - Parameters:
     ///   - names: What stands beside the marks, in a column of its own.
     ///   - axis: What stands below them, at these parts of the width.
-    static func chart(
+    package static func chart(
         height: Double, label: String, names: [String], marks: [String], axis: [(place: Double, text: String)]
     ) -> String {
         let tall = number(height)

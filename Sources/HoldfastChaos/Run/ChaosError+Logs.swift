@@ -9,7 +9,7 @@ extension ChaosError {
             .reduce(self) { $0.quoting(log: "\(directory)/\($1)") }
     }
 
-    func quoting(log path: String) -> ChaosError {
+    package func quoting(log path: String) -> ChaosError {
         let text = FileManager.default.contents(atPath: path).map { String(decoding: $0, as: UTF8.self) } ?? ""
         let lines = text.split(separator: "\n").suffix(5).map { "\n    \($0)" }
         var error = self

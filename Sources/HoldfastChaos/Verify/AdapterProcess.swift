@@ -1,9 +1,9 @@
 import Foundation
 import HoldfastProcess
-import HoldfastRuntime
+package import HoldfastRuntime
 
 /// A running adapter, asked one question at a time.
-struct AdapterProcess {
+package struct AdapterProcess {
     /// No answer, or none that can be understood: the stream cannot be used any more.
     struct Broken: Error, CustomStringConvertible {
         let description: String
@@ -28,7 +28,7 @@ struct AdapterProcess {
     /// - Parameters:
     ///   - line: As a shell reads it.
     ///   - log: The file that its standard error is appended to.
-    static func start(_ line: String, log: String, runtime: any Runtime) async throws -> AdapterProcess {
+    package static func start(_ line: String, log: String, runtime: any Runtime) async throws -> AdapterProcess {
         var command = Command("sh", ["-c", "eval \"$\(variable)\""])
         command.environment = .inheritAnd([variable: line])
         command.input = .pipe
@@ -47,7 +47,9 @@ struct AdapterProcess {
     }
 
     /// - Throws: ``AdapterReply/Failure`` for an error that it answered, ``Broken`` when it is of no more use.
-    mutating func ask(_ request: AdapterRequest, within limit: Duration? = nil) async throws -> AdapterReply.Answer {
+    package mutating func ask(_ request: AdapterRequest, within limit: Duration? = nil) async throws
+        -> AdapterReply.Answer
+    {
         var request = request
         asked += 1
         request.id = asked
@@ -108,7 +110,7 @@ struct AdapterProcess {
     }
 
     /// Tells the adapter where the servers are.
-    mutating func open(nodes: [String], store: String) async throws -> AdapterReply.Answer {
+    package mutating func open(nodes: [String], store: String) async throws -> AdapterReply.Answer {
         var request = AdapterRequest(.open)
         (request.version, request.nodes, request.store) = (AdapterRequest.version, nodes, store)
         let answer = try await ask(request, within: Self.startDeadline)
@@ -120,7 +122,7 @@ struct AdapterProcess {
         return answer
     }
 
-    func stop() async {
+    package func stop() async {
         process.input?.close()
         let ended = runtime.now.advanced(by: Self.grace)
         while process.isRunning, runtime.now < ended {

@@ -44,7 +44,7 @@ public struct Verification: Sendable {
         var issuesTokens: Bool
     }
 
-    static let lockPrefix = "holdfast-verify/"
+    package static let lockPrefix = "holdfast-verify/"
     static let lockTTL: Duration = .milliseconds(800)
 
     let options: Options

@@ -12,6 +12,9 @@ struct BenchCommand: AsyncParsableCommand {
               holdfast bench locks --clients 64 --names shared --json
               holdfast bench jobs --jobs 100000
               holdfast bench agents --json
+              holdfast bench agents --whole-runs --delay 1ms
             """,
-        subcommands: [BenchLocks.self, BenchJobs.self, BenchAgents.self, BenchClientCommand.self])
+        subcommands: [
+            BenchLocks.self, BenchJobs.self, BenchAgents.self, BenchClientCommand.self, BenchProxyCommand.self,
+        ])
 }

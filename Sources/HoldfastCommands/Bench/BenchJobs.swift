@@ -70,6 +70,7 @@ struct BenchJobs: AsyncParsableCommand {
 
     @OptionGroup var common: BenchOptions
     @OptionGroup var tls: TLSOptions
+    @OptionGroup var passwords: PasswordOptions
     @OptionGroup var output: OutputOptions
 
     func validate() throws {
@@ -131,7 +132,7 @@ struct BenchJobs: AsyncParsableCommand {
         let provider: NIOTransport.TLSProvider? = try tls.provider(for: [server])
         guard common.isDelayed else { return try await measure(session, server, NIOTransport(tls: provider), fault) }
         guard server.sentinels == nil else { throw BenchOptions.delayedSentinels }
-        try await BenchNetwork.with([url], delay: common.delay.duration, tls: provider) { urls in
+        try await DelayedNetwork.with([url], delay: common.delay.duration, tls: provider) { urls in
             try await measure(session, try RedisConfiguration(url: urls[0]), NIOTransport(), fault)
         }
     }
@@ -139,7 +140,10 @@ struct BenchJobs: AsyncParsableCommand {
     private func measure(
         _ session: BenchSession, _ server: RedisConfiguration, _ transport: NIOTransport, _ fault: BenchFault?
     ) async throws {
-        let reference: BenchSession.Reference = BenchSession.Reference(server: server, transport: transport)
+        // The store that the benchmark starts has no password.
+        let server: RedisConfiguration =
+            redis == nil ? server : try passwords.store.applied(to: [server], variable: GivenVariable.text)[0]
+        let reference: BenchRounds.Reference = BenchRounds.Reference(server: server, transport: transport)
         let connect: @Sendable () -> RedisClient = {
             RedisClient(server, scripts: JobScripts.all, transport: transport)
         }

@@ -14,9 +14,13 @@ struct BenchLockClients: Sendable {
         var load: LockLoad
         var nodes: [String]
         var asksAll: Bool
+        var password: PasswordOptions.Origin?
 
         func run(tls: TLSOptions, ready: @escaping BenchStart.Ready) async throws -> LockFigures {
             var configuration: LockClusterConfiguration = try LockClusterConfiguration(urls: nodes)
+            if let password {
+                configuration.nodes = try password.applied(to: configuration.nodes, variable: GivenVariable.text)
+            }
             configuration.asks = asksAll ? .all : .majority
             let transport: NIOTransport = NIOTransport(tls: try tls.provider(for: configuration.nodes))
             let locks: LockCluster = try await LockCluster.connect(configuration, transport: transport)
@@ -50,8 +54,9 @@ struct BenchLockClients: Sendable {
                 (command.input, command.output, command.grouping) = (.pipe, .pipe, .ownGroup)
                 let child: ChildProcess = try await ChildProcess.start(command)
                 children.append(child)
-                let line: String = try Output.compact(Order(load: part, nodes: order.nodes, asksAll: order.asksAll))
-                try await child.input?.write(line + "\n")
+                var own: Order = order
+                own.load = part
+                try await child.input?.write(try Output.compact(own) + "\n")
             }
             figures = .success(try await direct(children, ready: ready))
         } catch { figures = .failure(error) }

@@ -5,39 +5,29 @@ import HoldfastMeasurement
 import HoldfastRedis
 
 extension BenchLocks {
-    /// One load of the benchmark.
-    struct Plan: Sendable {
-        var load: LockLoad
-        var processes: Int
-        /// Whether it differs from the other loads only in the number of clients.
-        var isOnAxis: Bool = true
-
-        var name: String { isOnAxis ? load.clients.counted("client") : "\(load.clients) processes, one lock" }
-    }
-
     static let ownNodes: Int = 5
 
     private static let subject: BenchPage.Subject = BenchPage.Subject(
         title: "Locks", unit: "cycles", latency: "The time from requesting a lock to holding it.")
 
     /// A page without further options shows several numbers of clients, and processes that compete.
-    var plans: [Plan] {
-        func plan(_ clients: Int) -> Plan {
+    var plans: [LockPlan] {
+        func plan(_ clients: Int) -> LockPlan {
             var load: LockLoad = LockLoad(clients: clients, names: names, place: executor, for: .seconds(seconds))
             (load.hold, load.ttl, load.rate) = (hold.duration, ttl.duration, rate)
-            return Plan(load: load, processes: processes)
+            return LockPlan(load: load, processes: processes)
         }
         if clients.isGiven { return clients.counts.map(plan) }
         guard common.html != nil, processes == 1, rate == nil, fault == nil else { return [plan(processes)] }
-        let sweep: [Plan] = (adapter == nil ? [1, 4, 16, 64] : [1, 2, 4, 8]).map(plan)
+        let sweep: [LockPlan] = (adapter == nil ? [1, 4, 16, 64] : [1, 2, 4, 8]).map(plan)
         if names == .shared { return sweep }
-        var contest: Plan = plan(8)
+        var contest: LockPlan = plan(8)
         (contest.load.names, contest.load.hold) = (.shared, hold.duration > .zero ? hold.duration : .milliseconds(5))
         (contest.processes, contest.isOnAxis) = (8, false)
         return sweep + [contest]
     }
 
-    private func description(of plan: Plan, nodes: Int) -> String {
+    private func description(of plan: LockPlan, nodes: Int) -> String {
         let load: LockLoad = plan.load
         var parts: [String] = ["\(nodes) lock nodes"] + common.distance
         if let fsync, fsync != .never { parts.append("fsync \(fsync.rawValue)") }
@@ -60,7 +50,7 @@ extension BenchLocks {
         let loads: [String] = plans.map { description(of: $0, nodes: given?.count ?? Self.ownNodes) }
         let session: BenchSession = try BenchSession(Self.subject, loads: loads, common, output)
         if let given, adapter == nil { return try await measure(session, nodes: given, cluster: nil) }
-        let fsync: BenchFsync = self.fsync ?? .never
+        let fsync: NodeFsync = self.fsync ?? .never
         // The protocol of adapters names a store.
         try await withTemporaryCluster(
             nodes: given == nil ? Self.ownNodes : 0, stores: adapter == nil ? 0 : 1, nodeFsync: fsync.policy,
@@ -82,11 +72,11 @@ extension BenchLocks {
         let tls: NIOTransport.TLSProvider? = try connection.tls.provider(
             for: areRedis ? nodes.map { try RedisConfiguration(url: $0) } : [])
         if let adapter, let store = cluster?.storeURLs.first {
-            try await BenchNetwork.with(nodes + [store], delay: common.delay.duration, tls: tls) { urls in
+            try await DelayedNetwork.with(nodes + [store], delay: common.delay.duration, tls: tls) { urls in
                 try await measure(adapter, session, nodes: urls.dropLast(), store: urls[nodes.count], strike)
             }
         } else if common.isDelayed {
-            try await BenchNetwork.with(nodes, delay: common.delay.duration, tls: tls) { urls in
+            try await DelayedNetwork.with(nodes, delay: common.delay.duration, tls: tls) { urls in
                 try await measureOurs(session, nodes: urls, strike)
             }
         } else {
@@ -95,14 +85,20 @@ extension BenchLocks {
     }
 
     private func measureOurs(_ session: BenchSession, nodes: [String], _ strike: BenchFault?) async throws {
-        let first: RedisConfiguration = try RedisConfiguration(url: nodes[0])
+        // The nodes that the benchmark starts, and those of a directory, have no password.
+        let given: [RedisConfiguration] = connection.namesNodes ? try connection.nodeConfigurations() : []
+        let password: PasswordOptions.Origin? =
+            given.contains { $0.passwordSource != nil } ? connection.passwords.nodes : nil
+        var first: RedisConfiguration = try RedisConfiguration(url: nodes[0])
+        first.passwordSource = given.first?.passwordSource
         // The users of lock nodes may be limited to keys with this prefix.
-        let reference: BenchSession.Reference = BenchSession.Reference(
+        let reference: BenchRounds.Reference = BenchRounds.Reference(
             server: first, transport: try connection.transport(to: [first]), key: "holdfast:bench-reference")
         try await session.run(beside: reference) { index in
-            let plan: Plan = plans[index]
+            let plan: LockPlan = plans[index]
             let clients: BenchLockClients = BenchLockClients(
-                order: .init(load: plan.load, nodes: nodes, asksAll: ask == .all), processes: plan.processes,
+                order: .init(load: plan.load, nodes: nodes, asksAll: ask == .all, password: password),
+                processes: plan.processes,
                 tls: connection.tls)
             let (figures, record) = try await BenchStart.run(for: plan.load.span, with: strike) { ready in
                 try await clients.run(ready: ready)
@@ -114,8 +110,8 @@ extension BenchLocks {
     private func measure(
         _ adapter: String, _ session: BenchSession, nodes: [String], store: String, _ strike: BenchFault?
     ) async throws {
-        try await session.run(beside: BenchSession.Reference(server: try RedisConfiguration(url: store))) { index in
-            let plan: Plan = plans[index]
+        try await session.run(beside: BenchRounds.Reference(server: try RedisConfiguration(url: store))) { index in
+            let plan: LockPlan = plans[index]
             let (outcome, record) = try await BenchStart.run(for: plan.load.span, with: strike) { ready in
                 try await AdapterLoad(adapter, nodes: nodes, store: store).run(plan.load, ready: ready)
             }

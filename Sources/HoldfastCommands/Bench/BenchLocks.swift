@@ -1,6 +1,4 @@
 public import ArgumentParser
-import HoldfastChaos
-import HoldfastCluster
 public import HoldfastLocks
 public import HoldfastMeasurement
 
@@ -86,7 +84,7 @@ struct BenchLocks: AsyncParsableCommand {
             The durability of the nodes that the command starts: 'always' syncs every write to disk, 'never' leaves \
             syncing to the kernel, 'off' writes no file. Default: never.
             """)
-    var fsync: BenchFsync?
+    var fsync: NodeFsync?
 
     @OptionGroup var common: BenchOptions
     @OptionGroup var connection: ConnectionOptions
@@ -136,13 +134,4 @@ struct BenchLocks: AsyncParsableCommand {
 extension LockLoad.Names: ExpressibleByArgument {}
 extension LockLoad.Place: ExpressibleByArgument {}
 extension LockClusterConfiguration.Asking: ExpressibleByArgument {}
-
-/// The durability of servers that are started for a benchmark.
-enum BenchFsync: String, ExpressibleByArgument, CaseIterable, Sendable {
-    case always, never, off
-
-    var policy: AppendFsync { self == .always ? .always : .never }
-
-    /// On top of a lock node's usual ones.
-    var settings: [ServerSetting] { self == .off ? [ServerSetting("appendonly", "no")] : [] }
-}
+extension NodeFsync: ExpressibleByArgument {}

@@ -1,5 +1,5 @@
 import ArgumentParser
-import HoldfastChaos
+import HoldfastMeasurement
 
 /// The options that all benchmarks have.
 struct BenchOptions: ParsableArguments {
@@ -27,6 +27,10 @@ struct BenchOptions: ParsableArguments {
 
     func validate() throws {
         guard (1...99).contains(rounds ?? 1) else { throw ValidationError("--rounds must be 1 to 99.") }
+        try Self.validate(delay: delay)
+    }
+
+    static func validate(delay: SpanArgument) throws {
         guard delay.duration <= .milliseconds(200) else {
             throw ValidationError("--delay must be at most 200ms; a number without a unit means seconds.")
         }

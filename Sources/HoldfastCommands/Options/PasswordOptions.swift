@@ -6,7 +6,7 @@ import HoldfastRedis
 /// must not start a command or send a file's content to a server.
 struct PasswordOptions: ParsableArguments {
     /// The file or the command for the store, or for the lock nodes.
-    struct Origin {
+    struct Origin: Codable {
         /// `store` or `nodes`.
         let servers: String
         let file: String?

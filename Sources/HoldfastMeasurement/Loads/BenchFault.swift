@@ -1,0 +1,85 @@
+import HoldfastChaos
+package import HoldfastCluster
+package import HoldfastRuntime
+
+/// A fault of the servers in the middle of a benchmark. It begins after a third of the time.
+package struct BenchFault: Sendable {
+    package enum Kind: String, Sendable, CaseIterable {
+        /// SIGKILL. The servers start again with their data after two thirds of the time.
+        case kill
+        /// SIGSTOP, until two thirds of the time are over.
+        case pause
+        /// SIGKILL of the store's primary. The fault ends when the Sentinels have promoted a replica.
+        case failover
+    }
+
+    /// The actions and their times, in seconds from the start of the load.
+    package struct Record: Sendable, Encodable {
+        package var what: String
+        package var began: Double
+        package var ended: Double
+
+        private enum CodingKeys: String, CodingKey {
+            case what
+            case began = "began_s"
+            case ended = "ended_s"
+        }
+    }
+
+    private let kind: Kind
+    private let cluster: LocalCluster
+    private let victims: [ClusterMember]
+    private let runtime: any Runtime = LiveRuntime()
+
+    /// - Parameter count: The number of lock nodes to strike. In a cluster without any, the store is struck.
+    package init(_ kind: Kind, count: Int = 1, of cluster: LocalCluster) {
+        self.kind = kind
+        self.cluster = cluster
+        victims = cluster.nodes.isEmpty ? [cluster.primary].compactMap(\.self) : Array(cluster.nodes.prefix(count))
+    }
+
+    /// Runs a load, and strikes meanwhile.
+    /// - Parameter load: It must call its argument with the time at which it starts.
+    package func during<Value>(
+        _ span: Duration, _ load: (@escaping @Sendable (Instant) -> Void) async throws -> Value
+    ) async throws -> (Value, Record?) {
+        let (starts, feed) = AsyncStream<Instant>.makeStream()
+        async let record: Record? = {
+            for await start in starts { return try await strike(from: start, for: span) }
+            return nil
+        }()
+        let value: Value = try await load { feed.yield($0) }
+        feed.finish()
+        return (value, try await record)
+    }
+
+    private func strike(from start: Instant, for span: Duration) async throws -> Record {
+        try await runtime.sleep(until: start.advanced(by: span / 3))
+        defer { for victim in victims where kind == .pause { victim.resume() } }
+        for victim in victims { if kind == .pause { await victim.pause() } else { await victim.kill() } }
+        let began: Instant = runtime.now
+        let end: Instant = began.advanced(by: span / 3)
+        let whom: String = cluster.nodes.isEmpty ? "the store" : "\(victims.count) of \(cluster.nodes.count) lock nodes"
+        let what: String
+        switch kind {
+        case .pause:
+            what = "\(whom) paused"
+            try await runtime.sleep(until: end)
+        case .kill:
+            what = "\(whom) killed and restarted"
+            try await runtime.sleep(until: end)
+            for victim in victims { try await victim.restart() }
+        case .failover:
+            what = "the primary killed, and a replica promoted"
+            while cluster.primary === victims.first {
+                guard began.duration(to: runtime.now) < .seconds(60) else {
+                    throw ChaosError("the Sentinels promoted no replica within a minute")
+                }
+                try await runtime.sleep(for: .milliseconds(20))
+            }
+        }
+        return Record(
+            what: what, began: start.duration(to: began).seconds.thousandths,
+            ended: start.duration(to: runtime.now).seconds.thousandths)
+    }
+}

@@ -1,0 +1,22 @@
+package import HoldfastRuntime
+
+/// Gives a load that is ready its starting time, and lets a fault strike relative to that.
+package enum BenchStart {
+    package typealias Ready = @Sendable () async throws -> Instant
+
+    /// Other processes need a moment to learn the time.
+    private static let lead: Duration = .milliseconds(50)
+
+    package static func run<Value>(
+        for span: Duration, with fault: BenchFault?, _ load: (@escaping Ready) async throws -> Value
+    ) async throws -> (figures: Value, fault: BenchFault.Record?) {
+        guard let fault else { return (try await load { LiveRuntime().now.advanced(by: lead) }, nil) }
+        return try await fault.during(span) { announce in
+            try await load {
+                let start: Instant = LiveRuntime().now.advanced(by: lead)
+                announce(start)
+                return start
+            }
+        }
+    }
+}

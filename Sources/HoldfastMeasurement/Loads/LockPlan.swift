@@ -1,0 +1,16 @@
+import HoldfastTerminal
+
+/// One load of the benchmark of locks, and the number of processes that share its clients.
+package struct LockPlan: Sendable {
+    package var load: LockLoad
+    package var processes: Int
+    /// Whether it differs from the other loads only in the number of clients.
+    package var isOnAxis: Bool = true
+
+    package init(load: LockLoad, processes: Int = 1) {
+        self.load = load
+        self.processes = processes
+    }
+
+    var name: String { isOnAxis ? load.clients.counted("client") : "\(load.clients) processes, one lock" }
+}

@@ -1,0 +1,61 @@
+import HoldfastRuntime
+package import HoldfastTerminal
+
+/// The figures of one load of `holdfast bench jobs --rate`.
+package struct BenchJobStreamReport: BenchRun {
+    private let rate: Int
+    private let workers: Int
+    private let concurrency: Int
+    private let seconds: Double
+    private let jobs: Int
+    private let jobsPerSecond: Double
+    private let missed: Int
+    private let repeated: Int
+    private let pickup: BenchSpans?
+    private let timeline: [TimeSeries.Point]
+    private let fault: BenchFault.Record?
+    package private(set) var summary: BenchPage.Load
+
+    private enum CodingKeys: String, CodingKey {
+        case rate, workers, concurrency, seconds, jobs, missed, repeated, timeline, fault
+        case jobsPerSecond = "jobs_per_s"
+        case pickup = "pickup_us"
+    }
+
+    package init(_ load: JobLoad, rate: Int, _ figures: JobStream.Figures, fault: BenchFault.Record?) {
+        self.rate = rate
+        self.fault = fault
+        workers = load.workers
+        concurrency = load.concurrency
+        seconds = figures.elapsed.seconds.thousandths
+        jobs = figures.ran
+        jobsPerSecond = (Double(figures.ran) / figures.elapsed.seconds).thousandths
+        missed = figures.due - figures.ran
+        repeated = figures.repeated
+        pickup = BenchSpans(figures.pickup)
+        timeline = figures.timeline.points
+
+        summary = BenchPage.Load(name: "\(concurrency) at once", perSecond: jobsPerSecond, latencies: figures.pickup)
+        summary.clients = concurrency
+        summary.timeline = timeline
+        summary.fault = fault
+        summary.details = [
+            ("jobs per second", BenchText.amount(jobsPerSecond)), ("due and never accepted", "\(missed)"),
+            ("run again", "\(repeated)"),
+        ]
+        if let fault { summary.details.append(fault.detail) }
+    }
+
+    package func ratios(write: Double) -> [(name: String, better: Ratio.Direction, value: Double)] {
+        pickup.map { [("median pick-up, in writes", .lower, $0.p50 / write)] } ?? []
+    }
+
+    package func write(_ description: String, to output: Output) throws {
+        try output.line("\(description), \(BenchText.amount(seconds)) s")
+        var spans: Table = Table(["", "p50", "p99", "p99.9", "max"], right: [1, 2, 3, 4])
+        if let pickup { spans.add([Table.Cell("picked up")] + pickup.cells) }
+        for line in spans.lines(Palette(for: output)) { try output.line(line) }
+        try output.line()
+        try writeDetails(to: output)
+    }
+}

@@ -1,0 +1,137 @@
+import HoldfastRuntime
+package import HoldfastTerminal
+
+/// The figures of one load of `holdfast bench locks`.
+package struct BenchLocksReport: BenchRun {
+    private let nodes: Int
+    private let clients: Int
+    private let processes: Int
+    private let names: LockLoad.Names
+    private let seconds: Double
+    private let cycles: Int
+    private let cyclesPerSecond: Double
+    private let acquire: BenchSpans?
+    private let cycle: BenchSpans?
+    /// Of shared names that went from one client to another.
+    private let handOver: BenchSpans?
+    private let cyclesByClient: [Int]
+    private let smallestShare: Double
+    private let rate: Int?
+    private let missed: Int?
+    private let timeline: [TimeSeries.Point]?
+    private let fault: BenchFault.Record?
+    // Only with Holdfast's locks.
+    private var asked: String?
+    private var executor: String?
+    private var roundTripsPerAcquire: Double?
+    private var fastPathShare: Double?
+    private var writesPerCycle: Double?
+    private var cpuPerCycle: Double?
+    // Only with an adapter.
+    private var library: String?
+    private var adapterCost: Double?
+
+    private let isHeld: Bool
+    package private(set) var summary: BenchPage.Load
+
+    private enum CodingKeys: String, CodingKey {
+        case nodes, asked, clients, processes, names, executor, seconds, cycles, rate, missed, timeline, fault, library
+        case cyclesPerSecond = "cycles_per_s"
+        case acquire = "acquire_us"
+        case cycle = "cycle_us"
+        case handOver = "hand_over_us"
+        case cyclesByClient = "cycles_by_client"
+        case smallestShare = "smallest_share"
+        case roundTripsPerAcquire = "round_trips_per_acquire"
+        case fastPathShare = "fast_path_share"
+        case writesPerCycle = "writes_per_cycle"
+        case cpuPerCycle = "cpu_us_per_cycle"
+        case adapterCost = "adapter_request_us"
+    }
+
+    /// With Holdfast's locks.
+    package init(_ plan: LockPlan, _ figures: LockFigures, nodes: Int, asked: String, fault: BenchFault.Record?) {
+        self.init(plan, figures, nodes: nodes, processes: plan.processes, fault)
+        (self.asked, executor) = (asked, plan.load.place.rawValue)
+        roundTripsPerAcquire = figures.roundTripsPerAcquire.thousandths
+        fastPathShare = figures.fastPathShare.thousandths
+        writesPerCycle = figures.writesPerCycle.thousandths
+        cpuPerCycle = figures.cpuPerCycle.inMicroseconds
+        summary.details += [
+            ("round trips per acquisition", BenchText.amount(figures.roundTripsPerAcquire)),
+            ("issued in one phase", "\(BenchText.amount(figures.fastPathShare * 100)) %"),
+            ("writes per cycle", BenchText.amount(figures.writesPerCycle)),
+            ("processor time per cycle", figures.cpuPerCycle.shown),
+        ]
+    }
+
+    /// With another library.
+    package init(_ plan: LockPlan, _ outcome: AdapterLoad.Outcome, nodes: Int, fault: BenchFault.Record?) {
+        self.init(plan, outcome.figures, nodes: nodes, processes: plan.load.clients, fault)
+        (library, adapterCost) = (outcome.library, outcome.cost?.inMicroseconds)
+        summary.details += [
+            ("library", outcome.library),
+            ("the adapter's own time per request", outcome.cost?.shown ?? "unknown"),
+        ]
+    }
+
+    private init(
+        _ plan: LockPlan, _ figures: LockFigures, nodes: Int, processes: Int, _ fault: BenchFault.Record?
+    ) {
+        let load: LockLoad = plan.load
+        let handOvers: Latencies = figures.handOver
+        self.nodes = nodes
+        self.processes = processes
+        self.fault = fault
+        clients = load.clients
+        names = load.names
+        rate = load.rate
+        isHeld = load.hold > .zero
+        seconds = figures.elapsed.seconds.thousandths
+        cycles = figures.cycles
+        cyclesPerSecond = figures.cyclesPerSecond.thousandths
+        acquire = BenchSpans(figures.acquire)
+        cycle = BenchSpans(figures.cycle)
+        handOver = BenchSpans(handOvers)
+        cyclesByClient = figures.cyclesByClient
+        smallestShare = figures.smallestShare.thousandths
+        missed = load.cyclesDue.map { $0 - figures.cycles }
+        timeline = load.rate != nil || fault != nil ? figures.timeline.points : nil
+
+        summary = BenchPage.Load(name: plan.name, perSecond: figures.cyclesPerSecond, latencies: figures.acquire)
+        summary.clients = plan.isOnAxis ? clients : nil
+        summary.timeline = timeline ?? []
+        summary.fault = fault
+        summary.details = [("cycles per second", BenchText.amount(cyclesPerSecond))]
+        if let missed { summary.details.append(("due and never begun", "\(missed)")) }
+        if let fault { summary.details.append(fault.detail) }
+        if names == .shared {
+            (summary.shares, summary.handOver) = (cyclesByClient, handOvers)
+            summary.details.append(("smallest share, of the largest", BenchText.amount(smallestShare)))
+        }
+    }
+
+    package func ratios(write: Double) -> [(name: String, better: Ratio.Direction, value: Double)] {
+        var ratios: [(name: String, better: Ratio.Direction, value: Double)] = []
+        // A rate and a time of holding do not change with the machine, so a write is no measure of what they decide.
+        if rate == nil, !isHeld {
+            ratios.append(("cycles in the time of a write", .higher, cyclesPerSecond * write / 1e6))
+        }
+        if names == .own, let acquire { ratios.append(("median acquisition, in writes", .lower, acquire.p50 / write)) }
+        if let handOver { ratios.append(("median hand-over, in writes", .lower, handOver.p50 / write)) }
+        if names == .shared { ratios.append(("smallest share", .higher, smallestShare)) }
+        if let roundTripsPerAcquire { ratios.append(("round trips per acquisition", .lower, roundTripsPerAcquire)) }
+        return ratios
+    }
+
+    package func write(_ description: String, to output: Output) throws {
+        try output.line("\(description), \(BenchText.amount(seconds)) s")
+        var spans: Table = Table(["", "p50", "p99", "p99.9", "max"], right: [1, 2, 3, 4])
+        for (name, row) in [("acquire", acquire), ("cycle", cycle), ("hand-over", handOver)] {
+            if let row { spans.add([Table.Cell(name)] + row.cells) }
+        }
+        for line in spans.lines(Palette(for: output)) { try output.line(line) }
+        try output.line()
+        try writeDetails(to: output)
+    }
+}

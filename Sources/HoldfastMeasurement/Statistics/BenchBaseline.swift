@@ -1,0 +1,37 @@
+import Foundation
+
+/// The ratios in an earlier output of `holdfast bench … --json`.
+package struct BenchBaseline: Sendable {
+    private struct Content: Decodable {
+        var ratios: [Ratio]?
+    }
+
+    private let ratios: [Ratio]
+
+    /// - Parameter loads: The descriptions of the loads that are to be compared.
+    /// - Parameter refusal: Makes the error for a text that cannot serve as their baseline, from the reason.
+    package init(_ text: String, loads: [String], refusal: (String) -> any Error) throws {
+        guard let content = try? JSONDecoder().decode(Content.self, from: Data(text.utf8)) else {
+            throw refusal("is not what 'holdfast bench … --json' prints")
+        }
+        let ratios: [Ratio] = content.ratios ?? []
+        guard let first = ratios.first, ratios.allSatisfy({ (Ratio.fewestRounds...99).contains($0.rounds.count) })
+        else { throw refusal("does not have \(Ratio.fewestRounds) to 99 rounds, so its noise is unknown") }
+        guard ratios.allSatisfy({ $0.rounds.allSatisfy((0...1e12).contains) }) else {
+            throw refusal("has a ratio that no measurement gives")
+        }
+        if let missing = loads.first(where: { load in !ratios.contains { $0.load == load } }) {
+            throw refusal("has no figures of \"\(missing)\", but of \"\(first.load)\"")
+        }
+        self.ratios = ratios
+    }
+
+    package var rounds: Int { ratios[0].rounds.count }
+
+    /// A ratio that the baseline lacks, because another version recorded it, is left out.
+    func compare(_ new: [Ratio]) -> [RatioComparison] {
+        new.compactMap { ratio in
+            ratios.first { $0.load == ratio.load && $0.name == ratio.name }.map { RatioComparison(ratio, baseline: $0) }
+        }
+    }
+}
