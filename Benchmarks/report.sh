@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # Measures every subject of docs/benchmarks.md, and rewrites its charts and tables, for `make bench-report`.
-# PROGRAMS is the folder of the optimised holdfast and holdfast-bench.
+# PROGRAMS is the folder of the optimised holdfast. Locks, jobs and the gateway's limit also need holdfast-bench there.
 #   report.sh setup      only installs the peers
 #   report.sh PROGRAMS [--seconds S] [--rounds N] [--steps N] [--only SUBJECT …] [--cranfield FOLDER] [--docs FOLDER]
 set -euo pipefail
 here="$(cd "$(dirname "$0")" && pwd)"
-for peers in run jobs services agents python; do "$here/peers/$peers.sh" setup; done
-[[ "${1:-}" != setup ]] || exit 0
+if [[ "${1:-}" == setup ]]; then
+    for peers in run jobs services agents python; do "$here/peers/$peers.sh" setup; done
+    exit 0
+fi
 # Python must keep what it has compiled, or every start of a peer takes seconds longer.
 export PYTHONPYCACHEPREFIX="$here/../.build/pycache" PYTHONDONTWRITEBYTECODE=
 exec python3 "$here/report/measure_all.py" "$@"

@@ -1,8 +1,8 @@
 """The gateway beside the Swift API and a bare Hummingbird route that answers the same bytes, and idle event streams.
 
-usage: compare.py PROGRAMS [--seconds N] [--streams N] [--json FILE]
+usage: compare.py PROGRAMS [--seconds N] [--streams N] [--only WORK …] [--json FILE]
 
-PROGRAMS is the folder of holdfast and holdfast-bench.
+PROGRAMS is the folder of holdfast and holdfast-bench. Without the latter, only the gateway is measured.
 
 All servers run on this machine and share its processors. Needs wrk.
 """
@@ -14,22 +14,20 @@ import json
 import os
 import re
 import resource
-import socket
+import shutil
 import subprocess
 import tempfile
 import time
 import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
+
+import local_servers
+from comparison import show
 
 HERE = Path(__file__).parent
-
-
-def free_port() -> int:
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return int(listener.getsockname()[1])
+WORKS: list[str] = ["run", "job", "lock", "streams"]
 
 
 def ask(url: str, body: object = None, headers: dict[str, str] | None = None) -> bytes:
@@ -88,43 +86,36 @@ def swift_api(bench: str, servers: list[str], work: str, callers: int, seconds: 
     return float(subprocess.run(command, capture_output=True, text=True, check=True).stdout)
 
 
-@contextlib.contextmanager
-def cluster(holdfast: str, folder: str) -> Iterator[dict[str, Any]]:
-    """The servers that `holdfast cluster up` starts, as it reports them."""
-    up = subprocess.run([holdfast, "cluster", "up", "--dir", folder, "--json"], stdout=subprocess.PIPE, check=True)
-    try:
-        yield json.loads(up.stdout)
-    finally:
-        subprocess.run([holdfast, "cluster", "down", "--dir", folder, "--quiet"], check=True)
+def limit(bench: str, servers: list[str], work: str, path: str, answer: bytes, clients: int, seconds: int) -> float:
+    """The rate at which a request costs as much as the Swift API and a bare route together."""
+    port = local_servers.free_ports(1)[0]
+    bare = f"http://127.0.0.1:{port}"
+    with tempfile.NamedTemporaryFile() as file:
+        Path(file.name).write_bytes(answer)
+        with running([bench, "bare-server", "--port", str(port), file.name], f"{bare}/"):
+            http = wrk(bare + path, work, clients, seconds).rate
+    api = swift_api(bench, servers, work, clients, seconds)
+    print(f"{work}, {clients} clients: Swift API {api:,.0f} a second, bare route {http:,.0f}")
+    return 1 / (1 / api + 1 / http)
 
 
-def compare(bench: str, url: str, cluster: dict[str, Any], folder: str, seconds: int) -> list[list[str]]:
-    """Print all figures, and return the gateway's as the cells of a table."""
-    table: list[list[str]] = [["request", "clients", "requests/s", "p50", "p99", "of the limit"]]
+def compare(url: str, cluster: local_servers.Cluster, given: argparse.Namespace) -> list[list[str]]:
+    """Return the cells of a table."""
+    bench = shutil.which("holdfast-bench", path=given.programs)
+    table: list[list[str]] = [["request", "clients", "requests/s", "p50", "p99", *(["of the limit"] if bench else [])]]
     run = json.loads(ask(f"{url}/v1/runs", {"agent": "nobody", "input": "Wait."}))["id"]
-    lock = ask(f"{url}/v1/locks/sample", {})
-    servers = ["--store", cluster["stores"][0], "--nodes", ",".join(cluster["nodes"]), "--id", run]
+    servers = ["--store", cluster.store, "--nodes", ",".join(cluster.nodes), "--id", run]
     cases = [
         ("read a run", "run", f"/v1/runs/{run}", ask(f"{url}/v1/runs/{run}"), (1, 32)),
         ("start a job", "job", "/v1/jobs", ask(f"{url}/v1/jobs", {"function": "noop"}), (1, 32)),
-        ("acquire or release a lock", "lock", "/v1/locks/", lock, (1, 16)),
+        ("acquire or release a lock", "lock", "/v1/locks/", ask(f"{url}/v1/locks/sample", {}), (1, 16)),
     ]
-    print(f"{'':28}{'clients':>8}{'requests/s':>12}{'p50 ms':>8}{'p99 ms':>8}{'gateway':>9}")
-    for name, script, path, answer, clients in cases:
-        file, port = f"{folder}/answer", free_port()
-        Path(file).write_bytes(answer)
-        bare = f"http://127.0.0.1:{port}"
-        with running([bench, "bare-server", "--port", str(port), file], f"{bare}/"):
-            for count in clients:
-                ours = wrk(url + path, script, count, seconds)
-                api = swift_api(bench, servers, script, count, seconds)
-                http = wrk(bare + path, script, count, seconds).rate
-                reachable = 1 / (1 / api + 1 / http)
-                print(f"{name:28}{count:8}{ours.rate:12.0f}{ours.p50:8.2f}{ours.p99:8.2f}")
-                for other, rate in {"Swift API": api, "bare route": http, "both": reachable}.items():
-                    print(f"  {other:26}{'':8}{rate:12.0f}{'':16}{ours.rate / rate:9.2f}")
-                latencies = f"{ours.p50:.2f} ms", f"{ours.p99:.2f} ms"
-                table.append([name, str(count), f"{ours.rate:,.0f}", *latencies, f"{ours.rate / reachable:.2f}"])
+    for name, work, path, answer, clients in cases:
+        for count in clients if work in given.only else ():
+            ours = wrk(url + path, work, count, given.seconds)
+            table.append([name, str(count), f"{ours.rate:,.0f}", f"{ours.p50:.2f} ms", f"{ours.p99:.2f} ms"])
+            if bench:
+                table[-1].append(f"{ours.rate / limit(bench, servers, work, path, answer, count, given.seconds):.2f}")
     return table
 
 
@@ -158,7 +149,7 @@ async def streams(url: str, gateway: int, count: int) -> str:
         writer.close()
     return (
         f"Each of {count:,} open event streams took {each / 1024:.1f} KiB of the gateway's memory.\n"
-        f"A message reached the last reader after {min(delays) * 1000:.0f} ms, with the time of the readers."
+        f"One Python process had read a message from all of them after {min(delays) * 1000:.0f} ms."
     )
 
 
@@ -167,26 +158,25 @@ def main() -> None:
     options.add_argument("programs")
     options.add_argument("--seconds", type=int, default=3)
     options.add_argument("--streams", type=int, default=10_000)
+    options.add_argument("--only", nargs="+", choices=WORKS, default=WORKS)
     options.add_argument("--json", type=Path, help="also write the table's cells to this file")
     given = options.parse_args()
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     if most < given.streams + 100:
         raise SystemExit(f"only {most} files may be open: raise the limit with ulimit -n, or give --streams")
-    holdfast, bench = f"{given.programs}/holdfast", f"{given.programs}/holdfast-bench"
-    with tempfile.TemporaryDirectory() as folder, cluster(holdfast, f"{folder}/cluster") as servers:
-        command = [holdfast, "serve", "--dir", f"{folder}/cluster", "--port", "0", "--json"]
+    holdfast = f"{given.programs}/holdfast"
+    with local_servers.holdfast(holdfast) as cluster:
+        command = [holdfast, "serve", "--dir", cluster.directory, "--port", "0", "--json"]
         with subprocess.Popen(command, stdout=subprocess.PIPE) as server:
             try:
                 assert server.stdout
                 url = json.loads(server.stdout.readline())["url"]
-                table = compare(bench, url, servers, folder, given.seconds)
-                note = asyncio.run(streams(url, server.pid, given.streams))
+                table = compare(url, cluster, given)
+                note = asyncio.run(streams(url, server.pid, given.streams)) if "streams" in given.only else ""
             finally:
                 server.terminate()
-    print(f"\n{note}")
-    if given.json:
-        given.json.write_text(json.dumps({"table": table, "note": note}))
+    show(table, given.json, note)
 
 
 if __name__ == "__main__":

@@ -14,5 +14,6 @@ if ! command -v temporal >/dev/null && command -v micromamba >/dev/null; then
 fi
 [[ "${1:-}" != setup ]] || exit 0
 export LANGSMITH_TRACING=false LANGCHAIN_TRACING_V2=false OTEL_SDK_DISABLED=true
-export PYTHONPATH="$here/../servers" PYTHONPYCACHEPREFIX="$build/pycache" PYTHONDONTWRITEBYTECODE=
+export PYTHONPATH="$here/../servers:$here/../report"
+export PYTHONPYCACHEPREFIX="$build/pycache" PYTHONDONTWRITEBYTECODE=
 exec "$build/peers-agents/bin/python" "$here/agents/compare.py" "$@"

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import bar_chart
+from comparison import milliseconds
 
 # A contestant's "name" and its "figures".
 Row = dict[str, Any]
@@ -15,11 +16,6 @@ Format = Callable[[float], str]
 
 def count(value: float) -> str:
     return f"{value:,.0f}"
-
-
-def milliseconds(microseconds: float) -> str:
-    value = microseconds / 1000
-    return f"{value:,.{2 if value < 10 else 1 if value < 100 else 0}f} ms"
 
 
 @dataclass(frozen=True)
@@ -117,8 +113,18 @@ def agents(rows: list[Row]) -> Section:
     return Section(Chart("A step of a durable agent", note, bars(rows, "p50_us"), milliseconds), table(rows, columns))
 
 
+def whole_runs(near: list[Row], far: list[Row]) -> Section:
+    """Both are the `runs` of `holdfast bench agents --whole-runs`, and `far` has a delay of 1 ms."""
+    lines = [["executed by", "at once", "a run", "runs/s", "a run, delayed", "runs/s, delayed"]]
+    for loads in zip(near, far, strict=True):
+        lines.append([loads[0]["place"], str(loads[0]["callers"])])
+        for load in loads:
+            lines[-1] += milliseconds(load["run_us"]["p50"]), count(load["runs_per_s"])
+    return Section(None, markdown(lines))
+
+
 def python(rows: list[Row]) -> Section:
-    works = {"tools": "a turn with a tool call", "jobs": "a job", "steps": "a durable step", "locks": "a lock cycle"}
+    works = {"tools": "a turn with a tool call", "jobs": "a job", "locks": "a lock cycle"}
     lines = [["work", "contestant", "time", "speed"]]
     speeds: dict[str, float] = {}
     for work, title in works.items():

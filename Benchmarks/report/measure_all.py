@@ -6,21 +6,23 @@ A subject that fails keeps its old figures, and the others are still measured. T
 import argparse
 import json
 import os
+import re
 import subprocess
 import sys
-import textwrap
 import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import docs_page
+from comparison import report_of
 
 ROOT: Path = Path(__file__).resolve().parents[2]
 PEERS: Path = ROOT / "Benchmarks/peers"
 RESULTS: Path = ROOT / ".build/bench-report"
 SUBJECTS: list[str] = [
-    "locks", "fairness", "jobs", "agents", "waiting", "replicas", "shards", "python", "documents", "gateway",
+    "locks", "fairness", "jobs", "runs", "runs-delayed", "swift-runs", "serving", "agents",
+    "waiting", "replicas", "shards", "python", "documents", "gateway",
 ]  # fmt: skip
 
 
@@ -45,6 +47,7 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
     bench = [options.programs / "holdfast-bench", "--brief", *length]
 
     def locks() -> Any:
+        subprocess.run([PEERS / "run.sh", "setup"], check=True)
         command = [*bench, "locks", "--peers", PEERS / "run.sh", "--fsync"]
         return docs_page.locks(*(medians(f"locks-{fsync}", "locks", *command, fsync) for fsync in ("never", "always")))
 
@@ -52,6 +55,7 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
         return docs_page.fairness(medians("fairness", "services", PEERS / "services.sh", holdfast, *length))
 
     def jobs() -> Any:
+        subprocess.run([PEERS / "jobs.sh", "setup"], check=True)
         return docs_page.jobs(medians("jobs", "jobs", *bench, "jobs", "--job-peers", PEERS / "jobs.sh"))
 
     def agents() -> Any:
@@ -59,39 +63,45 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
         return docs_page.agents(medians("agents", "agents", *command))
 
     def python() -> Any:
-        command = [PEERS / "python.sh", holdfast, *length, "--steps", options.steps]
-        return docs_page.python(medians("python", "python", *command))
+        return docs_page.python(medians("python", "python", PEERS / "python.sh", holdfast, *length))
+
+    def swift_runs() -> Any:
+        command = [holdfast, "bench", "agents", "--whole-runs", "--json", *length, "--delay"]
+        return docs_page.whole_runs(*(report_of(*command, delay)["runs"] for delay in ("0s", "1ms")))
 
     def plain(name: str, *command: object) -> Callable[[], Any]:
         return lambda: docs_page.plain(result(name, *command))
 
     def rounds(turn: str) -> str:
-        return f"medians of {options.rounds} rounds of {turn} each"
+        return f"{options.rounds} rounds of {turn}"
 
     replicas = [PEERS / "store.sh", holdfast, "--steps", options.steps, "--rounds", options.rounds]
+    runs = [PEERS / "runs.sh", holdfast, *length]
+    serving = [ROOT / "Benchmarks/serving/run.sh", holdfast, "--conversations", options.conversations]
+    whole_seconds = max(1, round(3 * seconds))
+    gateway = [ROOT / "Benchmarks/gateway/run.sh", options.programs, "--streams", options.streams]
     return {
         "locks": (locks, rounds(f"{seconds:g} s")),
         "fairness": (fairness, rounds(f"{3 * seconds:g} s")),
         "jobs": (jobs, rounds(f"about {seconds:g} s")),
+        "runs": (plain("runs", *runs), rounds(f"{seconds:g} s")),
+        "runs-delayed": (plain("runs-delayed", *runs, "--delay", "1ms"), rounds(f"{seconds:g} s")),
+        "swift-runs": (swift_runs, rounds(f"{seconds:g} s")),
+        "serving": (plain("serving", *serving), "one round"),
         "agents": (agents, rounds(f"{options.steps} steps")),
         "waiting": (plain("waiting", sys.executable, PEERS / "agents/waiting.py", holdfast), "one round"),
         "replicas": (plain("replicas", *replicas), rounds(f"20,000 jobs or {options.steps} steps")),
         "shards": (plain("shards", sys.executable, PEERS / "agents/shards.py", holdfast), "one round"),
-        "python": (python, rounds(f"50 turns, 2,000 jobs, {2 * options.steps} steps or {seconds:g} s of locks")),
+        "python": (python, rounds(f"50 turns, 500 jobs or {seconds:g} s")),
         "documents": (plain("documents", PEERS / "documents.sh", holdfast, options.cranfield), "one round"),
-        "gateway": (plain("gateway", ROOT / "Benchmarks/gateway/run.sh", options.programs), "one round of 3 s"),
+        "gateway": (plain("gateway", *gateway, "--seconds", whole_seconds), f"one round of {whole_seconds} s"),
     }
 
 
-def machine_sentence(machine: dict[str, Any]) -> str:
+def software_sentence(machine: dict[str, Any]) -> str:
     swift = subprocess.run(["swift", "--version"], capture_output=True, text=True).stdout.split()[2]
-    python = sys.version.split()[0]
-    return textwrap.fill(
-        f"**Machine:** {machine['cores']} cores ({machine.get('processor', 'unknown processor')}) and "
-        f"{machine['memory_gb']:.0f} GB, which clients and servers share. {machine.get('system', 'Linux')}, "
-        f"{machine['server']}, Swift {swift}, Python {python}, Holdfast {machine['holdfast'].split()[0]}.",
-        120,
-    )
+    python, system = sys.version.split()[0], machine.get("system", "Linux")
+    return f"The latest run used {system}, {machine['server']}, Swift {swift} and Python {python}."
 
 
 def main() -> int:
@@ -100,20 +110,24 @@ def main() -> int:
     parser.add_argument("--seconds", type=float, default=1, help="of each contestant in each round")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--steps", type=int, default=200, help="of each agent")
+    parser.add_argument("--conversations", type=int, default=200, help="that stream tokens at once")
+    parser.add_argument("--streams", type=int, default=10_000, help="that the gateway keeps open")
     parser.add_argument("--only", nargs="+", choices=SUBJECTS, default=SUBJECTS)
     parser.add_argument("--cranfield", type=Path, help="the collection's folder; without it documents are left out")
     parser.add_argument("--docs", type=Path, default=ROOT / "docs", help="a copy of docs to rewrite instead")
     options = parser.parse_args()
-    for program in ("holdfast", "holdfast-bench"):
+    for program in ["holdfast", "holdfast-bench"] if {"locks", "jobs"} & set(options.only) else ["holdfast"]:
         if not os.access(options.programs / program, os.X_OK):
             parser.error(f"there is no program {program} in {options.programs}")
     os.environ.update(HOLDFAST_NODES="", HOLDFAST_DIR="")
-    probe = [options.programs / "holdfast", "bench", "locks", "--seconds", "0.1", "--json"]
-    machine = json.loads(subprocess.check_output(probe))["machine"]
+    machine = report_of(options.programs / "holdfast", "bench", "locks", "--seconds", "0.1", "--json")["machine"]
     if not machine["optimised"] and options.docs.resolve() == ROOT / "docs":
         parser.error("holdfast was built without optimisation; to try it out, give a copy of docs with --docs")
     RESULTS.mkdir(parents=True, exist_ok=True)
-    docs_page.replace(options.docs, "machine", machine_sentence(machine))
+    docs_page.replace(options.docs, "software", software_sentence(machine))
+    # Each table names its hardware, because --only leaves tables from other machines on the page.
+    processor = re.sub(r"\((R|TM)\)| Processor| CPU| @", "", machine.get("processor", "unknown processor"))
+    origin = f"{machine['date']}, {processor}, {machine['cores']} cores"
     failed: list[str] = []
     for name, (measure, method) in subjects(options).items():
         if name not in options.only:
@@ -123,7 +137,7 @@ def main() -> int:
             continue
         began = time.monotonic()
         try:
-            docs_page.write(options.docs, name, measure(), f"Measured on {machine['date']}: {method}.")
+            docs_page.write(options.docs, name, measure(), f"*{origin}: {method}.*")
         except subprocess.CalledProcessError:
             failed.append(name)
         print(f"== {name} took {time.monotonic() - began:.0f} s\n", file=sys.stderr)

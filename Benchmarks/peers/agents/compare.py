@@ -7,14 +7,15 @@ import argparse
 import json
 import re
 import shutil
-import statistics
 import subprocess
 import sys
 from contextlib import ExitStack
+from functools import partial
 from importlib.metadata import version
 from pathlib import Path
 
 import local_servers
+from comparison import medians, milliseconds, report_of, show
 
 HERE: Path = Path(__file__).parent
 # Its steps take so long that more of them would take minutes.
@@ -23,7 +24,7 @@ TEMPORAL_STEPS: int = 50
 
 def run(command: list[str]) -> dict[str, float]:
     """Run a contestant and return its figures in microseconds: the median, early and late step."""
-    report = json.loads(subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout)
+    report = report_of(*command)
     if "step_us" in report:
         return {"p50_us": report["step_us"]["p50"], "early_us": report["early_us"], "late_us": report["late_us"]}
     return {name: float(value) for name, value in report.items()}
@@ -36,10 +37,13 @@ def contestants(holdfast: str, steps: int, stack: ExitStack) -> dict[str, list[s
         return [sys.executable, str(HERE / f"{name}_steps.py"), "--steps", str(steps)]
 
     own = [holdfast, "bench", "agents", "--json", "--steps", str(steps)]
+    # The servers of `holdfast cluster up`. Their lock nodes switch the witness on.
+    usual = [*own, "--nodes", "5", "--fsync", "everysec"]
     database = stack.enter_context(local_servers.postgresql())
     commands = {
-        "Holdfast, agent": own,
-        "Holdfast, graph": [*own, "--graph"],
+        "Holdfast, agent": usual,
+        "Holdfast, graph": [*usual, "--graph"],
+        "Holdfast, agent, synced store": [*own, "--nodes", "5", "--fsync", "always"],
         f"LangGraph {version('langgraph')}, SQLite": script("langgraph"),
         f"DBOS {version('dbos')}, SQLite": script("dbos"),
         f"DBOS {version('dbos')}, PostgreSQL": [*script("dbos"), "--database", database],
@@ -63,22 +67,14 @@ def main() -> None:
     arguments = parser.parse_args()
     with ExitStack() as stack:
         commands = contestants(arguments.holdfast, arguments.steps, stack)
-        found: dict[str, list[dict[str, float]]] = {name: [] for name in commands}
-        for number in range(arguments.rounds):
-            for name, command in commands.items():
-                print(f"round {number + 1} of {arguments.rounds}: {name}", file=sys.stderr)
-                found[name].append(run(command))
-    medians = {
-        name: {key: statistics.median(one[key] for one in rounds) for key in ("p50_us", "early_us", "late_us")}
-        for name, rounds in found.items()
-    }
-    best = min(figures["p50_us"] for name, figures in medians.items() if not name.startswith("Holdfast"))
-    print(f"{'a step of ' + str(arguments.steps):<40}{'p50 us':>9}{'first 24':>10}{'last 24':>10}{'of best peer':>14}")
-    for name, figures in medians.items():
-        p50, early, late = figures.values()
-        print(f"{name:<40}{p50:>9.0f}{early:>10.0f}{late:>10.0f}{p50 / best:>14.2f}")
+        found = medians({name: partial(run, command) for name, command in commands.items()}, arguments.rounds)
+    best = min(figures["p50_us"] for name, figures in found.items() if not name.startswith("Holdfast"))
+    table: list[list[str]] = [[f"a step of {arguments.steps}", "median", "first 24", "last 24", "of best peer"]]
+    for name, figures in found.items():
+        table.append([name, *map(milliseconds, figures.values()), f"{figures['p50_us'] / best:.2f}"])
+    show(table)
     if arguments.json:
-        rows = [{"name": name, "figures": figures} for name, figures in medians.items()]
+        rows = [{"name": name, "figures": figures} for name, figures in found.items()]
         arguments.json.write_text(json.dumps({"agents": rows}))
 
 

@@ -4,7 +4,6 @@ DBOS runs on PostgreSQL with one synchronous standby. The contestants take turns
 """
 
 import argparse
-import json
 import os
 import shutil
 import statistics
@@ -14,14 +13,11 @@ import tempfile
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
-from typing import Any
+
+import local_servers
+from comparison import report_of, show
 
 HERE = Path(__file__).parent
-
-
-def report(*command: str) -> Any:
-    """Run a command and return the JSON that it prints."""
-    return json.loads(subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout)
 
 
 @contextmanager
@@ -47,17 +43,6 @@ def postgresql() -> Iterator[str]:
         yield f"postgresql://bench@/postgres?host={directory}&port=5432"
 
 
-@contextmanager
-def replicated_store(holdfast: str) -> Iterator[str]:
-    """Start a store with two replicas, and give its URL without the barrier."""
-    with tempfile.TemporaryDirectory() as directory:
-        cluster = report(holdfast, "cluster", "up", "--nodes", "0", "--replicas", "2", "--dir", directory, "--json")
-        try:
-            yield cluster["stores"][0].split("?")[0]
-        finally:
-            report(holdfast, "cluster", "down", "--dir", directory, "--json")
-
-
 def main() -> None:
     """Run all contestants in turn, and print the medians and their ratios."""
     parser = argparse.ArgumentParser(description=__doc__)
@@ -71,12 +56,13 @@ def main() -> None:
     rounds: list[list[float]] = []
     for number in range(arguments.rounds):
         print(f"round {number + 1} of {arguments.rounds}", file=sys.stderr)
-        with replicated_store(holdfast) as store:
+        with local_servers.holdfast(holdfast, "--nodes", "0", "--replicas", "2") as cluster:
+            store = cluster.store.split("?")[0]
             jobs = [holdfast, "bench", "jobs", "--json", "--jobs", str(arguments.jobs), "--redis"]
-            rates = [report(*jobs, store + option)["drain_per_s"] for option in ("?replicas=1", "")]
-        own = report(holdfast, "bench", "agents", "--json", "--replicas", "2", "--nodes", "3", *steps)
+            rates = [report_of(*jobs, store + option)["drain_per_s"] for option in ("?replicas=1", "")]
+        own = report_of(holdfast, "bench", "agents", "--json", "--replicas", "2", "--nodes", "3", *steps)
         with postgresql() as database:
-            peer = report(sys.executable, str(HERE / "dbos_steps.py"), "--database", database, *steps)
+            peer = report_of(sys.executable, str(HERE / "dbos_steps.py"), "--database", database, *steps)
         rounds.append([*rates, own["step_us"]["p50"], peer["p50_us"]])
     guarded, plain, step, dbos = (statistics.median(column) for column in zip(*rounds, strict=True))
     table: list[list[str]] = [
@@ -84,10 +70,7 @@ def main() -> None:
         ["jobs a second, with and without the barrier", f"{guarded:,.0f}", f"{plain:,.0f}", f"{guarded / plain:.2f}"],
         ["a step with an effect, beside DBOS", f"{step / 1000:.2f} ms", f"{dbos / 1000:.2f} ms", f"{step / dbos:.2f}"],
     ]
-    for work, *cells in table:
-        print(f"{work:<46}" + "".join(f"{cell:>10}" for cell in cells))
-    if arguments.json:
-        arguments.json.write_text(json.dumps({"table": table}))
+    show(table, arguments.json)
 
 
 if __name__ == "__main__":

@@ -163,7 +163,7 @@ def unevenness(shares: list[float]) -> str:
 def measure(on: Store, run_count: int, job_count: int) -> dict[str, str]:
     row: dict[str, str] = {f"idle worker, {n} queues: connections; commands/s": idle(on, n) for n in (2, 20)}
     of_runs, worker_seconds = runs(on, run_count)
-    row[f"a page of 50 among {run_count:,} runs: commands; time"] = listing(on)
+    row[f"listing 50 of {run_count:,} runs: commands; time"] = listing(on)
     of_jobs = jobs(on, job_count)
     for name, meters, count in (("run", of_runs, run_count), ("job", of_jobs, job_count)):
         shares = [unevenness([meter.commands for meter in meters]), unevenness([meter.memory for meter in meters])]
@@ -172,7 +172,7 @@ def measure(on: Store, run_count: int, job_count: int) -> dict[str, str]:
     row["memory for a run"] = f"{sum(meter.memory for meter in of_runs) / run_count / 1000:.0f} KB"
     row["worker's processor time for a run"] = f"{worker_seconds / run_count * 1000:.0f} ms"
     start_runs(on, run_count, 9 * run_count)
-    row[f"a page of 50 among {10 * run_count:,} runs: commands; time"] = listing(on)
+    row[f"listing 50 of {10 * run_count:,} runs: commands; time"] = listing(on)
     return row
 
 

@@ -162,7 +162,7 @@ def main() -> None:
 
     def show(work: str, result: str) -> None:
         table.append([work, result])
-        print(f"{work:<68}{result:>12}", flush=True)
+        print(f"{work:<62}{result:>20}", flush=True)
 
     with tempfile.TemporaryDirectory() as directory:
         bench, model_port = Bench(arguments.holdfast, Path(directory)), free_port()
@@ -175,11 +175,11 @@ def main() -> None:
             with bench.running("serve", "--port", str(bench.port), "--agents", str(agents), "--no-worker"):
                 bench.wait_for_gateway()
                 seconds = many_runs(bench, worker, arguments.runs)
-                show(f"{arguments.runs} runs at once in one worker, each with three answers of 2 s", f"{seconds:.1f} s")
+                show(f"{arguments.runs} runs in one worker each wait for three answers of 2 s", f"{seconds:.1f} s")
                 with bench.running("worker", "work", "-q"), bench.running(*worker), bench.running(*worker):
-                    show("a job of 50 ms as a tool: the median step beyond the job", f"{job_overhead(bench):.1f} ms")
+                    show("the time that a step adds to a job of 50 ms", f"{job_overhead(bench):.1f} ms")
                     few, many = bytes_read(bench, 50), bytes_read(bench, 500)
-                    show("bytes that two workers read for a run with 500 waits, against 50", f"{many / few:.1f} times")
+                    show("bytes read when a run waits 500 times instead of 50", f"{many / few:.1f} times as many")
         finally:
             bench.command("cluster", "down")
     if arguments.json:

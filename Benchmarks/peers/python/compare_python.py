@@ -2,36 +2,27 @@
 
 import argparse
 import asyncio
-import contextlib
 import itertools
 import json
 import os
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import holdfast_agents as hf
+import local_servers
+from local_servers import Cluster
 from redis import Redis
 from rq import Queue
 
 HERE = Path(__file__).parent
 BUILD = HERE.parents[2] / ".build"
 PROGRAM = os.environ["HOLDFAST_PROGRAM"]
-TURNS, JOBS = 50, 2000
-
-
-@dataclass
-class Cluster:
-    directory: str
-    nodes: list[str]
-    store: str
-
+TURNS, JOBS = 50, 500
 
 # Each contestant returns the microseconds of one operation. The first one is the peer.
 Contestants = dict[str, Callable[[], float]]
@@ -49,17 +40,6 @@ def versioned(name: str, environment: str) -> str:
 
 def median_gap(times: list[float]) -> float:
     return 1e6 * statistics.median(after - before for before, after in itertools.pairwise(times))
-
-
-@contextlib.contextmanager
-def servers(fsync: str) -> Iterator[Cluster]:
-    with tempfile.TemporaryDirectory() as directory:
-        options = ("--dir", directory, "--node-fsync", fsync, "--store-fsync", fsync)
-        report = json.loads(output(PROGRAM, "cluster", "up", "--json", *options))
-        try:
-            yield Cluster(directory, report["nodes"], report["stores"][0])
-        finally:
-            output(PROGRAM, "cluster", "down", "--dir", directory)
 
 
 def tools(cluster: Cluster, options: argparse.Namespace) -> Contestants:
@@ -108,43 +88,6 @@ def jobs(cluster: Cluster, options: argparse.Namespace) -> Contestants:
     }
 
 
-def steps(cluster: Cluster, options: argparse.Namespace) -> Contestants:
-    """A step that does nothing, in a workflow in which a model and a tool take turns. All writes are synced."""
-
-    def dbos() -> float:
-        command = (BUILD / "peers-agents/bin/python", HERE.parent / "agents/dbos_steps.py")
-        report = output(*command, "--steps", str(options.steps))
-        return float(json.loads(report)["p50_us"]) / 2
-
-    def ours(effect: hf.Effect, nodes: list[str] | None = None) -> float:
-        times: list[float] = []
-
-        def model(step: int, steps: int) -> str:
-            times.append(time.perf_counter())
-            return "call" if step < steps else "done"
-
-        def tool() -> None:
-            pass
-
-        def code(run: hf.SyncRun) -> None:
-            step = 0
-            while run.step(model, step, options.steps, effect=effect) == "call":
-                run.step(tool, effect="idempotent")
-                step += 1
-
-        with hf.Client(store=cluster.store, nodes=nodes) as client:
-            hf.run_sync("bench", code, client=client)
-        return median_gap(times) / 2
-
-    return {
-        f"{versioned('DBOS', 'peers-agents')}, SQLite": dbos,
-        "Holdfast": lambda: ours("idempotent"),
-        "Holdfast, witness": lambda: ours("idempotent", cluster.nodes),
-        "Holdfast, half pure": lambda: ours("pure"),
-        "Holdfast, half pure, witness": lambda: ours("pure", cluster.nodes),
-    }
-
-
 def locks(cluster: Cluster, options: argparse.Namespace) -> Contestants:
     """One client takes and releases a lock on five nodes."""
 
@@ -174,7 +117,7 @@ def locks(cluster: Cluster, options: argparse.Namespace) -> Contestants:
     }
 
 
-WORKS = {"tools": (tools, "no"), "jobs": (jobs, "no"), "steps": (steps, "always"), "locks": (locks, "no")}
+WORKS = {"tools": tools, "jobs": jobs, "locks": locks}
 
 
 def main() -> None:
@@ -182,19 +125,17 @@ def main() -> None:
     parser.add_argument("works", nargs="*", metavar="WORK", help=f"some of {', '.join(WORKS)}; default: all")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=2, help="of each contestant for locks in each round")
-    parser.add_argument("--steps", type=int, default=400, help="of the model in each workflow")
     parser.add_argument("--json", type=Path, help="also write the medians to this file")
     arguments = parser.parse_args()
     if unknown := set(arguments.works) - set(WORKS):
         parser.error(f"there is no work {unknown.pop()}")
     rows: list[dict[str, Any]] = []
     for name in arguments.works or WORKS:
-        make, fsync = WORKS[name]
-        with servers(fsync) as cluster:
-            contestants = make(cluster, arguments)
+        with local_servers.holdfast(PROGRAM, "--node-fsync", "no", "--store-fsync", "no") as cluster:
+            contestants = WORKS[name](cluster, arguments)
             rounds = [[measure() for measure in contestants.values()] for _ in range(arguments.rounds)]
         medians = [statistics.median(figures) for figures in zip(*rounds, strict=True)]
-        print(f"\n{f'{name}, fsync {fsync}':<38}{'us each':>9}{'a second':>10}{'speed':>8}{'us more':>9}")
+        print(f"\n{name:<38}{'us each':>9}{'a second':>10}{'speed':>8}{'us more':>9}")
         for contestant, span in zip(contestants, medians, strict=True):
             figures = f"{span:>9.0f}{1e6 / span:>10.0f}{medians[0] / span:>7.2f}x{span - medians[0]:>9.0f}"
             print(f"{contestant:<38}{figures}", flush=True)
