@@ -313,19 +313,18 @@ def test_code_with_checkpoints_may_skip_steps(client, name, crash_once):
     assert calls == ["a", "b", "c"]
 
 
-def test_a_cancelled_task_leaves_its_run_as_a_crash_does(client, name):
+def test_a_task_that_is_cancelled_between_steps_leaves_its_run_at_once(client, name):
     async def main():
         started = asyncio.Event()
 
-        async def work():
-            if started.is_set():
-                return "done"
-            started.set()
-            await asyncio.sleep(PATIENCE)
-            return None
+        async def code(run):
+            if not started.is_set():
+                started.set()
+                await asyncio.Event().wait()
+            return "done"
 
         def attach():
-            return hf.run_async("cancelled", lambda run: run.step(work, effect="idempotent"), id=name)
+            return hf.run_async("cancelled", code, id=name, patience=0)
 
         task = asyncio.ensure_future(attach())
         await started.wait()
