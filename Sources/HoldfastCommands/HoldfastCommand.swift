@@ -25,6 +25,9 @@ public struct HoldfastCommand: AsyncParsableCommand {
                               How long the embedded cluster runs after its last
                               use, or off to forbid it. Default: 5min.
               HOLDFAST_LOG    The log level on standard error. Default: warning.
+              HOLDFAST_STREAM_KIB
+                              How much of each run's output a worker keeps for
+                              readers. 0 sends none. Default: 4096.
               NO_COLOR        Switches off colours.
               OTEL_EXPORTER_OTLP_ENDPOINT
                               Sends traces to this OpenTelemetry collector.

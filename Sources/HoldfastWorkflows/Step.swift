@@ -39,6 +39,15 @@ public struct Step<Value: Codable & Sendable>: Sendable {
         Step(.question(name, about: try JSONValue(encoding: details), expires: expires, result: value))
     }
 
+    /// A step that waits for an event, like ``WorkflowRun/receive(_:as:timeout:)``. If it loses a race, the run keeps
+    /// the event.
+    /// - Parameter value: Makes the step's result from the event's data.
+    public static func receive(_ name: String, value: @escaping @Sendable (JSONValue) throws -> Value) throws -> Step {
+        var order: StepOrder = try .receive(name, timeout: nil)
+        order.conclude = { try JSONValue(encoding: value($0.value["data"] ?? .null)) }
+        return Step(order)
+    }
+
     /// A step that calls a tool, like ``WorkflowRun/call(_:_:)``.
     /// - Parameter value: Makes the step's result from the tool's.
     public static func call(

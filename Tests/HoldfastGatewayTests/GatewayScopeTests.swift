@@ -28,6 +28,7 @@ import Testing
             "GET /v1/collections", "GET /v1/collections/{collection}/documents",
             "GET /v1/collections/{collection}/documents/{document}", "GET /v1/collections/{collection}/search",
             "GET /v1/memory/{namespace}", "GET /v1/memory/{namespace}/{fact}", "GET /v1/schedules",
+            "GET /v1/runs/{run}/stream",
         ],
         .run: [
             "POST /v1/runs", "POST /v1/runs/{run}/messages", "POST /v1/runs/{run}/cancel", "POST /v1/runs/{run}/fork",
@@ -36,7 +37,7 @@ import Testing
             "POST /runs/{run}/messages", "POST /runs/{run}/cancel", "POST /runs/{run}/continue",
             "POST /v1/runs/{run}/continue", "PUT /v1/collections/{collection}/documents/{document}",
             "DELETE /v1/collections/{collection}/documents/{document}", "PUT /v1/memory/{namespace}/{fact}",
-            "DELETE /v1/memory/{namespace}/{fact}",
+            "DELETE /v1/memory/{namespace}/{fact}", "POST /v1/runs/{run}/events/{event}",
         ],
         .approve: ["POST /v1/approvals/{approval}", "POST /approvals/{approval}"],
         .operate: [
@@ -136,10 +137,11 @@ import Testing
             try await fixture.serving(configuration) { (client) async throws in
                 let commands: [String: JSONValue] = [
                     "message": ["text": "Now."], "approve": ["approval": "r:1:0"], "deny": ["approval": "r:1:0"],
-                    "settle": ["approval": "r:1:0"], "cancel": [:],
+                    "settle": ["approval": "r:1:0"], "cancel": [:], "send": ["name": "paid"],
                 ]
                 #expect(commands.keys.sorted() == SocketCommand.allCases.map(\.rawValue).sorted())
-                for (secret, allowed) in [(runner, ["message", "cancel"]), (judge, ["approve", "deny", "settle"])] {
+                let rights = [(runner, ["message", "cancel", "send"]), (judge, ["approve", "deny", "settle"])]
+                for (secret, allowed) in rights {
                     let owner = client.with("Authorization", "Bearer \(secret)")
                     try await SocketClient.with(owner, "/v1/runs/r/socket") { (socket) async throws in
                         for (command, members) in commands {

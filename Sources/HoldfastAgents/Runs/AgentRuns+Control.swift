@@ -2,22 +2,6 @@ import HoldfastJobs
 import HoldfastRedis
 
 extension AgentRuns {
-    /// Sends a message to a run. The model gets it with the next request.
-    ///
-    /// - Throws: ``RunError``: `notFound`, `wrongState` when the run is over, `store`.
-    public func say(_ text: String, to run: String, by: String = "") async throws(RunError) {
-        let data = RunEvent.said(text, by: by).json.text
-        let store: RunStore = try await store.holding(run)
-        let reply: RedisReply
-        do {
-            reply = try await store.client.run(
-                RunScripts.say, keys: [],
-                arguments: [RedisArgument(store.keys.prefix), RedisArgument(run), RedisArgument(data)])
-        } catch { throw .store(error) }
-        if reply.text == "none" { throw Self.notFound(run) }
-        if reply.text == "over" { throw .wrongState("the run \(run) is over: start another one in its thread") }
-    }
-
     /// Asks a run and all runs below it to end, and cancels their jobs that have not begun. Its worker lets the calls
     /// that have begun finish and records their outcomes; then the run is over. If its queue has no worker, this call
     /// ends a workflow that nobody executes and that has nothing to undo.

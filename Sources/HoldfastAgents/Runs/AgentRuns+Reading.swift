@@ -71,7 +71,7 @@ extension AgentRuns {
     ///
     /// - Parameters:
     ///   - onText: Gets the text of an answer in pieces while the model writes it. Pieces may be lost; the entry
-    ///     `answered` has the whole text.
+    ///     `answered` has the whole text. ``stream(of:after:_:)`` loses none.
     ///   - onDelay: Gets the reason when a request to the model failed and is sent again, and when a worker cannot
     ///     execute the run.
     ///   - body: Returns whether to continue.
@@ -81,15 +81,7 @@ extension AgentRuns {
         onDelay: (String) throws -> Void = { _ in }, _ body: (RunEntry) async throws -> Bool
     ) async throws {
         let runs: AgentRuns = try await holding(run)
-        let subscriber = runs.client.shardSubscriber()
-        let outcome: Result<Void, any Error>
-        do {
-            outcome = .success(try await runs.follow(run, after: number, subscriber, onText, onDelay, body))
-        } catch {
-            outcome = .failure(error)
-        }
-        try? await client.runtime.shielded { await subscriber.close() }
-        try outcome.get()
+        try await runs.store.withSubscriber { try await runs.follow(run, after: number, $0, onText, onDelay, body) }
     }
 
     private func follow(
@@ -107,6 +99,9 @@ extension AgentRuns {
             if case .message(let bytes) = event {
                 switch RunSignal(bytes) {
                 case .news: break
+                case .streamed(let entries):
+                    for text in entries.compactMap(\.text) { try onText(text) }
+                    continue
                 case .text(let text):
                     try onText(text)
                     continue
@@ -122,7 +117,7 @@ extension AgentRuns {
         while try await pass(run, after: &last, to: body) { try await client.runtime.sleep(for: Self.pollInterval) }
     }
 
-    private static let pollInterval: Duration = .milliseconds(250)
+    static let pollInterval: Duration = .milliseconds(250)
 
     /// Passes on the entries that the journal has now.
     /// - Returns: whether more are wanted, and may come.

@@ -115,9 +115,7 @@ extension AgentRuns.Service {
     }
 
     private func explain(_ delay: any Error, to run: String) async {
-        let watchers = RunTextStream(run, runs.store)
-        watchers.explain("a worker says: \(delay)")
-        try? await watchers.flush()
+        await runs.store.announce(delay: "a worker says: \(delay)", of: run)
     }
 
     private func marks(of run: String, _ job: JobContext?) -> MarkLog? {
@@ -149,7 +147,7 @@ extension AgentRuns.Service {
                 marks: marks(of: run, owner.job),
                 workWitness: runs.witness?.work(of: record, in: runs.store, workersLocks: owner.job?.locks),
                 nodes: runs.locks ?? runs.witness?.locks ?? owner.job?.locks, locks: locks, context: request.context,
-                processes: runs.processes)
+                processes: runs.processes, stream: StreamWriter.Settings(journal.retention, record))
         }
         switch performer {
         case .agent(let agent):

@@ -71,6 +71,8 @@ public enum RunEvent: Sendable, Hashable {
     case asked(CallPlace, RunQuestion)
     case decided(CallPlace, RunDecision)
     case said(String, by: String)
+    /// An event from outside; see ``AgentRuns/send(_:_:to:key:by:)``.
+    case sent(name: String, data: JSONValue, by: String)
     case cancelled(reason: String, by: String)
     /// The run waits without a worker. `isOutage` is true when it waits because the model does not answer.
     case waiting(String, isOutage: Bool)

@@ -1,18 +1,22 @@
-/// A message to those who watch a run. It may be lost, because it is not recorded.
+/// A message to those who watch a run. It may be lost.
 package enum RunSignal: Sendable, Hashable {
     /// The journal has new entries.
     case news
-    /// A piece of the answer that the model is writing.
+    /// The run's stream has these new entries.
+    case streamed([StreamEntry])
+    /// A piece of an answer from a worker of an earlier release, which has no streams.
     case text(String)
     /// Why the run does not go on.
     case delay(String)
 
-    /// Begins a message that is no text. Models do not write this character.
+    /// Begins a message that is no text. Entries of the stream have it twice.
     private static let mark: UInt8 = 0x1E
 
     package init(_ bytes: [UInt8]) {
         if bytes.isEmpty {
             self = .news
+        } else if bytes.starts(with: [Self.mark, Self.mark]) {
+            self = .streamed(StreamEntry.all(in: bytes[2...]))
         } else if bytes[0] == Self.mark {
             self = .delay(String(decoding: bytes[1...], as: UTF8.self))
         } else {
@@ -20,11 +24,5 @@ package enum RunSignal: Sendable, Hashable {
         }
     }
 
-    var bytes: [UInt8] {
-        switch self {
-        case .news: []
-        case .text(let text): Array(text.utf8)
-        case .delay(let reason): [Self.mark] + Array(reason.utf8)
-        }
-    }
+    static func bytes(ofDelay reason: String) -> [UInt8] { [mark] + Array(reason.utf8) }
 }

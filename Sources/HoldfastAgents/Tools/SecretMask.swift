@@ -94,6 +94,7 @@ package struct SecretMask: Sendable {
             }
         }
         return tool.with(rules: rules) { arguments, context in
+            context.output?.protect(with: self)
             do { return masked(try await tool.call(arguments, context: context)) } catch { throw masked(error) }
         }
     }

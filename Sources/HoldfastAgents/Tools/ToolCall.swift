@@ -46,6 +46,8 @@ public struct ToolContext: Sendable, Hashable {
     package var witness: CallWitness?
     /// Set for an attempt of a workflow's step.
     package var resultType: AttemptType?
+    /// Set for an attempt in a durable run.
+    package var output: StreamPart?
 
     /// The fencing token of the locks that the call holds for its ``SharedNames``; nil if it holds none.
     public var token: FencingToken? { lease?.token }

@@ -44,8 +44,11 @@ package struct PythonTool: Sendable {
         (event["event"], event["tool"], event["arguments"]) = ("tool", .string(name), arguments)
         if isLookUp { event["look_up"] = true }
         do {
-            return try await pool.call(.object(event)) { _ in throw BridgeError(.invalid, "a tool has no job") }
-                .result()
+            return try await pool.call(.object(event)) { request in
+                guard request["op"] == "emit" else { throw BridgeError(.invalid, "a tool has no job") }
+                context.output?.emit(request)
+                return .null
+            }.result()
         } catch let error as WarmPool.NotStarted {
             throw ToolError.refused(error.description)
         }

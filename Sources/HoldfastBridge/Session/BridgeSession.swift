@@ -85,6 +85,8 @@ package final class BridgeSession: Sendable {
         case "answer": peer.answered(message)
         case "steps": try executions.ask(message, peer)
         case "turn": try executions.report(message)
+        case "emit": try emit(message)
+        case "void": try executions.output(of: message)?.void(try message.text("part"))
         case "end": try executions.end(message, peer)
         case "stop": request(try message.integer("id"))?.stop()
         case "cancel": request(try message.integer("id"))?.cancel()
@@ -156,6 +158,9 @@ package final class BridgeSession: Sendable {
         case "run.live":
             return .array(try await servers.runs().liveRuns(of: try fields.texts("names")).map { .string($0) })
         case "run.replay": return try await replay(request)
+        case "run.stream": return try await readStream(request)
+        case "run.send": return try await sendEvent(fields)
+        case "part.close": return try await closePart(fields)
         case "serve": return try await serve(request)
         default:
             throw BridgeError(

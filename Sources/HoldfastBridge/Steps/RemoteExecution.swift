@@ -18,6 +18,7 @@ final class RemoteExecution: Sendable {
         var open: (driver: StepDriver, channel: StepChannel)?
         /// The request with which the client has ended the code. It gets the attempts of undos.
         var end: (request: Int64, RunEnd)?
+        var output: RemoteOutput?
         var hasLeft: Bool = false
         var token: Int64 = 0
     }
@@ -29,6 +30,7 @@ final class RemoteExecution: Sendable {
     private let hasEnded: WakeUp = WakeUp()
 
     private var peer: Peer { context.peer }
+    var output: RemoteOutput? { state.withLock { $0.output } }
 
     /// - Parameter request: The request that gets the events of this execution.
     init(for request: Int64, _ mode: Mode, _ context: StepContext) {
@@ -107,7 +109,7 @@ final class RemoteExecution: Sendable {
         ) { [peer, request] in peer.send($0, execution: number, of: request) }
         let token: Int64 = await driver.token
         let trace: [String: String] = (TraceCarrier.current() ?? wanted.trace)?.headers ?? [:]
-        state.withLock { ($0.open, $0.token) = ((driver, channel), token) }
+        state.withLock { ($0.open, $0.token, $0.output) = ((driver, channel), token, RemoteOutput(driver)) }
         peer.tell(
             "execute", to: request,
             [

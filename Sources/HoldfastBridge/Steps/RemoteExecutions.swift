@@ -30,6 +30,8 @@ final class RemoteExecutions: Sendable {
 
     func report(_ message: Fields) throws(BridgeError) { try execution(of: message)?.report(try message.turn()) }
 
+    func output(of message: Fields) throws(BridgeError) -> RemoteOutput? { try execution(of: message)?.output }
+
     func ask(_ message: Fields, _ peer: Peer) throws(BridgeError) {
         var steps: [(request: Int64, fields: Fields)] = []
         for step in (message["steps"]?.array ?? []).map(Fields.init) { steps.append((try step.integer("id"), step)) }

@@ -38,13 +38,16 @@ struct StepContext: Sendable {
         case "sleep":
             order = .pause(name, for: try step.span("seconds") ?? .zero)
             (order.key, order.identity) = (StepOrder.anyArguments, step["seconds"]?.text)
+        case "receive":
+            order = try .receive(name, timeout: try step.span("timeout"))
+            (order.key, order.identity) = (StepOrder.anyArguments, step["timeout"]?.text)
         case "job": order = StepOrder(try job(name, step), arguments)
         case "run":
             let child: AnyTool = .agent(name: name, description: name, agent: try step.text("agent"), runs: runs)
             var rules: ToolRules = child.rules
             rules.names = try step.rules(effect: child.effect).names
             order = StepOrder(child.with(rules: rules), try child.parameters.checked(arguments))
-        default: throw BridgeError(.invalid, "kind must be code, question, sleep, job or run")
+        default: throw BridgeError(.invalid, "kind must be code, question, sleep, receive, job or run")
         }
         if let key = try step.optionalText("key"), !key.isEmpty { (order.key, order.keepsFirstArguments) = (key, true) }
         order.identity = try step.optionalText("identity") ?? order.identity

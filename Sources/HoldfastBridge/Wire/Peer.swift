@@ -81,9 +81,12 @@ final class Peer: Sendable {
 
     func takeAbortedCall(_ number: Int64) -> Call? { calls.withLock { $0.aborted.removeValue(forKey: number) } }
 
-    func send(_ message: JSONValue) {
+    /// - Returns: the message's size in bytes.
+    @discardableResult
+    func send(_ message: JSONValue) -> Int {
         let line: [UInt8] = message.line
         outbox.withLock { $0 += line }
         hasOutput.signal()
+        return line.count
     }
 }

@@ -89,6 +89,8 @@ struct AgentSay: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "say", abstract: "Send a message to a run. The model gets it with the next request.",
         discussion: """
+            A workflow receives it as the event "message".
+
             Examples:
               holdfast agent say pay-7 "Only half of it, please."
             """)
@@ -99,12 +101,18 @@ struct AgentSay: AsyncParsableCommand {
     @Argument(help: "The message.")
     var text: String
 
+    @Option(help: AgentSend.keyHelp)
+    var key: String?
+
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        try await connection.withAgentRuns { try await $0.say(text, to: id, by: ConnectionOptions.person) }
-        try output.done("message sent to \(id)", ["run": id])
+        let isNew: Bool = try await connection.withAgentRuns {
+            try await $0.send(EventRules.message, .string(text), to: id, key: key, by: ConnectionOptions.person)
+        }
+        try output.done(
+            isNew ? "message sent to \(id)" : "\(id) already has this message", AgentSend.Report(run: id, new: isNew))
     }
 }
 

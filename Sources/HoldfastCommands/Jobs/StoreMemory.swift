@@ -28,6 +28,7 @@ struct StoreMemory: Encodable {
     private static let kinds: [(name: String, beginnings: [String])] = [
         ("journals of runs", ["hf:journal:"]),
         ("records of runs", ["hf:run:", "hf:children:"]),
+        ("streams of runs", ["hf:stream:"]),
         ("attachments", ["hf:files:"]),
         ("threads", ["hf:thread:", "hf:line:"]),
         ("checkpoints and maps", ["hf:map:", "hf:map-", "hf:checkpoints:"]),

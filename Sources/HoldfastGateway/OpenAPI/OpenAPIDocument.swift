@@ -73,6 +73,7 @@ enum OpenAPIDocument {
             operation["requestBody"] = [
                 "required": .bool(!schema.isOptional), "content": ["application/json": ["schema": schema.json]],
             ]
+        case .anyJSON: operation["requestBody"] = ["required": false, "content": ["application/json": ["schema": [:]]]]
         case .bytes, .document:
             operation["requestBody"] = [
                 "required": false,

@@ -23,12 +23,15 @@ extension Call {
         switch endpoint.body {
         case .none: break
         case .bytes: bytes = try await Self.collect(&request, upTo: limits.bodyBytes)
+        case .anyJSON:
+            let sent: [UInt8] = try await Self.collect(&request, upTo: limits.bodyBytes)
+            if !sent.isEmpty { json = try Self.json(sent, request) }
         case .document:
             bytes = try await Self.collect(&request, upTo: limits.documentBytes)
         case .json(let schema):
             let limit: Int = schema.takesAttachments ? max(limits.documentBytes, limits.bodyBytes) : limits.bodyBytes
             let sent = try await Self.collect(&request, upTo: limit)
-            json = try Self.json(sent, request, schema)
+            json = try schema.checked(try Self.json(sent, request))
             let attached: Int = (json["attachments"]?.array ?? []).reduce(0) { $0 + ($1.string?.utf8.count ?? 0) }
             // Some encoders write every slash of Base64 with a backslash.
             guard sent.count - attached - attached / 16 <= limits.bodyBytes else {
@@ -54,17 +57,15 @@ extension Call {
         }
     }
 
-    private static func json(_ sent: [UInt8], _ request: Request, _ schema: BodySchema) throws(Refusal) -> JSONValue {
+    private static func json(_ sent: [UInt8], _ request: Request) throws(Refusal) -> JSONValue {
         // A page of another site can send a form, but not this type.
         let type = request.headers[.contentType]?.split(separator: ";").first.map(String.init)?.lowercased()
         guard sent.isEmpty || type?.trimmingCharacters(in: .whitespaces) == "application/json" else {
             throw Refusal(.unsupportedMediaType, "media-type", "send JSON, with Content-Type: application/json")
         }
-        let value: JSONValue
-        do { value = sent.isEmpty ? [:] : try JSONValue(exactly: sent) } catch {
+        do { return sent.isEmpty ? [:] : try JSONValue(exactly: sent) } catch {
             throw Refusal(.badRequest, "invalid", "the body is \(error)")
         }
-        return try schema.checked(value)
     }
 
     private static func parameters(of request: Request, _ endpoint: Endpoint) throws(Refusal) -> [String: JSONValue] {

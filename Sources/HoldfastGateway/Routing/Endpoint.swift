@@ -10,6 +10,8 @@ struct Endpoint: Sendable {
     enum Body: Sendable {
         case none
         case json(BodySchema)
+        /// Any JSON value. No body stands for null.
+        case anyJSON
         case bytes
         /// Bytes up to ``GatewayLimits/documentBytes``.
         case document

@@ -6,7 +6,7 @@ extension RunEntry {
     private static let briefMembers: [String: Set<String>] = [
         "created": ["agent", "input", "thread"], "answered": ["text", "finish"], "called": ["call", "attempt"],
         "deferred": ["call"], "ended": ["call"], "asked": ["call", "tool", "arguments", "expires"],
-        "decided": ["call", "verdict"], "said": ["text"], "finished": ["status", "text"],
+        "decided": ["call", "verdict"], "said": ["text"], "finished": ["status", "text"], "sent": ["name"],
     ]
 
     /// The entry without the agent's definition, paths and names of servers, and what tools have answered.

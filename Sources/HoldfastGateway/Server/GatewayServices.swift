@@ -39,6 +39,7 @@ struct GatewayServices: Sendable {
     var endpoints: [Endpoint] {
         let groups: [[Endpoint]] = [
             serverEndpoints, agentEndpoints, runEndpoints, runListEndpoints, runEventEndpoints, socketEndpoints,
+            runStreamEndpoints,
             approvalEndpoints, jobEndpoints, lockEndpoints, valueEndpoints, documentEndpoints, memoryEndpoints,
             mcpEndpoints, erasureEndpoints, scheduleEndpoints,
         ]

@@ -29,19 +29,28 @@ extension GatewayServices {
     @Sendable private func visit(_ call: Call) async throws -> WebChannel.Visit {
         let run = call["run"]
         guard try await runs.info(run) != nil else { throw noRun(run) }
+        return try serveSocket(call) { socket, place in
+            try await follow(call, after: call.integer("after") ?? 0) { news in
+                try await place.writing {
+                    switch news {
+                    case .entries(let entries): try await socket.send(entries.map(\.json))
+                    case .text(let text): try await socket.send(["event": "text", "text": .string(text)])
+                    case .nothing: try await socket.ping()
+                    }
+                }
+            }
+        }
+    }
+
+    /// Answers a client's commands while `feed` sends it the news of the run.
+    func serveSocket(
+        _ call: Call, feed: @escaping @Sendable (Socket, OpenStreams.Place) async throws -> Void
+    ) throws -> WebChannel.Visit {
         let place = try streams.open(for: call)
         return { socket in
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {
-                    try await follow(call, after: call.integer("after") ?? 0) { news in
-                        try await place.writing {
-                            switch news {
-                            case .entries(let entries): try await socket.send(entries.map(\.json))
-                            case .text(let text): try await socket.send(["event": "text", "text": .string(text)])
-                            case .nothing: try await socket.ping()
-                            }
-                        }
-                    }
+                    try await feed(socket, place)
                     try await place.writing { try await socket.close(.normalClosure, "the run is over") }
                 }
                 group.addTask {
@@ -92,6 +101,9 @@ extension GatewayServices {
         }
         switch command {
         case .message: try await runs.say(members["text"]?.string ?? "", to: run, by: name)
+        case .send:
+            try await runs.send(
+                members["name"]?.string ?? "", members["data"] ?? .null, to: run, key: members["key"]?.string, by: name)
         case .cancel: try await runs.cancel(run, reason: reason, by: name)
         case .approve: try await decide(.approve(arguments: members["arguments"]))
         case .deny: try await decide(.deny(reason: reason))

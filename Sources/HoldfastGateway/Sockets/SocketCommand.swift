@@ -3,11 +3,11 @@ import HoldfastAgents
 
 /// What a client can ask for over the socket of a run.
 enum SocketCommand: String, Sendable, CaseIterable {
-    case message, approve, deny, settle, cancel
+    case message, approve, deny, settle, cancel, send
 
     var scope: AccessScope {
         switch self {
-        case .message, .cancel: .run
+        case .message, .cancel, .send: .run
         case .approve, .deny, .settle: .approve
         }
     }
@@ -29,6 +29,10 @@ enum SocketCommand: String, Sendable, CaseIterable {
                 properties: [Self.approval, GatewayServices.asked],
                 free: [.init(name: "result", kind: .any, description: "The result of the settled call.")])
         case .cancel: BodySchema(properties: [Self.reason])
+        case .send:
+            BodySchema(
+                properties: [.required("name", .string(length: 1...100)), .optional("key", .string(length: 1...300))],
+                free: [.init(name: "data", kind: .any, description: "The data of the event.")])
         }
     }
 

@@ -35,7 +35,7 @@ def agent(launch, tmp_path, name):
     return run
 
 
-def test_arguments_are_built_and_checked_in_one_warm_process(agent, effects):
+def test_arguments_are_built_and_checked_in_one_warm_process(agent, client, effects, name):
     parcel = {"to": {"street": {"number": 5}}, "items": [{"name": "cup"}], "speed": "fast"}
     output, status = agent(
         ("quote", parcel, "5 1 FAST kg"),
@@ -46,6 +46,7 @@ def test_arguments_are_built_and_checked_in_one_warm_process(agent, effects):
     assert status == 0, output
     first, second = effects.lines()
     assert first == second
+    assert [event.data for event in client.stream(name) if event.kind == "custom"] == ["kg", "lb"]
 
 
 def test_a_call_has_its_lock_approval_key_and_context(agent, client, effects, name):

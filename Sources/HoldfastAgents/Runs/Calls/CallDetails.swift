@@ -8,12 +8,15 @@ public struct CallDetails: Sendable, Hashable {
     public var type: JSONValue?
     /// Whether the code had cancelled the step. Only earlier releases record that with the step's end.
     var wasCancelled: Bool = false
+    /// Whether the step has taken an event from the run's ``Mailbox``.
+    var hasReceived: Bool = false
 
     /// The members that the entry `ended` has beside those of the outcome.
     func members(for outcome: CallOutcome) -> [String: JSONValue] {
         var members: [String: JSONValue] = [:]
         if case .failed = outcome { members["mayHaveTakenEffect"] = .bool(mayHaveTakenEffect) }
         if isDenied { members["denied"] = true }
+        if hasReceived { members["received"] = true }
         members["type"] = type
         return members
     }
@@ -30,6 +33,7 @@ extension CallDetails {
             self.init(mayHaveTakenEffect: true)
         }
         type = json["type"]
+        hasReceived = json["received"]?.bool == true
     }
 }
 

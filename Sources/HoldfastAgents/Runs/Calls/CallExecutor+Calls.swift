@@ -50,8 +50,19 @@ extension CallExecutor {
         let runner: ToolRunner = ToolRunner(
             runtime: runtime, timeLimit: timeLimit, deadline: deadline, observe: host.observe)
         let digests: (@Sendable () async -> [String: String])? = digestsAfterWrite(attempt, order)
+        let output: StreamPart = stream.begin("step:\(state.calls.place(attempt.context.index))")
         return {
-            var end: AttemptEnd = AttemptEnd(attempt: attempt, outcome: await runner.attempt(attempt))
+            var attempt: AgentLoop.PlannedCall = attempt
+            attempt.context.output = output
+            let outcome: ToolOutcome = await StreamPart.$ofStep.withValue(output) { await runner.attempt(attempt) }
+            switch outcome {
+            case .succeeded, .later: break
+            default: output.void()
+            }
+            output.close()
+            // A recorded call is never made again, so the store must have its output first.
+            await output.writer.flush()
+            var end: AttemptEnd = AttemptEnd(attempt: attempt, outcome: outcome)
             if case .succeeded = end.outcome, let digests { end.digests = await digests() }
             return end
         }
@@ -252,6 +263,7 @@ extension CallExecutor {
             polled.reset(place)
         default: break
         }
+        if case .asked = entry.event { await flushOutput() }
         record(entry, mark: mark)
         // Nothing stays locked while a person thinks.
         if case .asked = entry.event { await host.locks.endTurn() }

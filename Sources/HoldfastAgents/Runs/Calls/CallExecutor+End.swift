@@ -13,13 +13,14 @@ extension CallExecutor {
         _ wanted: RunEnd, _ orders: [CallOrder], isPure: (String) -> Bool,
         memory: (State) async throws(RunError) -> String? = { _ in nil }
     ) async throws(RunError) -> RunStatus? {
+        await flushOutput()
         let news: [RunEntry] = try await journal.news()
         apply(news)
         guard news.isEmpty else { return nil }
         var end: RunEnd = wanted
         if let reason = state.calls.cancellation { end = RunEnd(cancelledBecause: reason, text: wanted.text) }
         try await abandonWaits(orders, because: state.calls.cancellation ?? end.reason)
-        end.unused = state.inbox.map { "the message \($0.excerpt)" } + state.calls.unusedApprovals
+        end.unused = state.unread + state.calls.unusedApprovals
         if end.status != .completed, state.request?.parent != nil { end.effects = state.calls.effects(isPure: isPure) }
         let last: RunEvent = .finished(end)
         var finished: State = state

@@ -5,8 +5,9 @@ import HoldfastRuntime
 protocol RunProjection: Sendable {
     var request: RunRequest? { get }
     var calls: CallTable { get }
-    /// People's messages that nothing has read.
-    var inbox: [String] { get }
+    /// The messages and events that nothing has read, in words.
+    var unread: [String] { get }
+    var progress: EmitLedger.Progress { get }
     /// What lists show of the run, and what it has used of its limits.
     var summary: RunSummary { get }
 
@@ -46,6 +47,7 @@ struct RunHost: Sendable {
     /// The run's context, with its secrets.
     var context: RunContext = RunContext()
     var processes: ProcessWatch = .live
+    var stream: StreamWriter.Settings = StreamWriter.Settings()
 }
 
 /// Executes the calls of a run in a worker, and writes what happens to the journal. Nothing else starts an effect.
@@ -73,6 +75,9 @@ struct CallExecutor<State: RunProjection>: Sendable {
     /// See ``Rechecker/readers``.
     var readers: [String: AnyTool] = [:]
     let mask: SecretMask
+    let stream: StreamWriter
+    /// The output of a workflow's code between its steps.
+    let codeOutput: StreamPart
 
     /// - Parameter entries: The journal so far, which is applied to `state`.
     init(_ state: State, _ entries: [RunEntry], _ journal: RunJournal, on host: RunHost, timeLimit: Duration? = nil) {
@@ -80,6 +85,8 @@ struct CallExecutor<State: RunProjection>: Sendable {
         mask = SecretMask(context: host.context)
         witness = host.marks.map { WitnessedRun($0, entries: entries, runtime: host.runtime) }
         for entry in entries { self.state.apply(entry) }
+        stream = StreamWriter(journal, host.stream, mask, at: self.state.progress)
+        codeOutput = stream.codePart()
         self.timeLimit = [timeLimit, self.state.request?.inherited?.timeLimit].compactMap(\.self).min()
         end = self.timeLimit.map { host.runtime.now.advanced(by: $0 - RunClock.active(entries)) }
     }
@@ -98,6 +105,8 @@ struct CallExecutor<State: RunProjection>: Sendable {
 
     /// - Parameter opening: The messages before the first answer, if the run is new.
     mutating func begin(opening: [Message]? = nil) async throws(RunError) {
+        // Output that rests on lost results must be void before new results take their place.
+        await stream.flush()
         record(.begun(worker: host.name, opening: opening))
         apply(try await journal.commit(.init(status: .running), summary: state.summary))
         // A person may have settled a call, or the last worker was lost before it closed the claims.
@@ -111,12 +120,22 @@ struct CallExecutor<State: RunProjection>: Sendable {
         if !journal.hasPending { writeTime = runtime.now.advanced(by: Self.writeDelay) }
         state.apply(entry.event, at: runtime.wallTime, details: entry.details)
         journal.add(entry, mark: mark)
+        switch entry.event {
+        case .planned, .joined: codeOutput.release()
+        default: stream.advance(to: state.progress)
+        }
         ConflictTelemetry.report(entry.event, of: run, state)
     }
 
     mutating func commit() async throws(RunError) {
         guard journal.hasPending || Task.isCancelled else { return }
         apply(try await journal.commit(summary: state.summary))
+    }
+
+    /// Readers must have the output before they learn that the run waits or ends.
+    func flushOutput() async {
+        codeOutput.release()
+        await stream.flush()
     }
 
     /// Applies what people and other runs have written.
@@ -130,6 +149,7 @@ struct CallExecutor<State: RunProjection>: Sendable {
     mutating func suspend(
         _ event: RunEvent, until due: WallTime?, after known: Int? = nil
     ) async throws(RunError) -> Bool {
+        await flushOutput()
         if case .written = try await journal.suspend(event, until: due, after: known, summary: state.summary) {
             return true
         }

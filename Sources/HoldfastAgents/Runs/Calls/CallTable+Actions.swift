@@ -22,6 +22,7 @@ extension CallTable {
         if call.isWithdrawn, call.outcome == nil, !mayHaveBegun(index, order.tool) {
             return .record(end(index, order, .failed("the code has cancelled the step")))
         }
+        if call.wanted.awaitedEvent != nil { return .wait }
         if let end = order.pauseEnd, call.outcome == nil {
             if case .deferred = call.stage { return .wait }
             return .record(JournalEvent(.deferred(place(index), .until(end), attempt: call.attempt)))
@@ -121,6 +122,7 @@ extension CallTable {
                 waits.add(.until(blockage.until, because: blockage.anonymous.reason), at: place(index))
                 continue
             }
+            if let name = call.wanted.awaitedEvent { waits.add(event: name, at: place(index)) }
             switch call.stage {
             case .asking(let question): waits.add(question, at: place(index))
             case .deferred(let wait): waits.add(wait, at: place(index))

@@ -229,7 +229,7 @@ package struct CallTable: Sendable {
         case .reopened: reopen(sparing: [])
         case .created(let request): (areFailuresProven, reads) = (!request.isOfEarlierRelease, request.reads)
         case .begun, .answered, .planned, .said, .waiting, .forgot, .shortened, .carried, .marked, .finished: break
-        case .reported: break
+        case .reported, .sent: break
         }
     }
 

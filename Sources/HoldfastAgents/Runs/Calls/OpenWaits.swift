@@ -18,6 +18,8 @@ struct OpenWaits: Sendable {
         if let expires = question.expires { dues.append(expires) }
     }
 
+    mutating func add(event name: String, at place: CallPlace) { reasons.append("the event \(name) (\(place))") }
+
     mutating func add(lookUp plan: LookUpPlan, at place: CallPlace) {
         reasons.append("the look-up of \(place)")
         if let due = plan.due { dues.append(due) }

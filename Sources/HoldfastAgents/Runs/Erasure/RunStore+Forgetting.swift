@@ -58,7 +58,7 @@ extension RunStore {
             if case .answered(let answer, _) = event {
                 answers.append(.assistant(text: answer.text, calls: answer.calls))
             }
-            if case .said(let text, _) = event { said.insert(text) }
+            if let text = event.message { said.insert(text) }
         }
         search: for start in messages.indices.reversed() where messages[start] == .user(request.input) {
             var (end, expected): (Int, ArraySlice<Message>) = (start + 1, answers[...])

@@ -2,10 +2,8 @@ import HoldfastRedis
 import HoldfastRuntime
 
 extension RunDriver {
-    /// How often the text of the answer is published while the model writes it.
-    private static let publishInterval = Duration.milliseconds(200)
-    /// The run checks whether it was cancelled every time that it has published this often.
-    private static let publishesPerCheck = 5
+    /// How often the run checks whether it was cancelled while the model writes.
+    private static let checkInterval: Duration = .seconds(1)
 
     private enum Part: Sendable {
         case answer(Swift.Result<ModelResponse, ModelError>)
@@ -46,18 +44,21 @@ extension RunDriver {
         let heard = state.heard + state.inbox.count
         let files: [ModelAttachment] = try await newestAttachments()
         var request = agent.request(state.conversation, state.loop, attachments: files)
-        let texts = RunTextStream(state.runID, store)
-        request.onRetry = { texts.explain("\($0)") }
+        let output: AnswerOutput = AnswerOutput(turn: state.step + 1, executor.stream)
+        defer { output.close() }
+        request.onRetry = { output.retry(because: "\($0)") }
         executor.host.observe(.modelAsked(turn: state.step + 1, messages: request.messages.count))
-        guard let result = try await answer(to: request, texts) else { return false }
+        guard let result = try await answer(to: request, output) else { return false }
         switch result {
         case .success(let written):
             let response = WrittenJSON.found(in: written, request)
+            await output.finish(with: response.text ?? "")
             executor.record(.answered(response, heard: heard))
             executor.host.observe(.modelAnswered(turn: state.step, response))
             return false
         case .failure(.cancelled): return false
         case .failure(let error):
+            await output.finish(with: "")
             if error.isTooLong, let relief {
                 executor.record(relief)
                 return false
@@ -103,7 +104,7 @@ extension RunDriver {
 
     /// The model's answer. Nil if the run was cancelled or reached its time limit before.
     private mutating func answer(
-        to request: ModelRequest, _ texts: RunTextStream
+        to request: ModelRequest, _ output: AnswerOutput
     ) async throws(RunError) -> Swift.Result<ModelResponse, ModelError>? {
         let (model, journal, summary, store, runtime, run) = (
             agent.model, executor.journal, state.summary, store, runtime, state.runID
@@ -113,7 +114,7 @@ extension RunDriver {
             group.addTask {
                 do throws(ModelError) {
                     return .answer(
-                        .success(try await AgentSpans.system.complete(request, by: model, onText: texts.add)))
+                        .success(try await AgentSpans.system.complete(request, by: model, onText: output.add)))
                 } catch {
                     return .answer(.failure(error))
                 }
@@ -128,14 +129,9 @@ extension RunDriver {
                         defer { companion.journal = journal }
                         companion.news = try await journal.commit(summary: summary)
                     }
-                    var publishes = 0
                     while runtime.now < deadline, !companion.isCancelled {
-                        try await runtime.sleep(for: Self.publishInterval)
-                        try await texts.flush()
-                        publishes += 1
-                        if publishes % Self.publishesPerCheck == 0 {
-                            companion.isCancelled = try await store.isCancelled(run)
-                        }
+                        try await runtime.sleep(until: min(deadline, runtime.now.advanced(by: Self.checkInterval)))
+                        companion.isCancelled = try await store.isCancelled(run)
                     }
                 } catch let error as RunError {
                     // The arrival of the answer cancels a call of the store, which is no failure.

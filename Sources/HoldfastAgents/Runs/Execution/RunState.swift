@@ -46,6 +46,9 @@ struct RunState: RunProjection {
     /// The number of the current turn, or of the last one.
     var step: Int { loop.steps.count }
 
+    var unread: [String] { inbox.map { "the message \($0.excerpt)" } }
+    var progress: EmitLedger.Progress { EmitLedger.Progress() }
+
     /// The messages for the next request.
     var conversation: [Message] { inbox.isEmpty ? loop.messages : loop.messages + inbox.map { .user($0) } }
 
@@ -100,7 +103,7 @@ struct RunState: RunProjection {
             // An unknown outcome keeps the turn open, so that a person can settle it after the run has failed.
             guard phase == .calling, calls.open == 0, calls.fatal == nil else { return }
             act(passOutcomes())
-        case .said(let text, _): inbox.append(text)
+        case .said, .sent: if let text = event.message { inbox.append(text) }
         case .waiting(_, let isOutage): if isOutage { outages += 1 }
         case .forgot(let first, let count):
             if step == 0, unabridged == nil { unabridged = (loop, older) }

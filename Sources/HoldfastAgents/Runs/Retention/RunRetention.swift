@@ -11,6 +11,9 @@ public struct RunRetention: Sendable, Hashable {
     /// The most ended runs of each status, at least 1. The oldest are deleted first. On a cluster each partition
     /// keeps so many.
     public var runs: Int?
+    /// The most bytes that a run's stream keeps, 4 MiB by default. The oldest events go first. With 0 the run emits
+    /// nothing. Only the limits of an agent and of a worker count for this, and not those of a request.
+    public var streamBytes: Int?
 
     public init(age: Duration? = nil, runs: Int? = nil) {
         self.age = age
@@ -19,12 +22,14 @@ public struct RunRetention: Sendable, Hashable {
 
     /// These limits, and those of `other` where these set none.
     func completed(by other: RunRetention) -> RunRetention {
-        RunRetention(age: age ?? other.age, runs: runs ?? other.runs)
+        var limits: RunRetention = RunRetention(age: age ?? other.age, runs: runs ?? other.runs)
+        limits.streamBytes = streamBytes ?? other.streamBytes
+        return limits
     }
 
     /// The form that ``lua`` reads: seconds and runs, each -1 if it is not set. Empty if there is no limit.
     var rule: String {
-        guard self != RunRetention() else { return "" }
+        guard age != nil || runs != nil else { return "" }
         return "\(age.map { max(1, Retention.span($0).wholeSeconds) } ?? -1) \(runs.map { max(1, $0) } ?? -1)"
     }
 

@@ -29,10 +29,13 @@ package actor StepDriver {
     package nonisolated let run: String
     package nonisolated let runtime: any Runtime
     package nonisolated let mask: SecretMask
+    package nonisolated let stream: StreamWriter
+    private nonisolated let codeOutput: StreamPart
     private nonisolated let leaseEnd: @Sendable () -> Instant
     /// Nil while steps are executed, or results written.
     private var runner: StepRunner?
-    private var halt: Halt?
+    /// Code that handles a halt takes a path that the next execution does not replay, so its output is dropped.
+    private var halt: Halt? { didSet { codeOutput.close() } }
     /// Counts the positions that have ended.
     private var ended = 0
     private var isPerforming = false
@@ -45,7 +48,13 @@ package actor StepDriver {
         run = runner.executor.run
         runtime = runner.executor.runtime
         mask = runner.executor.mask
+        (stream, codeOutput) = (runner.executor.stream, runner.executor.codeOutput)
         leaseEnd = runner.executor.journal.activation.leaseEnd
+    }
+
+    /// The output of the step that the caller runs in, or else that of the code.
+    package nonisolated var output: StreamPart {
+        if let step = StreamPart.ofStep, step.writer === stream { step } else { codeOutput }
     }
 
     /// Whether this worker still has the lease of the run.

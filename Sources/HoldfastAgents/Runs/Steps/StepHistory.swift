@@ -20,6 +20,8 @@ struct StepHistory: Sendable, Hashable {
 
     private(set) var entries: [Entry] = []
     private(set) var patches: Set<String> = []
+    /// See ``EmitLedger/Progress/revisions``.
+    private(set) var revisions: [Int] = []
     /// The ends of the time limits that were set and have not fired.
     private(set) var timers: [String: WallTime] = [:]
     /// The steps of the last position that end together, and how many of them are open, by their first index.
@@ -71,12 +73,14 @@ struct StepHistory: Sendable, Hashable {
             }
         }
         table.reopen(sparing: spared)
+        let before: [Entry] = entries
         entries = entries.enumerated().filter { number, entry in
             switch entry {
             case .ended(let places): places.allSatisfy { table[$0].outcome != nil }
             case .withdrawn, .timer: number < existing
             }
         }.map(\.element)
+        revisions.append(zip(before, entries).prefix { $0 == $1 }.count)
         (timers, existing) = ([:], min(existing, entries.count))
         groups = groups.mapValues { Group(indexes: $0.indexes, open: $0.indexes.count { table[$0].outcome == nil }) }
     }

@@ -29,6 +29,8 @@ package struct StepOrder: Sendable {
     package var isQuestion = false
     /// Set if the step only waits for so long. Then its tool is not called, and its argument is the end of the wait.
     package var pause: Duration?
+    /// Set if the step waits for an event with this name. Then ``pause`` is its timeout.
+    var awaitedEvent: String?
     /// Whether an earlier execution decides the arguments. Otherwise other arguments are a change of the workflow.
     package var keepsFirstArguments = false
     package var conclude: Conclusion
@@ -56,13 +58,15 @@ package struct StepOrder: Sendable {
         let given: JSONValue = pause.map { ["until": .integer(now.advanced(by: $0).microseconds)] } ?? arguments
         var call: ToolCall = ToolCall(id: key ?? "", tool: tool.name, arguments: given.text)
         (call.isUndoable, call.identity, call.isIndependent) = (undo != nil, identity, isIndependent)
+        if let awaitedEvent { call.awaitedEvent = awaitedEvent }
         return call
     }
 
     /// - Parameter recorded: The step as the journal has it.
     func order(for recorded: ToolCall) -> CallOrder {
         let first: JSONValue? = keepsFirstArguments ? try? JSONValue(text: recorded.arguments) : nil
-        let until: Int64? = pause.map { _ in first?["until"]?.integer ?? 0 }
+        let until: Int64? =
+            awaitedEvent != nil ? first?["until"]?.integer : pause.map { _ in first?["until"]?.integer ?? 0 }
         return CallOrder(
             tool: tool, arguments: first ?? arguments, retry: retry, isQuestion: isQuestion,
             pauseEnd: until.map { WallTime(microseconds: $0) }, answer: answer

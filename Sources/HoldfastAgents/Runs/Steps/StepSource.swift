@@ -4,6 +4,7 @@ import HoldfastRuntime
 /// Gives an executor the steps that a workflow's code asks for, and ends the code's pauses and time limits.
 struct StepSource: CallSource {
     typealias State = StepState
+    private typealias Reception = (index: Int, event: Mailbox.Event)
 
     /// How many steps run at the same time, unless the code says otherwise.
     static let usualWidth: Int = 8
@@ -21,6 +22,8 @@ struct StepSource: CallSource {
     /// The position of ``orders``, and the indexes of its pauses that may be open.
     private var position: Int = 0
     private var pauses: [Int] = []
+    /// The same for the steps that wait for an event.
+    private var receivers: [Int] = []
 
     var isIndependent: Bool { isRace || channel?.isIndependent == true }
     var news: WakeUp? { isIndependent ? channel?.news : nil }
@@ -35,12 +38,13 @@ struct StepSource: CallSource {
             }
         }
         guard place.step == executor.state.calls.steps.count else { return }
-        if place.step != position { (orders, pauses, position) = ([], [], place.step) }
+        if place.step != position { (orders, pauses, receivers, position) = ([], [], [], place.step) }
         let own: CallOrder = order.order(for: executor.state.calls[place].wanted)
         // Steps come in any order. None is executed before each open one has its own order.
         while orders.count <= place.index { orders.append(own) }
         orders[place.index] = own
         if own.pauseEnd != nil { pauses.append(place.index) }
+        if order.awaitedEvent != nil { receivers.append(place.index) }
     }
 
     /// Records what the code has said since the last time.
@@ -81,7 +85,14 @@ struct StepSource: CallSource {
         guard isLive else { return status }
         // Only the runner begins a position.
         status.firstChange = takeRequests(&executor, mayAsk: isIndependent && executor.state.calls.open > 0)
-        endWaits(&executor)
+        let reception: Reception? = nextReception(executor.state)
+        endWaits(&executor, before: reception)
+        if let reception, try await mayReceive(&executor) {
+            var entry: JournalEvent = executor.state.calls.end(
+                reception.index, orders[reception.index], .returned(["data": reception.event.data]))
+            entry.details?.hasReceived = true
+            executor.record(entry)
+        }
         if isRace, executor.state.calls.open < executor.state.calls.current.count {
             for index in executor.state.calls.openIndexes where !executor.state.calls[index].isWithdrawn {
                 executor.record(.withdrawn(executor.state.calls.place(index)))
@@ -91,11 +102,39 @@ struct StepSource: CallSource {
         }
         status.due = pauses.compactMap { orders[$0].pauseEnd }.min()
         guard let channel else { return status }
-        if channel.keepsCheckpoints, channel.lacksResults(of: executor.state) { try await executor.commit() }
-        let code: CodeStatus = channel.deliver(executor.state)
+        let code: CodeStatus = try await deliver(to: channel, &executor)
         (status.isIdle, status.isStopped) = (code.isIdle, code.isStopped)
         status.due = [status.due, code.due].compactMap(\.self).min()
+        // The run must not begin to wait while an event is ready, and later times must wait for that event.
+        if reception != nil { (status.isIdle, status.due) = (false, nil) }
         return status
+    }
+
+    private func deliver(
+        to channel: StepChannel, _ executor: inout CallExecutor<StepState>
+    ) async throws(RunError) -> CodeStatus {
+        if channel.keepsCheckpoints, channel.lacksResults(of: executor.state) { try await executor.commit() }
+        return channel.deliver(executor.state)
+    }
+
+    /// The oldest event that an open step waits for, and that came before the step's timeout.
+    private mutating func nextReception(_ state: StepState) -> Reception? {
+        if position != state.calls.steps.count { receivers = [] }
+        receivers.removeAll { state.calls[$0].outcome != nil || state.calls[$0].isWithdrawn }
+        let ready: [Reception] = receivers.compactMap { index in
+            guard let event = state.calls[index].wanted.awaitedEvent.flatMap(state.mailbox.first(named:)),
+                event.arrival <= orders[index].pauseEnd ?? event.arrival
+            else { return nil }
+            return (index, event)
+        }
+        return ready.min { ($0.event.arrival, $0.index) < ($1.event.arrival, $1.index) }
+    }
+
+    /// The loser of a race must not use up an event. So a step gets one only when the code has reacted to all earlier
+    /// results, and still waits for it.
+    private func mayReceive(_ executor: inout CallExecutor<StepState>) async throws(RunError) -> Bool {
+        guard let channel else { return !isRace || executor.state.calls.open == executor.state.calls.current.count }
+        return try await deliver(to: channel, &executor).isIdle
     }
 
     func prepareWait(_ executor: inout CallExecutor<StepState>) {
@@ -105,8 +144,9 @@ struct StepSource: CallSource {
     }
 
     /// Ends the pauses and time limits that are due. A worker may come late, so they keep the order of their times.
-    private mutating func endWaits(_ executor: inout CallExecutor<StepState>) {
-        let now: WallTime = executor.runtime.wallTime
+    private mutating func endWaits(_ executor: inout CallExecutor<StepState>, before reception: Reception?) {
+        var now: WallTime = executor.runtime.wallTime
+        if let reception { now = min(now, WallTime(microseconds: reception.event.arrival.microseconds - 1)) }
         if position != executor.state.calls.steps.count { pauses = [] }
         pauses.removeAll { executor.state.calls[$0].outcome != nil || executor.state.calls[$0].isWithdrawn }
         var due: [(time: WallTime, entry: JournalEvent)] = []

@@ -6,13 +6,15 @@ struct StepState: RunProjection {
     private(set) var calls: CallTable = CallTable(caller: .program)
     private(set) var history: StepHistory = StepHistory()
     var models: ModelUse = ModelUse()
-    /// A workflow reads no messages, so its end reports them as unused.
-    private(set) var inbox: [String] = []
+    private(set) var mailbox: Mailbox = Mailbox()
     /// Set from the first step on that undoes another one. The run never goes forward again.
     private(set) var undoing: (firstPosition: Int, end: RunEnd)?
 
     /// The positions that the workflow's code has asked for.
     var forward: ArraySlice<[CallTable.Call]> { calls.steps.prefix(undoing?.firstPosition ?? .max) }
+
+    var unread: [String] { mailbox.descriptions }
+    var progress: EmitLedger.Progress { .init(results: history.entries.count, revisions: history.revisions) }
 
     var summary: RunSummary {
         RunSummary(
@@ -35,10 +37,15 @@ struct StepState: RunProjection {
             calls.append(wanted.map { CallTable.Call(wanted: $0) })
             if undoing == nil { history.asked(wanted, from: 0, seen: nil) }
         case .joined(let wanted, let seen): history.asked(wanted, from: calls.current.count - wanted.count, seen: seen)
-        case .ended(let place, _, _) where calls.open < open && undoing == nil: history.ended(calls[place], at: place)
+        case .ended(let place, _, _) where calls.open < open && undoing == nil:
+            history.ended(calls[place], at: place)
+            if let name = calls[place].wanted.awaitedEvent, calls[place].details.hasReceived {
+                mailbox.removeFirst(named: name)
+            }
         case .withdrawn(let place): history.withdrew(place)
         case .marked(let mark): history.apply(mark)
-        case .said(let text, _): inbox.append(text)
+        case .said(let text, _): mailbox.add(EventRules.message, .string(text), at: time)
+        case .sent(let name, let data, _): mailbox.add(name, data, at: time)
         default: break
         }
         if undoing != nil { calls.forgetCancellation() }

@@ -17,6 +17,12 @@ extension ToolCall {
         set { mark("identity", newValue.map(JSONValue.string)) }
     }
 
+    /// The name of the event that the step waits for.
+    var awaitedEvent: String? {
+        get { echo?["receives"]?.string }
+        set { mark("receives", newValue.map(JSONValue.string)) }
+    }
+
     /// For the first step that undoes another one: why the run ends.
     var undoneFor: RunEnd? {
         get {

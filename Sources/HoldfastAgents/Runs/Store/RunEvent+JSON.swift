@@ -25,6 +25,7 @@ extension RunEvent {
         case .asked: "asked"
         case .decided: "decided"
         case .said: "said"
+        case .sent: "sent"
         case .cancelled: "cancelled"
         case .waiting: "waiting"
         case .forgot: "forgot"
@@ -71,6 +72,7 @@ extension RunEvent {
         case .decided(let place, let decision):
             .object(["call": place.json].merging(decision.members) { own, _ in own })
         case .said(let text, let by): ["text": .string(text), "by": .string(by)]
+        case .sent(let name, let data, let by): ["name": .string(name), "data": data, "by": .string(by)]
         case .cancelled(let reason, let by): ["reason": .string(reason), "by": .string(by)]
         case .waiting(let reason, let isOutage): ["for": .string(reason), "outage": .bool(isOutage)]
         case .forgot(let first, let count): ["first": .integer(Int64(first)), "count": .integer(Int64(count))]
@@ -129,6 +131,8 @@ extension RunEvent {
         case "asked": self = .asked(try reader.place(), try RunQuestion(reader))
         case "decided": self = .decided(try reader.place(), try RunDecision(reader))
         case "said": self = .said(try reader.string("text"), by: try reader.string("by"))
+        case "sent":
+            self = .sent(name: try reader.string("name"), data: json["data"] ?? .null, by: try reader.string("by"))
         case "cancelled": self = .cancelled(reason: try reader.string("reason"), by: try reader.string("by"))
         case "waiting": self = .waiting(try reader.string("for"), isOutage: json["outage"]?.bool ?? false)
         case "forgot": self = .forgot(first: try reader.int("first"), count: try reader.int("count"))
@@ -388,7 +392,7 @@ extension RunDecision {
     /// The part of the answer that decides whether two answers are equal. It does not contain who gave it.
     var identity: String { JSONValue.object(RunDecision(verdict, by: "").members).text }
 
-    fileprivate var members: [String: JSONValue] {
+    var members: [String: JSONValue] {
         var members: [String: JSONValue] = ["by": .string(by)]
         switch verdict {
         case .approve(let arguments):

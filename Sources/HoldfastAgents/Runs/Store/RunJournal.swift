@@ -232,9 +232,7 @@ struct RunJournal: Sendable {
                 failures += 1
                 let pause = runtime.jitter(upTo: .milliseconds(min(20 << min(failures, 6), 1000)))
                 // A result that is given up here needs a person, or a second call.
-                let isPassing: Bool = error.isPassing || error.serverPrefix == "OOM"
-                let isFinal: Bool = error.code == .server ? !isPassing : [.cancelled, .closed].contains(error.code)
-                if isFinal || runtime.now.advanced(by: pause) >= activation.leaseEnd() { throw error }
+                if !error.isWorthRetrying || runtime.now.advanced(by: pause) >= activation.leaseEnd() { throw error }
                 try? await runtime.sleep(for: pause)
             }
         }
@@ -248,7 +246,7 @@ extension RunEvent {
         case .begun, .answered, .planned, .called, .deferred, .retrying, .ended, .asked, .waiting: true
         case .lookUp, .observed, .blocked, .conflicted, .carried, .forgot, .shortened, .finished: true
         case .joined, .withdrawn, .marked, .reported: true
-        case .created, .decided, .said, .cancelled, .reopened: false
+        case .created, .decided, .said, .sent, .cancelled, .reopened: false
         }
     }
 }

@@ -10,6 +10,7 @@ import HoldfastRedis
 /// |---|---|
 /// | `P:hf:run:ID` | the run's record, see ``RunRecord`` |
 /// | `P:hf:journal:ID` | its entries: `kind`, `at` (microseconds), `data` (JSON) |
+/// | `P:hf:stream:ID` | its output, see ``StreamScripts`` |
 /// | `P:hf:children:ID` | the runs that it has started, until they end |
 /// | `P:hf:files:ID` | its attachments, by their digests, and the entries with large results |
 /// | `P:hf:runs:STATUS` | the runs with one status, by the time of its last change |
@@ -19,10 +20,10 @@ import HoldfastRedis
 /// | `P:hf:watch:ID` | the channel that announces new entries |
 enum RunScripts {
     static let all = [
-        create, append, decide, say, cancel, wake, reopen, remove, RunIndexScript.update,
+        create, append, decide, cancel, wake, reopen, remove, RunIndexScript.update,
         AgentRuns.voteScript, RunStore.attachScript, RunConcurrency.admit, ModelRate.reserve, RunStore.forgetScript,
         RunStore.awaitClaimScript, OwnerScripts.attach, OwnerScripts.handBack, OwnerScripts.adopt,
-        RouteScripts.announce, RouteScripts.forward,
+        RouteScripts.announce, RouteScripts.forward, AgentRuns.sendScript, StreamScripts.append, StreamScripts.read,
     ]
 
     /// The function of the jobs that execute runs.
@@ -280,23 +281,6 @@ enum RunScripts {
             write(id, 'decided', ARGV[5])
             wake(id)
             return 'decided'
-            """)
-
-    /// Adds a person's message to a run that has not ended.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; data of the entry.
-    /// - Returns: `ok`; `none` the run does not exist; `over` the run has ended.
-    /// Atomic: either the run gets the message, or the caller learns that it was too late.
-    static let say = RedisScript(
-        name: "agent.say",
-        RunLua.prelude + """
-            local status = field(run(ARGV[2]), 'status')
-            if status == '' then return 'none' end
-            if over[status] then return 'over' end
-            write(ARGV[2], 'said', ARGV[3])
-            wake(ARGV[2])
-            return 'ok'
             """)
 
     /// Asks a run and all runs below it to end. Its worker first records the outcomes of the calls. A run that waits

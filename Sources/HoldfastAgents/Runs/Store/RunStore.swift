@@ -92,7 +92,7 @@ struct RunRecord: Sendable {
     static let fields: [RedisArgument] = names.map { RedisArgument($0) }
     static let names: [String] = [
         "status", "owned", "wakes", "agent", "created", "updated", "thread", "parent", "summary", "entries",
-        "stop", "secrets", "trace",
+        "stop", "secrets", "trace", "streams",
     ]
 
     let run: String
@@ -113,6 +113,8 @@ struct RunRecord: Sendable {
     let isCancelled: Bool
     /// Those of its context.
     let secrets: [String: String]
+    /// See ``EmitLedger``. Nil if the run has no stream.
+    let emitLedger: String?
     /// The span that has started the run.
     let trace: TraceCarrier?
 
@@ -141,6 +143,7 @@ struct RunRecord: Sendable {
         entries = Int(number(9))
         isCancelled = text(10) != nil
         secrets = text(11).flatMap { try? JSONValue(text: $0) }?.texts ?? [:]
+        emitLedger = text(13)
         trace = text(12).flatMap { TraceCarrier(Array($0.utf8)) }
     }
 }

@@ -112,6 +112,7 @@ struct RunTimeline: Sendable {
         case .carried, .marked(.timerSet): break
         case .ended(let place, let outcome, _): finish(place, outcome, entry)
         case .said(let text, let by): say(.person, by, text, entry)
+        case .sent(let name, let data, let by): say(.person, by, "sends the event \(name): \(Self.brief(data))", entry)
         case .cancelled(let reason, let by):
             say(.person, by, reason.isEmpty ? "cancels the run" : "cancels the run: \(reason)", entry)
         case .waiting(let reason, let isOutage):

@@ -116,6 +116,10 @@ final class WatchedRun: Sendable {
         case .message(let bytes):
             switch RunSignal(bytes) {
             case .news: break
+            case .streamed(let entries):
+                let text: String = entries.compactMap(\.text).joined()
+                if !text.isEmpty { for reader in readers(where: \.wantsText) { reader.add(text) } }
+                return
             case .text(let text):
                 for reader in readers(where: \.wantsText) { reader.add(text) }
                 return

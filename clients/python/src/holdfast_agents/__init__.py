@@ -1,11 +1,13 @@
 """Locks with fencing tokens, durable workflows, tools and jobs. The rules live in the program `holdfast`."""
 
+from ._emitter import Emitter
 from ._program import RELEASE
 from .calls import Call, add_step_hook, call, current_call
 from .client import AsyncClient, Client, OnBusy, default_client, set_default_client
 from .cluster import LocalCluster
 from .costs import Budget, Price
 from .durable import run_async, run_sync
+from .emitting import emit, emit_text, emitter
 from .errors import (
     Conflict,
     Disconnected,
@@ -18,6 +20,7 @@ from .errors import (
     NotStorable,
     OtherRequest,
     ProgramNotFound,
+    ReceiveTimeout,
     Refused,
     ResultTimeout,
     RunBusy,
@@ -41,6 +44,17 @@ from .reports import Answer, Erasure, ListedRun, Question, RunInfo, RunPage, Run
 from .retries import Retry
 from .runs import Run, SyncRun, current_run
 from .steps import Step
+from .streams import (
+    CustomEvent,
+    DecisionEvent,
+    EndEvent,
+    GapEvent,
+    QuestionEvent,
+    ResetEvent,
+    StreamEvent,
+    TextEvent,
+    VoidEvent,
+)
 from .tools import Effect, Tool, tool
 from .workers import Serving, serve, serve_async, serving
 from .workflows import Workflow, workflow
@@ -57,11 +71,16 @@ __all__ = [
     "Call",
     "Client",
     "Conflict",
+    "CustomEvent",
+    "DecisionEvent",
     "Disconnected",
     "Effect",
+    "Emitter",
+    "EndEvent",
     "Erasure",
     "Error",
     "Found",
+    "GapEvent",
     "Invalid",
     "JobFailed",
     "JobHandle",
@@ -81,8 +100,11 @@ __all__ = [
     "Price",
     "ProgramNotFound",
     "Question",
+    "QuestionEvent",
     "Rate",
+    "ReceiveTimeout",
     "Refused",
+    "ResetEvent",
     "ResultTimeout",
     "Retry",
     "Run",
@@ -98,12 +120,15 @@ __all__ = [
     "StaleToken",
     "Step",
     "StepFailed",
+    "StreamEvent",
     "Suspended",
     "SyncRun",
+    "TextEvent",
     "ThreadBusy",
     "Tool",
     "Unavailable",
     "VersionMismatch",
+    "VoidEvent",
     "Workflow",
     "WrongState",
     "add_step_hook",
@@ -112,6 +137,9 @@ __all__ = [
     "current_lease",
     "current_run",
     "default_client",
+    "emit",
+    "emit_text",
+    "emitter",
     "lock",
     "run_async",
     "run_sync",

@@ -6,7 +6,7 @@ import asyncio
 import threading
 from typing import TYPE_CHECKING, Any
 
-from . import _tracing, _turns, calls
+from . import _emitter, _tracing, _turns, calls
 from ._attempts import Attempt
 from ._blocking import CancelScope, finish
 from ._connection import Message, Request
@@ -97,6 +97,7 @@ class StepRequest:
         if scope is not None:
             request.watch(number, scope.cancel)
         outer, turns = calls.current.set(call), _turns.current.set(None)
+        output = _emitter.current.set((call, _emitter.Emitter(request.connection.send, call=number)))
         failure: BaseException | None = None
         try:
             if event.get("look_up"):
@@ -113,6 +114,7 @@ class StepRequest:
             failure = error
         calls.current.reset(outer)
         _turns.current.reset(turns)
+        _emitter.current.reset(output)
         request.unwatch(number)
         if scope is not None and scope.close(failure) or failure is None:
             return

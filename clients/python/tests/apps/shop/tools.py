@@ -36,6 +36,7 @@ async def quote(
 ):
     """Tells the price of a parcel."""
     Ledger().add(f"quote {os.getpid()}")
+    hf.emit("unit", unit)
     return f"{to.street.number} {items[0].count} {speed.name} {unit}"
 
 

@@ -1,0 +1,80 @@
+import HoldfastJobs
+import HoldfastRedis
+
+extension AgentRuns {
+    /// Sends an event to a run. A workflow keeps it until its code receives it. An agent's model gets it with the next
+    /// request.
+    ///
+    /// - Parameters:
+    ///   - name: 1 to 100 bytes.
+    ///   - data: At most 1 MiB of JSON.
+    ///   - key: An idempotency key. Only the first event with this name and key counts, as long as the run is stored.
+    /// - Returns: false if the run already has the event with this key, also after the run's end.
+    /// - Throws: ``RunError``: `notFound`, `wrongState` when the run is over, `invalid`, `store`.
+    @discardableResult
+    public func send(
+        _ name: String, _ data: JSONValue = .null, to run: String, key: String? = nil, by: String = ""
+    ) async throws(RunError) -> Bool {
+        if key?.isEmpty == true { throw .invalid("the key of an event is empty: give it a value, or leave it out") }
+        let event: RunEvent
+        if name == EventRules.message, let text = data.string {
+            event = .said(text, by: by)
+        } else {
+            try EventRules.check(name, data, limit: RunJournal.largestResult)
+            event = .sent(name: name, data: data, by: by)
+        }
+        let digest: String = key.map { String(RunNames.digest(JSONValue.texts([name, $0]).text).prefix(32)) } ?? ""
+        let store: RunStore = try await store.holding(run)
+        let arguments: [String] = [store.keys.prefix, run, event.kind, event.json.text, digest]
+        let reply: RedisReply
+        do {
+            reply = try await store.client.run(
+                Self.sendScript, keys: [], arguments: arguments.map { RedisArgument($0) }, idempotent: key != nil)
+        } catch { throw .store(error) }
+        switch reply.text {
+        case "none": throw Self.notFound(run)
+        case "over": throw .wrongState("the run \(run) is over: start another one in its thread")
+        case "full": throw .wrongState("the run \(run) takes no more events: \(RunJournal.fullReason)")
+        default: return reply.text == "ok"
+        }
+    }
+
+    /// Sends a message to a run. The model gets it with the next request, and a workflow as the event `message`.
+    ///
+    /// - Throws: ``RunError``: `notFound`, `wrongState` when the run is over, `store`.
+    public func say(_ text: String, to run: String, by: String = "") async throws(RunError) {
+        try await send(EventRules.message, .string(text), to: run, by: by)
+    }
+
+    /// Adds an event or a message to a run that has not ended.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id; kind and data of the entry; the digest of its name and key, or ''.
+    /// - Returns: `ok`; `known` the run has this key; `none` the run does not exist; `over` it has ended; `full`.
+    /// Atomic: either the run gets the event once, or the caller learns that it was too late.
+    static let sendScript: RedisScript = RedisScript(
+        name: "agent.send",
+        RunLua.prelude + """
+            local id, key = ARGV[2], 'sent:' .. ARGV[5]
+            local known = call('HMGET', run(id), 'status', 'entries', key)
+            if not known[1] then return 'none' end
+            if known[3] then return 'known' end
+            if over[known[1]] then return 'over' end
+            if tonumber(known[2]) >= \(RunJournal.longest) then return 'full' end
+            if ARGV[5] ~= '' then call('HSET', run(id), key, '1') end
+            write(id, ARGV[3], ARGV[4])
+            wake(id)
+            return 'ok'
+            """)
+}
+
+extension RunEvent {
+    /// The text in which an agent's model gets a message or an event.
+    var message: String? {
+        switch self {
+        case .said(let text, _): text
+        case .sent(let name, let data, _): "The event \(JSONValue.string(name).text) has arrived: \(data.text)"
+        default: nil
+        }
+    }
+}

@@ -1,0 +1,35 @@
+/// An entry of `P:hf:stream:ID`.
+///
+/// Its data is a short JSON array, because there is one for each token: `["t", part, text]`,
+/// `["c", part, name, data]`, `["v", part]` or `["g"]`.
+package struct StreamEntry: Sendable, Hashable {
+    let id: StreamCursor.Mark
+    /// How many entries the journal had when this one was written. Readers merge the two by it.
+    let journalLength: Int
+    let content: RunStreamEvent.Content
+
+    /// Nil unless the entry is a piece of text.
+    package var text: String? { if case .text(let text, _) = content { text } else { nil } }
+}
+
+extension StreamEntry {
+    /// - Parameter line: The number, the time, the journal's length and the data, separated by spaces.
+    init?(line: ArraySlice<UInt8>) {
+        let fields: [ArraySlice<UInt8>] = line.split(separator: UInt8(ascii: " "), maxSplits: 3)
+        let numbers: [Int] = fields.prefix(3).compactMap { Int(String(decoding: $0, as: UTF8.self)) }
+        guard fields.count == 4, numbers.count == 3 else { return nil }
+        (id, journalLength) = (StreamCursor.Mark(number: numbers[0], time: numbers[1]), numbers[2])
+        let data: [JSONValue] = (try? JSONValue(bytes: Array(fields[3])))?.array ?? []
+        content =
+            switch (data.first?.string, data.count) {
+            case ("t", 3): .text(data[2].string ?? "", part: data[1].string ?? "")
+            case ("c", 4): .custom(name: data[2].string ?? "", data: data[3], part: data[1].string ?? "")
+            case ("v", 2): .void(part: data[1].string ?? "")
+            default: .gap
+            }
+    }
+
+    static func all(in lines: ArraySlice<UInt8>) -> [StreamEntry] {
+        lines.split(separator: UInt8(ascii: "\n")).compactMap(StreamEntry.init(line:))
+    }
+}

@@ -1,0 +1,145 @@
+import HoldfastRedis
+
+/// The scripts of runs' streams. A stream is the key `P:hf:stream:ID`, and these fields of the run's hash:
+///
+/// | field | content |
+/// |---|---|
+/// | `streams` | the ``EmitLedger``; it also makes the key expire with the run |
+/// | `streamed` | the last entry's number, the stream's bytes, and the last batch with its writer |
+/// | `part:NAME` | the parts that have output, among NAME and NAME/… |
+enum StreamScripts {
+    /// An entry counts for so many bytes beside its data.
+    static let overhead: Int = 16
+    /// The most entries of a stream in one reply.
+    static let page: Int = 500
+
+    /// Appends to the streams of many runs, and publishes the new entries.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: for each run: prefix; id; queue, job and execution of the activation; the writer; the number of its
+    ///   batch, from 1; the stream's limit in bytes; the new ledger or ''; the number of operations; and for each of
+    ///   those its kind and its value: `add` data, `open` part, `void` part, or `signal` message.
+    /// - Returns: for each run `ok`, also if the batch was written before, or `lost` if its writer no longer has it.
+    /// Atomic: only the run's current worker writes, and each batch is written once.
+    static let append: RedisScript = RedisScript(
+        name: "agent.stream.append",
+        """
+        local call = redis.call
+        local time = call('TIME')
+        local micros = string.format('%d%06d', time[1], time[2])
+        local publish = KEYS[1] and 'SPUBLISH' or 'PUBLISH'
+        local over = { completed = true, stopped = true, failed = true, cancelled = true }
+        local function trim(stream, bytes, limit, last)
+          while bytes > limit do
+            local first
+            for _, entry in ipairs(call('XRANGE', stream, '-', '+', 'COUNT', 100)) do
+              first = tonumber(string.match(entry[1], '^%d+'))
+              if bytes <= limit or first == last then break end
+              bytes, first = bytes - #entry[2][4] - \(overhead), first + 1
+            end
+            call('XTRIM', stream, 'MINID', string.format('%d-0', first))
+            if first == last then break end
+          end
+          return bytes
+        end
+        local function append(at)
+          local P, id, queue, job, execution, writer, batch, limit, ledger, count = unpack(ARGV, at, at + 9)
+          local hash, stream, channel = P .. ':hf:run:' .. id, P .. ':hf:stream:' .. id, P .. ':hf:watch:' .. id
+          local known = call('HMGET', hash, 'job', 'status', 'entries', 'streamed', 'streams')
+          \(RunScripts.ownerGuard)
+          -- After the end of the run, nothing would let a new key expire.
+          if over[known[2]] then return { 'lost' } end
+          local last, bytes, done, author = string.match(known[4] or '0 0 0 -', '(%d+) (%d+) (%d+) (.*)')
+          last, bytes, done = tonumber(last), tonumber(bytes), author == writer and tonumber(done) or 0
+          if done >= tonumber(batch) then return { 'ok' } end
+          local lines = {}
+          local function add(data)
+            last, bytes = last + 1, bytes + #data + \(overhead)
+            local number = string.format('%d', last)
+            call('XADD', stream, number .. '-' .. micros, 'journal', known[3], 'data', data)
+            lines[#lines + 1] = number .. ' ' .. micros .. ' ' .. known[3] .. ' ' .. data
+          end
+          local function mark(part, isVoid)
+            local field = 'part:' .. string.match(part, '^[^/]*')
+            local stored = call('HGET', hash, field)
+            local kept = {}
+            for _, one in ipairs(stored and cjson.decode(stored) or {}) do
+              if isVoid and (one == part or string.sub(one, 1, #part + 1) == part .. '/') then
+                add(cjson.encode({ 'v', one }))
+              elseif one ~= part then
+                kept[#kept + 1] = one
+              end
+            end
+            if not isVoid then kept[#kept + 1] = part end
+            if kept[1] then call('HSET', hash, field, cjson.encode(kept)) end
+            if stored and not kept[1] then call('HDEL', hash, field) end
+          end
+          if done + 1 < tonumber(batch) then add('["g"]') end
+          local signal
+          for place = at + 10, at + 9 + 2 * count, 2 do
+            local kind, value = ARGV[place], ARGV[place + 1]
+            if kind == 'add' then add(value) elseif kind == 'signal' then signal = value else
+              mark(value, kind == 'void')
+            end
+          end
+          -- Trimming a little more leaves the next batches nothing to do.
+          if lines[1] and bytes > tonumber(limit) then bytes = trim(stream, bytes, limit * 0.95, last) end
+          call('HSET', hash, 'streamed', string.format('%d %d %s %s', last, bytes, batch, writer),
+            'streams', ledger ~= '' and ledger or known[5] or '0')
+          -- A user without the channel is refused, and that must not end the script.
+          if lines[1] then redis.pcall(publish, channel, '\\30\\30' .. table.concat(lines, '\\n')) end
+          if signal then redis.pcall(publish, channel, signal) end
+          return { 'ok' }
+        end
+        local replies, at = {}, 1
+        while at < #ARGV do
+          replies[#replies + 1] = append(at)[1]
+          at = at + 10 + 2 * ARGV[at + 9]
+        end
+        return replies
+        """)
+
+    /// Reads a page of a run's stream, and the entries of its journal that the stream shows.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id; the four numbers of a ``StreamCursor``; the last entry of the journal that was scanned.
+    /// - Returns: `{'none'}` there is no such run; `{'lost'}` the store lacks what the cursor names; or the run's
+    ///   status, the journal's length, its last scanned entry, its entries, and the stream's entries as lines.
+    /// Atomic: a reader that sees the end has seen all that came before it.
+    static let read: RedisScript = RedisScript(
+        name: "agent.stream.read",
+        """
+        local call, P, id = redis.call, ARGV[1], ARGV[2]
+        local stream, journal = P .. ':hf:stream:' .. id, P .. ':hf:journal:' .. id
+        local known = call('HMGET', P .. ':hf:run:' .. id, 'status', 'entries')
+        if not known[1] then return { 'none' } end
+        local length, scanned = tonumber(known[2]), tonumber(ARGV[7])
+        if ARGV[5] ~= '0' then
+          local seen = call('XRANGE', journal, ARGV[5], ARGV[5])[1]
+          -- The fields of an entry are kind, at and data.
+          if not seen or seen[2][4] ~= ARGV[6] then return { 'lost' } end
+        end
+        local found = call('XRANGE', stream, ARGV[3], '+', 'COUNT', \(page + 1))
+        if ARGV[3] ~= '0' and not found[1] then return { 'lost' } end
+        local lines = {}
+        for _, entry in ipairs(found) do
+          local number, time = string.match(entry[1], '(%d+)-(%d+)')
+          if number ~= ARGV[3] then
+            lines[#lines + 1] = number .. ' ' .. time .. ' ' .. entry[2][2] .. ' ' .. entry[2][4]
+          elseif time ~= ARGV[4] then
+            return { 'lost' }
+          end
+        end
+        local shown = {}
+        if scanned > length then scanned = tonumber(ARGV[5]) end
+        if scanned < length then
+          local last = math.min(length, scanned + 32)
+          for _, entry in ipairs(call('XRANGE', journal, scanned + 1, last)) do
+            local kind = entry[2][2]
+            if kind == 'asked' or kind == 'decided' or kind == 'finished' then shown[#shown + 1] = entry end
+          end
+          scanned = last
+        end
+        return { known[1], length, scanned, shown, table.concat(lines, '\\n') }
+        """)
+}

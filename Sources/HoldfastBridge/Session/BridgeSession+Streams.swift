@@ -1,0 +1,41 @@
+import HoldfastAgents
+
+/// The streams of runs, and events into them.
+extension BridgeSession {
+    /// A request ends after so many bytes, so that events do not pile up for a client that does not read them.
+    private static let streamWindow: Int = 256 << 10
+
+    /// Output of an attempt or an execution that has ended is dropped.
+    func emit(_ message: Fields) throws(BridgeError) {
+        let part: StreamPart? =
+            if let call = try message.optionalInteger("call") { peer.openCall(call)?.context.output } else {
+                try executions.output(of: message)?.part(try message.optionalText("part"))
+            }
+        part?.emit(message)
+    }
+
+    func closePart(_ fields: Fields) async throws -> JSONValue {
+        try await executions.output(of: fields)?.close(try fields.text("part"), isComplete: !fields.flag("cut"))
+        return .null
+    }
+
+    /// - Returns: whether the stream is over. Otherwise the client asks again, after the last event that it got.
+    func readStream(_ request: OpenRequest) async throws -> JSONValue {
+        let fields: Fields = request.fields
+        var (bytes, isOver): (Int, Bool) = (0, true)
+        try await servers.runs().stream(of: try fields.text("run"), after: try fields.optionalText("after")) { event in
+            bytes += peer.send(["id": .integer(request.id), "event": "stream", "data": event.json])
+            if case .end = event.content { return false }
+            isOver = bytes < Self.streamWindow
+            return isOver
+        }
+        return .bool(isOver)
+    }
+
+    func sendEvent(_ fields: Fields) async throws -> JSONValue {
+        .bool(
+            try await servers.runs().send(
+                try fields.text("name"), fields["data"] ?? .null, to: try fields.text("run"),
+                key: try fields.optionalText("key"), by: person))
+    }
+}
