@@ -20,7 +20,7 @@ from chat_process import LONG_CONVERSATION, TOKENS_A_SECOND, WORKER_LEASE
 from comparison import milliseconds, show
 
 # Conversations last this much longer than the measurement, because they do not all start at the same moment.
-RAMP_SECONDS: int = 2
+RAMP_SECONDS: int = 4
 PATIENCE_SECONDS: int = 180
 
 
