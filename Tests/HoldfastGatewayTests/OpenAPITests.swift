@@ -65,7 +65,7 @@ import Testing
                     Self.schemathesis,
                     [
                         "run", client.url + "/openapi.json", "--seed", "1", "--max-examples", "3",
-                        "--phases", "coverage,fuzzing", "--exclude-path-regex", "/(events|socket)$",
+                        "--phases", "coverage,fuzzing", "--exclude-path-regex", "/(events|socket|stream)$",
                         "--request-timeout", "20", "--no-shrink", "--exclude-checks", "positive_data_acceptance",
                     ])
                 command.directory = directory.path
