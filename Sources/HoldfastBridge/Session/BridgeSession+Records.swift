@@ -3,25 +3,9 @@ import HoldfastDocuments
 import HoldfastProcess
 import HoldfastRuntime
 
-/// The records of runs: their results, and finding, copying and deleting them.
+/// The records of runs: finding, copying and deleting them.
 extension BridgeSession {
     private static let longestPage: Int64 = 1000
-
-    /// Waits until a run is over, also while it needs a person.
-    func waitForEnd(_ fields: Fields) async throws -> JSONValue {
-        let (run, runs): (String, AgentRuns) = (try fields.text("run"), try await servers.runs())
-        let deadline: Instant = try fields.span("timeout").map(runtime.now.advanced) ?? Instant(nanoseconds: .max)
-        while true {
-            let last: Int = try await runs.newestEntry(of: run)?.number ?? 0
-            let report: JSONValue = try await describe(run)
-            if report["reason"] != .null || runtime.now >= deadline { return report }
-            let next: Instant = min(deadline, runtime.now.advanced(by: .seconds(5)))
-            _ = await runtime.race(until: next) { try? await runs.follow(run, after: last) { _ in true } }
-            try Task.checkCancellation()
-            // Its process may have died with a lease that had not ended when the run was cancelled.
-            if runtime.now >= next { await runs.endIfUnattended(run) }
-        }
-    }
 
     func findRuns(_ fields: Fields) async throws -> JSONValue {
         let limit: Int64 = try fields.optionalInteger("limit") ?? 100

@@ -38,17 +38,38 @@ extension BridgeSession {
     }
 
     /// Waits until a run is over or needs a person.
-    func waitForRun(_ fields: Fields) async throws -> JSONValue {
+    func waitForRun(_ fields: Fields) async throws -> JSONValue { try await wait(fields, endsAtQuestion: true) }
+
+    /// Waits until a run is over, also while it needs a person.
+    func waitForEnd(_ fields: Fields) async throws -> JSONValue { try await wait(fields, endsAtQuestion: false) }
+
+    private func wait(_ fields: Fields, endsAtQuestion: Bool) async throws -> JSONValue {
         let (run, runs): (String, AgentRuns) = (try fields.text("run"), try await servers.runs())
         let deadline: Instant = try fields.span("timeout").map(runtime.now.advanced) ?? Instant(nanoseconds: .max)
+        // Only the name and the thread count here, which never change.
+        async let info: RunInfo? = runs.info(run)
         while true {
-            let last: Int = try await runs.newestEntry(of: run)?.number ?? 0
-            let report: JSONValue = try await describe(run)
-            if report["reason"] != .null || report["questions"] != [] || runtime.now >= deadline { return report }
+            let newest: RunEntry = try await runs.newest(of: run, limit: 1)[0]
+            switch newest.event {
+            case .finished(let end):
+                guard let info = try await info else { throw AgentRuns.notFound(run) }
+                return .object(Self.report(run, name: info.agent, thread: info.thread, end.status, end))
+            // Any later entry wakes the run, so only this one can leave it waiting for a person.
+            case .waiting where endsAtQuestion:
+                let report: JSONValue = try await describe(run)
+                if report["questions"] != [] { return report }
+            default: break
+            }
+            if runtime.now >= deadline { return try await describe(run) }
             // The question of a child writes nothing to this journal.
-            let next: Instant = min(deadline, runtime.now.advanced(by: .seconds(1)))
+            let next: Instant = min(deadline, runtime.now.advanced(by: .seconds(endsAtQuestion ? 1 : 5)))
             _ = await runtime.race(until: next) {
-                try? await runs.follow(run, after: last) { if case .waiting = $0.event { false } else { true } }
+                try? await runs.follow(run, after: newest.number) { entry in
+                    switch entry.event {
+                    case .waiting, .finished: false
+                    default: true
+                    }
+                }
             }
             try Task.checkCancellation()
             // Its process may have died with a lease that had not ended when the run was cancelled.
