@@ -34,7 +34,7 @@ extension AnyTool {
         }
         if names.locked.isEmpty { return try await entered(nil) }
         do {
-            if let kept = access.kept { return try await kept.run(entered) }
+            if let kept = context.keptLease { return try await kept.run(entered) }
             return try await lock(names.locked.sorted(), on: cluster, as: context.idempotencyKey, access, entered)
         } catch let error as LockError {
             if access.findings.withLock({ $0.hasEntered }) { throw ToolError.outcomeUnknown(error.sentence) }

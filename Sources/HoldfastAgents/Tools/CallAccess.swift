@@ -6,7 +6,7 @@ package final class CallAccess: Sendable, Hashable {
     struct Findings: Sendable {
         /// The lease under which the tool's body runs.
         var lease: Lease?
-        /// The locks that the call has taken itself.
+        /// The locks of a call that has no check.
         var taken: KeptLease?
         var hasEntered: Bool = false
         /// Those of the names that a pure call reads, from before it began.
