@@ -23,7 +23,8 @@ enum RunScripts {
         create, append, decide, cancel, wake, reopen, remove, RunIndexScript.update,
         AgentRuns.voteScript, RunStore.attachScript, RunConcurrency.admit, ModelRate.reserve, RunStore.forgetScript,
         RunStore.awaitClaimScript, OwnerScripts.attach, OwnerScripts.handBack, OwnerScripts.adopt,
-        RouteScripts.announce, RouteScripts.forward, AgentRuns.sendScript, StreamScripts.append, StreamScripts.read,
+        RouteScripts.announce, RouteScripts.forward, OwnerScripts.attendance, AgentRuns.sendScript,
+        StreamScripts.append, StreamScripts.read,
     ]
 
     /// The function of the jobs that execute runs.
