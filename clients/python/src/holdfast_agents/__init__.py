@@ -1,4 +1,4 @@
-"""Locks with fencing tokens, durable workflows, tools and jobs. The rules live in the program `holdfast`."""
+"""Locks with fencing tokens, durable workflows, tools and jobs."""
 
 from ._emitter import Emitter
 from ._program import RELEASE

@@ -138,7 +138,11 @@ class AsyncClient(_RecordRequests, _ScheduleRequests, _JobRequests):
         return self.handle(await self._call("run.start", name=name, input=text, run=id, trace=carrier(), **fields))
 
     async def info(self, id: str) -> RunInfo | None:
-        """Return the state of a run, or None if there is no such run."""
+        """Return the state of a run, or None if there is no such run.
+
+        Args:
+            id: The run's id.
+        """
         fields = await self._call("run.info", run=id)
         return None if fields is None else RunInfo._read(fields)
 
@@ -176,11 +180,19 @@ class AsyncClient(_RecordRequests, _ScheduleRequests, _JobRequests):
             after = page[-1]["number"]
 
     def stream(self, id: str, after: str | None = None) -> AsyncGenerator[StreamEvent, None]:
-        """Like `AsyncRunHandle.stream`, for the run `id`."""
+        """Like `AsyncRunHandle.stream`, for the run `id`.
+
+        Args:
+            id: The run's id.
+        """
         return self.handle(id).stream(after)
 
     async def send(self, id: str, name: str, data: Any = None, *, key: str | None = None) -> bool:
-        """Like `AsyncRunHandle.send`, for the run `id`."""
+        """Like `AsyncRunHandle.send`, for the run `id`.
+
+        Args:
+            id: The run's id.
+        """
         return await self.handle(id).send(name, data, key=key)
 
     async def cancel(self, id: str, *, reason: str = "") -> bool:
@@ -241,12 +253,20 @@ class AsyncClient(_RecordRequests, _ScheduleRequests, _JobRequests):
         await self._decide(question, "settle", by, result=to_json(result, "the result"))
 
     async def read(self, name: str) -> Any:
-        """Read a fenced value without its lock. Returns None before the first write."""
+        """Read a fenced value without its lock. Returns None before the first write.
+
+        Args:
+            name: The value's name, which is usually that of its lock.
+        """
         text = await self._call("value.read", name=name)
         return None if text is None else from_text(text)
 
     def map(self, name: str) -> AsyncMap:
-        """Return the fenced map of this name."""
+        """Return a fenced map.
+
+        Args:
+            name: The map's name. A map that was never written is empty.
+        """
         return AsyncMap(self._call, name)
 
     async def _decide(self, question: Question | str, verdict: str, by: str | None, **fields: Any) -> None:
@@ -317,7 +337,7 @@ class Client:
         limits: Limits | None = None,
         budget: Budget | None = None,
     ) -> RunHandle[Any]:
-        """Start a run for the workers, and return its handle. `AsyncClient.start` describes the options."""
+        """The blocking form of `AsyncClient.start`, which starts a run for the workers and returns its handle."""
         starting = self._twin.start(
             name, input, id=id, thread=thread, on_busy=on_busy, context=context, secrets=secrets, labels=labels,
             delay=delay, limits=limits, budget=budget,
@@ -325,7 +345,11 @@ class Client:
         return self.handle(finish(starting))
 
     def handle(self, id: str) -> RunHandle[Any]:
-        """Return the handle of the run `id`, without checking that the run exists. Its result is JSON."""
+        """Return the handle of the run `id`, without checking that the run exists. Its result is JSON.
+
+        Args:
+            id: The run's id.
+        """
         return self._twin.handle(id)._as(RunHandle, blocks=True)
 
     def fork(
@@ -337,7 +361,7 @@ class Client:
         say: str | None = None,
         secrets: Mapping[str, str] | None = None,
     ) -> RunHandle[Any]:
-        """Start a copy of a run that keeps its first `at` steps. `AsyncClient.fork` describes the options."""
+        """The blocking form of `AsyncClient.fork`, which starts a copy of a run and returns its handle."""
         return self.handle(finish(self._twin.fork(run, at=at, id=id, say=say, secrets=secrets)))
 
     def enqueue(
@@ -353,7 +377,7 @@ class Client:
         attempts: int = 1,
         keep_for: float | None = None,
     ) -> JobHandle:
-        """Enqueue a job, and return its handle. `AsyncClient.enqueue` describes the options."""
+        """The blocking form of `AsyncClient.enqueue`, which enqueues a job and returns its handle."""
         enqueueing = self._twin.enqueue(
             function, *args, kwargs=kwargs, queue=queue, id=id, delay=delay, timeout=timeout, attempts=attempts,
             keep_for=keep_for,
@@ -361,7 +385,11 @@ class Client:
         return self.job(finish(enqueueing))
 
     def job(self, id: str) -> JobHandle:
-        """Return the handle of the job `id`, without checking that the job exists."""
+        """Return the handle of the job `id`, without checking that the job exists.
+
+        Args:
+            id: The job's id.
+        """
         return self._twin.job(id)._as(JobHandle, blocks=True)
 
     runs = blocking(AsyncClient.runs)
@@ -383,7 +411,11 @@ class Client:
     read = blocking(AsyncClient.read)
 
     def stream(self, id: str, after: str | None = None) -> Generator[StreamEvent, None, None]:
-        """Like `RunHandle.stream`, for the run `id`."""
+        """Like `RunHandle.stream`, for the run `id`.
+
+        Args:
+            id: The run's id.
+        """
         return self.handle(id).stream(after)
 
     def watch(self, id: str, *, after: int = 0) -> Iterator[dict[str, Any]]:
@@ -398,7 +430,11 @@ class Client:
             after = page[-1]["number"]
 
     def map(self, name: str) -> Map:
-        """Return the fenced map of this name."""
+        """Return a fenced map.
+
+        Args:
+            name: The map's name. A map that was never written is empty.
+        """
         return Map(self._twin.map(name))
 
     def close(self) -> None:
@@ -421,6 +457,10 @@ def default_client() -> Client:
 
 
 def set_default_client(client: Client | None) -> None:
-    """Replace the default client. None makes a new one, which reads the environment again."""
+    """Replace the default client.
+
+    Args:
+        client: The new one. None makes a client that reads the environment again.
+    """
     global _default
     _default = client or Client()

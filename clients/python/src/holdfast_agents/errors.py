@@ -14,7 +14,7 @@ _LONGEST_TRACEBACK = 16_000
 
 
 class Error(Exception):
-    """The base of all errors of this package."""
+    """The base of all exceptions of this package, except `Refused` and `Suspended`."""
 
 
 class ProgramNotFound(Error):
@@ -85,7 +85,13 @@ class ThreadBusy(Error):
 
 
 class RunFailed(Error):
-    """The run has ended without a result."""
+    """The run has ended without a result: it has failed or was cancelled, or an undo has failed.
+
+    Attributes:
+        run: The run's id.
+        status: Its state, such as "failed" or "cancelled".
+        reason: Why it has ended.
+    """
 
     def __init__(self, run: str, status: str, reason: str) -> None:
         super().__init__(run, status, reason)
@@ -111,7 +117,12 @@ class ResultTimeout(Error, TimeoutError):
 
 
 class RunWaiting(Error):
-    """The run waits for a person. Answer its questions, and call it again with the same id."""
+    """The run waits for a person. Answer its questions, and call it again with the same id.
+
+    Attributes:
+        run: The run's id.
+        questions: Its open questions, for `client.approve`, `deny` and `settle`.
+    """
 
     def __init__(self, run: str, questions: list[Question]) -> None:
         super().__init__(run, questions)
@@ -138,6 +149,9 @@ class StepFailed(Error):
 
     Attributes:
         error_type: The name of that exception's class, such as "CardDeclined". None if there was no exception.
+        step: The step's name.
+        may_have_taken_effect: Whether its outcome is unknown.
+        denied: Whether a person has refused it.
     """
 
     def __init__(self, step: str, message: str, may_have_taken_effect: bool, denied: bool = False) -> None:
