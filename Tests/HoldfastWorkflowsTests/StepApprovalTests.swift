@@ -50,7 +50,7 @@ import Testing
             let open = try #require(try await fixture.runs.approvals().first)
             await #expect(throws: RunError.self) { try await fixture.runs.decide(open.id, forbidden) }
             // An older release stores the answer unchecked, so the worker checks it too.
-            try await fixture.runs.record(forbidden, about: open.id, asked: open.asked)
+            try await fixture.runs.store.first.record(forbidden, about: open.id, asked: open.asked)
             #expect(try await fixture.runs.resume("r", workflow).status == .failed)
             #expect(try await fixture.end().reason.contains("arguments.cents"))
             // The question is asked anew, with the arguments of the workflow.

@@ -98,7 +98,7 @@ import Testing
             let live = [JobID(unchecked: "j2"), JobID(unchecked: "j19")]
             for id in live { try await queue.enqueue("f", options: [.id(id)]) }
             let before = try await Keyspace.read(redis.client)
-            let outcome = try await queue.enqueue(try pieces(calls(20), queue), dependencies: [:])
+            let outcome = try await queue.partitions.all[0].enqueue(try pieces(calls(20), queue), dependencies: [:])
             #expect(outcome.live == live)
             #expect(try await Keyspace.read(redis.client).differences(from: before) == [])
         }
