@@ -22,8 +22,8 @@ def scripted(monkeypatch):
 
     with ExitStack() as models:
 
-        def start(script):
-            model = models.enter_context(ScriptedModel(script))
+        def start(script, **options):
+            model = models.enter_context(ScriptedModel(script, **options))
             for variable, value in model.environment.items():
                 monkeypatch.setenv(variable, value)
             return model

@@ -17,8 +17,11 @@ class _Crash(BaseException):
 def crash_at(step: str, when: Literal["before", "after"] = "after", *, occurrence: int = 1) -> Iterator[None]:
     """Ends the block when it reaches a step, and leaves the run as a crash would. Fails if the block never gets there.
 
-    `step` is the name of a step or a tool, or "model". "before" is just before the step's function is called, and
-    "after" is when it has returned but its result is not recorded. `occurrence` counts executions within the block.
+    Args:
+        step: The name of a step or a tool, or "model".
+        when: "before" is just before the step's function is called. "after" is when it has returned, but its result
+            is not recorded.
+        occurrence: Which execution of the step within the block crashes, counted from 1.
     """
     if when not in ("before", "after"):
         raise ValueError(f'a crash happens "before" or "after" a step, not {when!r}')

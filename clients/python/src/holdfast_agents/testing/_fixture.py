@@ -27,9 +27,14 @@ class Holdfast:
         self._resources: ExitStack = resources
         self._set_variable: Callable[[str, str], None] = set_variable
 
-    def model(self, script: Script) -> ScriptedModel:
-        """Starts a scripted model. Clients of OpenAI's API that are created afterwards use it, until the test ends."""
-        model = self._resources.enter_context(ScriptedModel(script))
+    def model(self, script: Script, *, on_token: Callable[[str], object] | None = None) -> ScriptedModel:
+        """Starts a scripted model. Clients of OpenAI's API that are created afterwards use it, until the test ends.
+
+        Args:
+            script: The turns, or a function that gets the conversation and returns the next turn.
+            on_token: Gets each word of a streamed answer before that is sent, and may block.
+        """
+        model = self._resources.enter_context(ScriptedModel(script, on_token=on_token))
         for name, value in model.environment.items():
             self._set_variable(name, value)
         return model

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import threading
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
@@ -16,13 +17,19 @@ class ScriptedModel:
     """Serves chat completions and responses, also streamed, inside a `with` block.
 
     A conversation that is invalid or does not fit the script gets the status 400, with the reason as its message.
+
+    Args:
+        script: The turns, or a function that gets the conversation and returns the next turn.
+        on_token: With it, a streamed answer comes word by word, and it gets each word before that is sent. It may
+            block, to slow the answer down or to hold it until a test has killed the reader.
     """
 
-    def __init__(self, script: Script) -> None:
+    def __init__(self, script: Script, *, on_token: Callable[[str], object] | None = None) -> None:
         check(script)
         self.requests: list[list[Message]] = []
         """The conversation of each request so far."""
         self._script: Script = script
+        self._on_token: Callable[[str], object] | None = on_token
 
     @property
     def url(self) -> str:
@@ -42,9 +49,8 @@ class ScriptedModel:
                     status, kind, body = answer(self.path, self.rfile.read(int(self.headers["Content-Length"])))
                     self.send_response(status)
                     self.send_header("Content-Type", kind)
-                    self.send_header("Content-Length", str(len(body)))
                     self.end_headers()
-                    self.wfile.write(body)
+                    self.wfile.writelines(body)
 
             def log_message(self, format: str, *arguments: Any) -> None:
                 """Keeps the output of tests clean."""
@@ -59,7 +65,7 @@ class ScriptedModel:
         self._server.server_close()
         self._thread.join()
 
-    def _answer(self, path: str, body: bytes) -> tuple[int, str, bytes]:
+    def _answer(self, path: str, body: bytes) -> tuple[int, str, Iterable[bytes]]:
         is_chat = path.endswith("/chat/completions")
         try:
             if not is_chat and not path.endswith("/responses"):
@@ -75,8 +81,14 @@ class ScriptedModel:
             whole, events = write(request, next_turn(self._script, messages))
         except Exception as error:
             refusal = {"error": {"message": f"the scripted model: {error}", "type": "invalid_request_error"}}
-            return 400, "application/json", json.dumps(refusal).encode()
+            return 400, "application/json", [json.dumps(refusal).encode()]
         if not request.get("stream"):
-            return 200, "application/json", json.dumps(whole).encode()
-        stream = "".join(f"data: {json.dumps(event)}\n\n" for event in events) + ("data: [DONE]\n\n" if is_chat else "")
-        return 200, "text/event-stream", stream.encode()
+            return 200, "application/json", [json.dumps(whole).encode()]
+        return 200, "text/event-stream", self._stream(events, is_chat)
+
+    def _stream(self, events: list[dict[str, Any]], is_chat: bool) -> Iterator[bytes]:
+        pieces: Iterable[dict[str, Any]] = events if self._on_token is None else _wire.by_words(events, self._on_token)
+        for number, event in enumerate(pieces):
+            yield f"data: {json.dumps(event if is_chat else event | {'sequence_number': number})}\n\n".encode()
+        if is_chat:
+            yield b"data: [DONE]\n\n"

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import re
 import secrets
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from ._script import Message, Turn
@@ -101,7 +103,28 @@ def write_responses(request: _Object, turn: Turn) -> tuple[_Object, list[_Object
         events.append({"type": f"response.{kind}.delta", **place, "delta": delta, "logprobs": []})
         events.append({"type": "response.output_item.done", **place, "item": item})
     events.append({"type": "response.completed", "response": whole})
-    return whole, [{**event, "sequence_number": number} for number, event in enumerate(events)]
+    return whole, events
+
+
+def by_words(events: list[_Object], announce: Callable[[str], object]) -> Iterator[_Object]:
+    """Splits the text in the events of either format, and announces each word before its event."""
+
+    def words(text: str) -> Iterator[str]:
+        for word in re.findall(r"\s*\S+|\s+", text):
+            announce(word)
+            yield word
+
+    for event in events:
+        if event.get("type") == "response.output_text.delta":
+            yield from (event | {"delta": word} for word in words(event["delta"]))
+        elif "choices" in event:
+            (choice,) = event["choices"]
+            for word in words(choice["delta"]["content"] or ""):
+                delta: _Object = {"role": "assistant", "content": word}
+                yield event | {"usage": None, "choices": [choice | {"delta": delta, "finish_reason": None}]}
+            yield event | {"choices": [choice | {"delta": choice["delta"] | {"content": None}}]}
+        else:
+            yield event
 
 
 def _id(prefix: str) -> str:
