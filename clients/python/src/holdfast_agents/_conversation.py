@@ -4,13 +4,23 @@ from __future__ import annotations
 
 from dataclasses import asdict, dataclass
 from fnmatch import fnmatchcase
-from typing import Any
+from typing import Any, Literal
 
 from ._blocking import finish
 from ._values import to_json
 from .costs import Price
 from .errors import storable
 from .runs import Run
+
+Streaming = Literal["off", "as it comes", "tokens"]
+"""How a model's text reaches the run's stream. Only "tokens" changes the requests to the model."""
+
+
+def streaming(stream_tokens: bool | None, wants_tokens: bool) -> Streaming:
+    """`stream_tokens` is the user's option. Without it, the way in which the run began decides."""
+    if stream_tokens is False:
+        return "off"
+    return "tokens" if stream_tokens or wants_tokens else "as it comes"
 
 
 @dataclass(frozen=True)

@@ -17,7 +17,13 @@ from langgraph.pregel import Pregel
 
 import holdfast_agents as hf
 
+from .._blocking import finish
+from .._conversation import Streaming, streaming
+from .._served import workflow_of
+from .._stored_calls import Factory, RunOptions, StoredCall, check_factories, start
+from .._threads import in_thread
 from .._tool_steps import Tools, recording_run, tool_options
+from ._arguments import FRAMEWORK, restored_arguments, stored_call
 from ._endings import Ending
 from ._invocation import Invocation, current_invocation, setting
 from ._request import Request
@@ -29,8 +35,8 @@ _FORWARDED: frozenset[str] = frozenset(
     {"checkpointer", "store", "config", "nodes", "channels", "builder", "context_schema", "clear_cache", "aclear_cache"}
     | {"update_state", "aupdate_state", "bulk_update_state", "abulk_update_state"}
 )
-_RUN_OPTIONS: dict[str, str] = {"run_context": "context", "secrets": "secrets", "labels": "labels", "budget": "budget"}
-"""Our keywords, and those of `hf.run_sync` that they stand for."""
+_RUN_OPTIONS: frozenset[str] = frozenset({"run_context", "secrets", "labels", "budget", "limits", "delay"})
+_DEFAULT_NAME: str = "LangGraph"
 
 
 def _keywords(function: Callable[..., Any]) -> frozenset[str]:
@@ -43,13 +49,28 @@ _EVENT_FILTERS: frozenset[str] = _keywords(Runnable.astream_events) - {"version"
 
 
 def durable(
-    graph: Pregel[Any], tools: Tools | None = None, *, nodes: Tools | None = None, on_busy: hf.OnBusy = "reject"
+    graph: Pregel[Any],
+    tools: Tools | None = None,
+    *,
+    nodes: Tools | None = None,
+    on_busy: hf.OnBusy = "reject",
+    name: str | None = None,
+    limits: hf.Limits | None = None,
+    stream_tokens: bool | None = None,
 ) -> DurableGraph:
     """Returns a copy of a compiled graph or an entrypoint whose invocations survive crashes.
 
-    Each call of a tool becomes a step, also in inner agents; `tools` gives their effects or options by name. `nodes`
-    names nodes and tasks whose own code has effects. The graph keeps a HoldfastSaver that it was compiled with, and
-    otherwise gets one.
+    Each call of a tool becomes a step, also in inner agents.
+
+    Args:
+        graph: It keeps a HoldfastSaver that it was compiled with, and otherwise gets one.
+        tools: The effect or the options of tools, by name. All other tools are unprotected.
+        nodes: The same for nodes and tasks whose own code has effects.
+        on_busy: What a new run does while its thread has an active one.
+        name: The name under which workers know the graph. The default is the graph's own.
+        limits: Limits for the graph's runs.
+        stream_tokens: Whether the model's tokens go to the run's stream. False keeps all its text out. By default,
+            runs from `start` and streamed calls send tokens, and other calls send each answer in one piece.
     """
     if graph.checkpointer is not None and not isinstance(graph.checkpointer, HoldfastSaver | InMemorySaver):
         raise ValueError(
@@ -61,17 +82,17 @@ def durable(
     saver = graph.checkpointer if isinstance(graph.checkpointer, HoldfastSaver) else HoldfastSaver()
     # `graph.copy` would validate the graph again, and forget which types its state may deserialize.
     copied = copy.copy(graph)
-    copied.checkpointer = saver
+    copied.checkpointer, copied.name = saver, name or graph.name
     result = DurableGraph(copied, saver, on_busy)
-    result._table = table
+    result._table, result._limits, result._stream_tokens = table, limits, stream_tokens
     return result
 
 
 class DurableGraph(Runnable[Any, Any]):
     """Stands where a compiled graph stood. Each way to run it also takes the options of a run.
 
-    These are `id`, `run_context`, `secrets`, `labels` and `budget`. Where keywords cannot be passed, as in `batch` and
-    in chains, give the id as `holdfast_id` beside `thread_id`.
+    `start` describes them. Where keywords cannot be passed, as in `batch` and in chains, give the id as `holdfast_id`
+    beside `thread_id`. `hf.serve(graph)` executes the runs that were started for workers, or have lost their caller.
 
     After a crash or a failure, repeat the call with the same `id`, or pass None as the input. It raises
     `hf.RunWaiting` if a person must answer first, and `hf.ThreadBusy` while the thread has another active run.
@@ -83,6 +104,9 @@ class DurableGraph(Runnable[Any, Any]):
         self._saver: HoldfastSaver = saver
         self._on_busy: hf.OnBusy = on_busy
         self._table: Table = Table(graph, {}, {})
+        self._limits: hf.Limits | None = None
+        self._stream_tokens: bool | None = None
+        self._compiled_config: RunnableConfig = graph.config or {}
 
     def __getattr__(self, name: str) -> Any:
         if not name.startswith(("get_", "aget_")) and name not in _FORWARDED:
@@ -117,6 +141,75 @@ class DurableGraph(Runnable[Any, Any]):
         result._graph = copy.copy(self._graph)
         result._graph.config = merge_configs(self._graph.config, config, cast(RunnableConfig, kwargs))
         return result
+
+    def start(
+        self, input: Any, config: RunnableConfig | None = None, *, id: str | None = None, **options: Any
+    ) -> hf.RunHandle[Any]:
+        """Starts a run for the workers that serve this graph. The handle's result is that of `invoke`.
+
+        Args:
+            input: The graph's input, or a `Command`.
+            config: LangGraph's configuration, with a `thread_id`. Its callbacks do not reach the workers.
+            id: The run's id. The same request starts it only once. The default is a random one.
+            **options: Those of LangGraph's `invoke`, and the following.
+
+        Keyword Args:
+            run_context: Values for `hf.call().context`, by which runs are also found, limited and erased.
+            secrets: Like `run_context`, but masked in what the run stores.
+            labels: Names and values by which people find the run.
+            budget: The most tokens or money that the run may use.
+            limits: Limits for this run, in place of those of the graph.
+            delay: The seconds to wait before the run begins.
+
+        Raises:
+            hf.Invalid: An argument cannot be stored, such as `context`. A worker can make it, see `served`.
+            hf.ThreadBusy: The thread has another active run.
+        """
+        self._served_name()
+        ours, theirs = self._options(options)
+        request: Request = self._new_request(input, config, id, ours, theirs)
+        request.call.is_started = True
+
+        def result() -> Any:
+            return request.earlier_ending().result(self._graph, request.thread, theirs)
+
+        return finish(start(request.order(), blocks=True))._reading(lambda _: asyncio.to_thread(result))
+
+    async def astart(
+        self, input: Any, config: RunnableConfig | None = None, *, id: str | None = None, **options: Any
+    ) -> hf.AsyncRunHandle[Any]:
+        """`start` for code in an event loop."""
+        return (await asyncio.to_thread(self.start, input, config, id=id, **options)).aio
+
+    def served(self, *, blocking: bool = False, **factories: Factory) -> hf.Workflow[[Any], Any]:
+        """Returns the graph for `hf.serve`, with functions that make what a run cannot store.
+
+        Args:
+            blocking: Whether runs from `start` use `invoke` in a thread, for middleware that has no `async` form.
+            **factories: Each gets the `hf.Run`, and may be `async`. `context` returns LangGraph's context, and
+                `configurable` returns further entries for that part of the configuration.
+        """
+        check_factories(factories, ("context", "configurable"))
+
+        async def serve(run: hf.Run, input: Any) -> Any:
+            call, made = await StoredCall.for_worker(run, FRAMEWORK, factories)
+            input, config, options = restored_arguments(run, call, made, self._graph, self._saver)
+            mode: Streaming = streaming(self._stream_tokens, call.is_started or call.is_streamed)
+            request: Request = Request(self._graph, self._saver, input, config, {}, call, mode)
+            request.adopt(run)
+
+            def execute(input: Any, config: RunnableConfig, _: object) -> None:
+                self._graph.invoke(input, config, **options)
+
+            async def aexecute(input: Any, config: RunnableConfig, _: object) -> None:
+                await self._graph.ainvoke(input, config, **options)
+
+            with self._with_table():
+                if blocking if call.is_started else call.details.get("blocking"):
+                    return await in_thread(lambda: request.perform(execute, run))
+                return await request.aperform(aexecute, run)
+
+        return hf.Workflow(serve, name=self._served_name(), checkpoints=True, limits=self._limits)
 
     def invoke(self, input: Any, config: RunnableConfig | None = None, *, id: str | None = None, **options: Any) -> Any:
         request, options = self._request(input, config, id, options)
@@ -203,6 +296,8 @@ class DurableGraph(Runnable[Any, Any]):
             raise ValueError(f'a durable graph has no events of version {version!r}: use astream(version="v2")')
         filters = {name: options.pop(name) for name in _EVENT_FILTERS.intersection(options)} | {"version": version}
         request, options = self._request(input, config, id, options)
+        if request is not None:
+            request.call.is_streamed = True
 
         async def repeat(ending: Ending, thread: str) -> list[Any]:
             result = RunnableLambda(lambda _: ending.result(self._graph, thread, {}), name=self.name)
@@ -251,7 +346,28 @@ class DurableGraph(Runnable[Any, Any]):
         self, input: Any, config: RunnableConfig | None, id: str | None, options: dict[str, Any]
     ) -> tuple[Request | None, dict[str, Any]]:
         """Returns the request and LangGraph's own options. A graph that a node calls needs no request."""
-        if unknown := sorted(options.keys() - _GRAPH_OPTIONS - _RUN_OPTIONS.keys()):
+        ours, theirs = self._options(options)
+        is_inner, workflow = current_invocation() is not None, recording_run()
+        if ours and (is_inner or workflow is not None):
+            raise ValueError(f"this graph is a part of another run, so it takes no {min(ours)!r}: give it to that run")
+        if is_inner:
+            return None, theirs
+        request: Request = self._new_request(input, config, id, ours, theirs)
+        if workflow is not None:
+            request.join(workflow)
+        return request, theirs
+
+    def _new_request(
+        self, input: Any, config: RunnableConfig | None, id: str | None, ours: RunOptions, theirs: dict[str, Any]
+    ) -> Request:
+        usual: RunOptions = {"id": id, "on_busy": self._on_busy, "limits": self._limits}
+        call: StoredCall = stored_call(merge_configs(self._graph.config, config), self._compiled_config, theirs)
+        mode: Streaming = streaming(self._stream_tokens, wants_tokens=False)
+        return Request(self._graph, self._saver, input, config or {}, usual | ours, call, mode)
+
+    def _options(self, options: dict[str, Any]) -> tuple[RunOptions, dict[str, Any]]:
+        """Separates the run's options from those of LangGraph."""
+        if unknown := sorted(options.keys() - _GRAPH_OPTIONS - _RUN_OPTIONS):
             known = ", ".join(sorted({"id", *_GRAPH_OPTIONS, *_RUN_OPTIONS}))
             raise TypeError(f"a durable graph has no option {unknown[0]!r}: the options are {known}")
         # A model's answer must be stored before its calls begin. Otherwise a crash would bring other calls.
@@ -259,10 +375,15 @@ class DurableGraph(Runnable[Any, Any]):
             raise ValueError('a durable graph always has durability="sync": leave the argument out')
         ours = {name: value for name, value in options.items() if name in _RUN_OPTIONS and value}
         theirs = {name: value for name, value in options.items() if name in _GRAPH_OPTIONS} | {"durability": "sync"}
-        is_inner = current_invocation() is not None
-        if ours and (is_inner or recording_run() is not None):
-            raise ValueError(f"this graph is a part of another run, so it takes no {min(ours)!r}: give it to that run")
-        if is_inner:
-            return None, theirs
-        run = {_RUN_OPTIONS[name]: value for name, value in ours.items()} | {"id": id, "on_busy": self._on_busy}
-        return Request(self._graph, self._saver, input, config or {}, run), theirs
+        return cast(RunOptions, ours), theirs
+
+    def _served_name(self) -> str:
+        if not self._graph.name or self._graph.name == _DEFAULT_NAME:
+            raise hf.Invalid(
+                f"workers know a graph by its name, and all graphs without one are called {_DEFAULT_NAME!r}, so they "
+                'would take each other\'s runs: write durable(graph, name="support")'
+            )
+        return self._graph.name
+
+
+workflow_of.register(DurableGraph, DurableGraph.served)

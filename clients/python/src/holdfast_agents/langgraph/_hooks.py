@@ -18,6 +18,7 @@ from langgraph.pregel import _runner
 from langgraph.pregel._loop import PregelLoop
 
 from . import _tasks, _tools
+from ._tokens import current_forwarder
 from ._turns import current_recorder
 
 _HOOKS: list[tuple[Any, str, tuple[str, ...], Callable[..., Any]]] = [
@@ -64,6 +65,7 @@ def install() -> None:
     for owner, name, _, hook in _HOOKS:
         setattr(owner, name, _hooked(getattr(owner, name), hook))
     register_configure_hook(current_recorder, inheritable=True)
+    register_configure_hook(current_forwarder, inheritable=True)
 
 
 def _hooked(original: Callable[..., Any], hook: Callable[..., Any]) -> Callable[..., Any]:

@@ -29,13 +29,14 @@ from langgraph.types import Command
 
 import holdfast_agents as hf
 
-from .._conversation import masked, own_thread
+from .._conversation import Streaming, masked, own_thread
 from .._tool_steps import Outcome
 from ._endings import Ending
 from ._keys import current_task
 from ._masking import masked_value
 from ._records import Record, journal_records
 from ._saver import HoldfastSaver, Writer, current_writer
+from ._tokens import TextForwarder, TokenForwarder, current_forwarder
 from ._turns import TurnRecorder, current_recorder
 from ._unanswered import answer_open_calls
 
@@ -139,15 +140,17 @@ class Invocation:
         return input, config
 
     @contextmanager
-    def active(self, input: Any) -> Iterator[None]:
+    def active(self, input: Any, streaming: Streaming) -> Iterator[None]:
         started = {_key(self.id, "started"): self.encode([self._answers, self._first])} if not self.is_released else {}
         # A command is stored as writes, and any other input as a checkpoint.
         with_writes = started if isinstance(input, Command) else {}
         claim = functools.cache(functools.partial(own_thread, self.run))
         writer = Writer(self.thread, self.run.token, started, with_writes, self.mask, claim)
+        forwarder: TextForwarder = TokenForwarder() if streaming == "tokens" else TextForwarder()
         with (
             setting(current_writer, writer),
             setting(current_recorder, TurnRecorder(self.run)),
+            setting(current_forwarder, None if streaming == "off" else forwarder),
             setting(current_task, None),
             setting(_current, self),
         ):

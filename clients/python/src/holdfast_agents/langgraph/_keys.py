@@ -16,6 +16,7 @@ from langgraph.types import PregelExecutableTask
 
 from .._tool_steps import digest
 from .._values import to_json
+from ..emitting import Part
 
 ANSWERED: str = "answer."
 """Begins the key of a call that a recorded answer has asked for."""
@@ -36,9 +37,11 @@ class CallKey:
 class Task:
     """One attempt of a node, or of a task of the functional API."""
 
-    def __init__(self, task: PregelExecutableTask, loop: PregelLoop, parent: Task | None) -> None:
+    def __init__(self, task: PregelExecutableTask, loop: PregelLoop, parent: Task | None, part: Part) -> None:
         self.task: PregelExecutableTask = task
         self.loop: PregelLoop = loop
+        self.part: Part = part
+        """Its place in the run's stream. The next attempt voids what this one has written there."""
         # The input of a functional task is in no checkpoint, so it may come from an answer that its caller got.
         inherited = parent.unrecorded_answers if parent is not None and parent.loop is loop else []
         self.unrecorded_answers: list[AIMessage] = list(inherited)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import uuid
 from collections.abc import Awaitable, Callable
 from typing import Any
@@ -14,19 +15,34 @@ from langgraph.pregel import Pregel
 
 import holdfast_agents as hf
 
-from .._tool_steps import numbered, recording_run, shown
+from .._blocking import finish
+from .._conversation import Streaming
+from .._stored_calls import RunOptions, StoredCall
+from .._tool_steps import numbered, shown
+from ..durable import Order, attach
+from ._arguments import pack
 from ._descriptions import described_input
 from ._endings import Ending
 from ._invocation import LATEST, Invocation, read_ending
 from ._masking import masked_value
 from ._saver import HoldfastSaver
 
+Execute = Callable[[Any, RunnableConfig, Invocation], None]
+AsyncExecute = Callable[[Any, RunnableConfig, Invocation], Awaitable[None]]
+
 
 class Request:
-    """`options` are those of the run. They stay empty inside a workflow, whose own id continues it."""
+    """`options` are those of the run. They are not used inside a workflow, whose own id continues it."""
 
     def __init__(
-        self, graph: Pregel[Any], saver: HoldfastSaver, input: Any, config: RunnableConfig, options: dict[str, Any]
+        self,
+        graph: Pregel[Any],
+        saver: HoldfastSaver,
+        input: Any,
+        config: RunnableConfig,
+        options: RunOptions,
+        call: StoredCall,
+        streaming: Streaming,
     ) -> None:
         address = merge_configs(graph.config, config).get("configurable", {})
         if CONFIG_KEY_CHECKPOINTER in address:
@@ -38,49 +54,58 @@ class Request:
         self._saver: HoldfastSaver = saver
         self._input: Any = input
         self._config: RunnableConfig = {**config, "configurable": address}
-        self._options: dict[str, Any] = options
+        self._options: RunOptions = options
+        self.call: StoredCall = call
+        self._streaming: Streaming = streaming
         self._id: str = options.get("id") or address.get("holdfast_id") or ""
         self._latest: list[Any] | None = None
         """Lets `invoke(None)` find the run."""
         self._ending: Ending | None = None
         self._has_executed: bool = False
-        self._workflow: hf.Run | None = recording_run()
-        if self._workflow is not None:
-            if not self._workflow.checkpoints:
-                raise ValueError("a graph resumes from its checkpoints: declare its workflow with checkpoints=True")
-            self._id = numbered(self._workflow, f"{self._workflow.id}/{self.thread}")
+        self._workflow: hf.Run | None = None
 
-    def run(self, execute: Callable[[Any, RunnableConfig, Invocation], None]) -> Ending | None:
+    def join(self, workflow: hf.Run) -> None:
+        """Makes the invocation a part of the workflow that calls the graph."""
+        if not workflow.checkpoints:
+            raise ValueError("a graph resumes from its checkpoints: declare its workflow with checkpoints=True")
+        self._workflow, self._id = workflow, numbered(workflow, f"{workflow.id}/{self.thread}")
+
+    def adopt(self, run: hf.Run) -> None:
+        """Makes the invocation the whole of a run that a worker has taken."""
+        self._id, self._latest = run.id, [run.id, self._input, run.input, self.call.details.get("context", {})]
+
+    def run(self, execute: Execute) -> Ending | None:
         """Returns None if `execute` has got to the end here, and otherwise how an earlier execution has ended."""
-
-        def body(view: hf.SyncRun) -> dict[str, Any]:
-            invocation, call = self._begin(view.aio)
-            if isinstance(call, Ending):
-                return self._result(call)
-            with invocation.active(call[0]):
-                execute(*call, invocation)
-            return self._end(invocation)
-
         if self._workflow is not None:
-            body(self._workflow.sync)
+            self.perform(execute, self._workflow)
         else:
-            hf.run_sync(self._graph.name or "graph", body, **self._run_options())
-        return None if self._has_executed else self._earlier_ending()
+            self.call.details["blocking"] = True
+            finish(attach(self.order(), lambda view: self.perform(execute, view.aio), blocks=True))
+        return None if self._has_executed else self.earlier_ending()
 
-    async def arun(self, execute: Callable[[Any, RunnableConfig, Invocation], Awaitable[None]]) -> Ending | None:
-        async def body(run: hf.Run) -> dict[str, Any]:
-            invocation, call = await asyncio.to_thread(self._begin, run)
-            if isinstance(call, Ending):
-                return self._result(call)
-            with invocation.active(call[0]):
-                await execute(*call, invocation)
-            return await asyncio.to_thread(self._end, invocation)
-
+    async def arun(self, execute: AsyncExecute) -> Ending | None:
         if self._workflow is not None:
-            await body(self._workflow)
+            await self.aperform(execute, self._workflow)
         else:
-            await hf.run_async(self._graph.name or "graph", body, **await asyncio.to_thread(self._run_options))
-        return None if self._has_executed else await asyncio.to_thread(self._earlier_ending)
+            await attach(await asyncio.to_thread(self.order), functools.partial(self.aperform, execute), blocks=False)
+        return None if self._has_executed else await asyncio.to_thread(self.earlier_ending)
+
+    def perform(self, execute: Execute, run: hf.Run) -> dict[str, Any]:
+        """One execution. Returns the run's result."""
+        invocation, call = self._begin(run)
+        if isinstance(call, Ending):
+            return self._result(call)
+        with invocation.active(call[0], self._streaming):
+            execute(*call, invocation)
+        return self._end(invocation)
+
+    async def aperform(self, execute: AsyncExecute, run: hf.Run) -> dict[str, Any]:
+        invocation, call = await asyncio.to_thread(self._begin, run)
+        if isinstance(call, Ending):
+            return self._result(call)
+        with invocation.active(call[0], self._streaming):
+            await execute(*call, invocation)
+        return await asyncio.to_thread(self._end, invocation)
 
     def _begin(self, run: hf.Run) -> tuple[Invocation, tuple[Any, RunnableConfig] | Ending]:
         invocation = Invocation(self._graph, self._saver, self.thread, self._id, run)
@@ -95,26 +120,29 @@ class Request:
         self._ending = ending
         return {"output": ending.answer(self._graph), "details": ending.checkpoint or ""}
 
-    def _earlier_ending(self) -> Ending:
+    def earlier_ending(self) -> Ending:
         if (ending := self._ending or read_ending(self._saver, self.thread, self._id)) is None:
             raise hf.Error(f"the run {self._id} has completed, but its thread was deleted since: use a new id")
         return ending
 
-    def _run_options(self) -> dict[str, Any]:
+    def order(self) -> Order:
         described = shown(masked_value(described_input(self._input), self._mask))
-        context = dict(self._options.get("context", {}))
+        context = dict(self._options.get("run_context") or {})
         if self._input is None and (latest := self._unfinished()) is not None:
             # The engine takes a run up only for the same input and context. Earlier releases had no context.
             self._id, self._input, described, *stored = latest
             context = context or dict(*stored)
         self._id = self._id or uuid.uuid4().hex
         self._latest = [self._id, self._input, described, context]
-        own = {"input": described, "context": context, "id": self._id, "thread": f"{self._saver.name}/{self.thread}"}
-        return self._options | own | {"checkpoints": True, "reopen": True, "client": self._saver.client}
+        pack(self.call, self._input, self._saver, self._mask)
+        self.call.details["context"] = context
+        thread: str = f"{self._saver.name}/{self.thread}"
+        own: RunOptions = {"run_context": context, "id": self._id, "thread": thread, "client": self._saver.client}
+        return self.call.order(self._graph.name or "graph", described, self._options | own, checkpoints=True)
 
     def _mask(self, text: str) -> str:
         """The run's own masks come only with its execution, when its input is already stored."""
-        for name, secret in self._options.get("secrets", {}).items():
+        for name, secret in (self._options.get("secrets") or {}).items():
             text = text.replace(secret, f"{{context.{name}}}") if secret else text
         return text
 

@@ -65,7 +65,10 @@ current_writer: ContextVar[Writer | None] = ContextVar("holdfast_langgraph_write
 class HoldfastSaver(BaseCheckpointSaver[str]):
     """A checkpointer in Holdfast's store. Under `durable` it refuses the writes of a thread's former owner.
 
-    Savers with different names keep their threads apart.
+    Args:
+        name: Savers with different names keep their threads apart.
+        client: The client of the checkpoints and of the graph's runs. The default is `hf.default_client()`.
+        serde: LangGraph's serializer, for example one that encrypts.
     """
 
     def __init__(

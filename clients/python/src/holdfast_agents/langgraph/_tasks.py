@@ -21,6 +21,7 @@ import holdfast_agents as hf
 
 from .._conversation import raise_if_ended, run_is_live
 from .._tool_steps import Outcome, ToolOptions, reject_inside_step, shown
+from ..emitting import Part
 from ._calls import Call, current_call
 from ._descriptions import readable
 from ._invocation import Invocation, current_invocation, setting
@@ -100,7 +101,7 @@ class _RunningTask:
         options = node_rules(task.name)
         code = task.proc if options is None else _with_step(invocation, task, options)
         if self.is_recorded:
-            code = _Attempts(code, lambda: Task(task, self._loop, self._parent))
+            code = _Attempts(code, lambda: Task(task, self._loop, self._parent, Part(invocation.run, task.id)))
         # An inner graph without a checkpointer breaks if it inherits "sync". Each task waits for its checkpoint anyway.
         configurable = self._configurable | {CONFIG_KEY_SEND: self._send, CONFIG_KEY_DURABILITY: "async"}
         try:
@@ -134,23 +135,28 @@ class _RunningTask:
 
 
 class _Attempts(Runnable[Any, Any]):
-    """Lets each attempt that a retry policy makes count its calls from the start."""
+    """Lets each attempt that a retry policy makes count its calls, and write its text, from the start."""
 
     def __init__(self, code: Runnable[Any, Any], attempt: Callable[[], Task]) -> None:
         self._code: Runnable[Any, Any] = code
         self._attempt: Callable[[], Task] = attempt
 
     def invoke(self, input: Any, config: RunnableConfig | None = None, **kwargs: Any) -> Any:
-        current_task.set(self._attempt())
-        return self._code.invoke(input, config, **kwargs)
+        with self._begin():
+            return self._code.invoke(input, config, **kwargs)
 
     async def ainvoke(self, input: Any, config: RunnableConfig | None = None, **kwargs: Any) -> Any:
-        current_task.set(self._attempt())
-        return await self._code.ainvoke(input, config, **kwargs)
+        async with self._begin():
+            return await self._code.ainvoke(input, config, **kwargs)
 
-    def astream(self, input: Any, config: RunnableConfig | None = None, **kwargs: Any) -> AsyncIterator[Any]:
-        current_task.set(self._attempt())
-        return self._code.astream(input, config, **kwargs)
+    async def astream(self, input: Any, config: RunnableConfig | None = None, **kwargs: Any) -> AsyncIterator[Any]:
+        async with self._begin():
+            async for chunk in self._code.astream(input, config, **kwargs):
+                yield chunk
+
+    def _begin(self) -> Part:
+        current_task.set(task := self._attempt())
+        return task.part
 
 
 def _with_step(invocation: Invocation, task: PregelExecutableTask, options: ToolOptions) -> Runnable[Any, Any]:

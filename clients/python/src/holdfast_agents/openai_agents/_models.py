@@ -34,27 +34,21 @@ class RecordedModel(Model):
         return getattr(object.__getattribute__(self, "_model"), name)
 
     async def get_response(self, *arguments: Any, **options: Any) -> ModelResponse:
-        return await self._recorded(lambda: self._model.get_response(*arguments, **options))
+        async def request() -> ModelResponse:
+            if self._scope.streaming == "tokens":
+                return await self._read(self._model.stream_response(*arguments, **options), lambda event: None, [])
+            response: ModelResponse = await self._model.get_response(*arguments, **options)
+            self._emit(_turn(self._model, response).text)
+            return response
+
+        return await self._recorded(request)
 
     async def stream_response(self, *arguments: Any, **options: Any) -> AsyncIterator[Any]:
         events: asyncio.Queue[Any] = asyncio.Queue()
         completed: list[ResponseCompletedEvent] = []
 
         async def request() -> ModelResponse:
-            items: list[Any] = []
-            async for event in self._model.stream_response(*arguments, **options):
-                if isinstance(event, ResponseCompletedEvent):
-                    completed.append(event)
-                    continue
-                if isinstance(event, ResponseOutputItemDoneEvent):
-                    items.append(event.item)
-                events.put_nowait(event)
-            if not completed:
-                raise ModelBehaviorError("the model's stream ended without a complete response")
-            response = _response_of(completed[-1])
-            # Some providers send their items only one by one.
-            response.output = response.output or items
-            return response
+            return await self._read(self._model.stream_response(*arguments, **options), events.put_nowait, completed)
 
         step = asyncio.ensure_future(self._recorded(request))
         step.add_done_callback(lambda _: events.put_nowait(None))
@@ -68,6 +62,35 @@ class RecordedModel(Model):
         finally:
             step.cancel()
             await asyncio.wait([step])
+
+    async def _read(
+        self, events: AsyncIterator[Any], forward: Callable[[Any], None], completed: list[ResponseCompletedEvent]
+    ) -> ModelResponse:
+        """Reads a model's stream. Its last event goes to `completed`, and all others to `forward`."""
+        items: list[Any] = []
+        has_tokens: bool = False
+        async for event in events:
+            if isinstance(event, ResponseCompletedEvent):
+                completed.append(event)
+                continue
+            if isinstance(event, ResponseOutputItemDoneEvent):
+                items.append(event.item)
+            elif event.type in ("response.output_text.delta", "response.refusal.delta"):
+                has_tokens = True
+                self._emit(event.delta)
+            forward(event)
+        if not completed:
+            raise ModelBehaviorError("the model's stream ended without a complete response")
+        response = _response_of(completed[-1])
+        # Some providers send their items only one by one.
+        response.output = response.output or items
+        if not has_tokens:
+            self._emit(_turn(self._model, response).text)
+        return response
+
+    def _emit(self, text: str) -> None:
+        if text and self._scope.streaming != "off":
+            hf.emit_text(text)
 
     async def _recorded(self, request: Callable[[], Awaitable[ModelResponse]]) -> ModelResponse:
         scope, was_asked = self._scope, False

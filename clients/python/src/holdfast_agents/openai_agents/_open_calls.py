@@ -29,17 +29,21 @@ class _Step:
     end: dict[str, Any] | None = None
 
 
+def session_map(run: hf.Run, session_id: str) -> hf.AsyncMap:
+    return run.client.aio.map(f"{_NAMESPACE}/thread/{session_id}")
+
+
 async def remember_run(run: hf.Run, session_id: str) -> None:
     await asyncio.to_thread(own_thread, run, _NAMESPACE, session_id)
     # Only the tokens of one thread have an order, and runs of several threads may share a session.
     token = run.token if run.thread == session_id else None
-    await run.client.aio.map(f"{_NAMESPACE}/thread/{session_id}").write(put={"run": run.id}, token=token)
+    await session_map(run, session_id).write(put={"run": run.id}, token=token)
 
 
 async def open_calls_of_earlier_run(run: hf.Run, session_id: str) -> list[Any]:
     """The last answer of the session's previous run, with a result for each call. Empty if no call has begun."""
     client = run.client.aio
-    (earlier,) = await client.map(f"{_NAMESPACE}/thread/{session_id}").read(["run"])
+    (earlier,) = await session_map(run, session_id).read(["run"])
     info = None if earlier in (None, run.id) else await client.info(str(earlier))
     if info is None or info.status not in ("cancelled", "stopped", "failed"):
         return []

@@ -4,30 +4,57 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Mapping
-from typing import Any
+from typing import Any, cast
 
 from agents import Agent, Runner, Session, StreamEvent, UserError
 from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
+from .._blocking import finish
+from .._conversation import streaming
+from .._stored_calls import INPUT, Factory, RunOptions, StoredCall, check_factories, refusal, start
 from .._tool_steps import ToolOptions, Tools, recording_run, shown, tool_options, wait_for
+from .._values import from_text
+from ..durable import Order, attach
 from ._hooks import refuse_unrecordable_run
 from ._result import Input, Result, SDKResult, live_result, restored_result, summary
 from ._scope import Scope, conversation_name, current_scope
 from ._session import RecordedSession
-from ._table import checked_table
+from ._table import checked_table, reachable
+from ._thread_session import ThreadSession
 
+_FRAMEWORK: str = "the OpenAI Agents SDK"
 _SDK_OPTIONS: frozenset[str] = frozenset(inspect.signature(Runner.run).parameters) - {"starting_agent", "input"}
 
 
 class DurableRunner:
-    """Takes the place of the SDK's Runner. `tools` gives the effect or the options of tools by their names."""
+    """Takes the place of the SDK's Runner.
 
-    def __init__(self, tools: Tools | None = None, *, on_busy: hf.OnBusy = "reject", client: hf.Client | None = None):
+    Args:
+        tools: The effect or the options of tools, by name. All other tools are unprotected.
+        on_busy: What a new run does while its thread has an active one.
+        client: The default is `hf.default_client()`.
+        limits: Limits for the runs of each agent.
+        stream_tokens: Whether the model's tokens go to the run's stream. False keeps all its text out. By default,
+            runs from `start` and streamed calls send tokens, and other calls send each answer in one piece.
+            Agents with guardrails send nothing by default, because readers would see it before the guardrails end.
+    """
+
+    def __init__(
+        self,
+        tools: Tools | None = None,
+        *,
+        on_busy: hf.OnBusy = "reject",
+        client: hf.Client | None = None,
+        limits: hf.Limits | None = None,
+        stream_tokens: bool | None = None,
+    ):
         self._tools: dict[str, ToolOptions] = tool_options(tools)
         self._on_busy: hf.OnBusy = on_busy
         self._client: hf.Client | None = client
+        self._limits: hf.Limits | None = limits
+        self._stream_tokens: bool | None = stream_tokens
 
     async def run(
         self,
@@ -42,22 +69,38 @@ class DurableRunner:
         secrets: Mapping[str, str] | None = None,
         labels: Mapping[str, str] | None = None,
         budget: hf.Budget | None = None,
+        limits: hf.Limits | None = None,
+        delay: float | None = None,
         **options: Any,
     ) -> Result:
-        """Like `Runner.run`. Call it again with the same `id` to continue after a crash or a failure.
+        """Like `Runner.run`, as a durable run in this process.
 
-        Without an `id`, the agent's steps are part of the workflow that calls this. A `thread` has one active run at a
-        time; the default is the session's id. With `on_event` the run is streamed. `run_context`, `secrets`, `labels`
-        and `budget` are those of `hf.run_async`; `context` stays the SDK's. Raises `hf.RunWaiting` if a person must
-        answer first.
+        After a crash, a worker that serves the agent continues the run. So does the same call, also after a failure.
+
+        Args:
+            agent: The agent that begins. Workers know the run by its name.
+            input: The user's message, or a list of items.
+            id: The run's id. Without one, the agent's steps are a part of the workflow that calls this.
+            thread: A conversation, which has one active run at a time. The default is the session's id.
+            session: The SDK's session. Its reads and writes become steps.
+            on_event: Gets the SDK's events while the run is executed here. It may be `async`.
+            run_context: Values for `hf.call().context`, by which runs are also found, limited and erased.
+            secrets: Like `run_context`, but masked in what the run stores.
+            labels: Names and values by which people find the run.
+            budget: The most tokens or money that the run may use.
+            limits: Limits for this run, in place of those of the runner.
+            delay: The seconds to wait before the run begins.
+            **options: Those of `Runner.run`, also its `context`.
+
+        Raises:
+            hf.RunWaiting: A person must answer first.
         """
-        if unknown := sorted(options.keys() - _SDK_OPTIONS):
-            raise TypeError(f"neither DurableRunner.run nor the SDK's Runner.run has the option {unknown[0]!r}")
-        refuse_unrecordable_run(input, options)
+        options["session"] = session
+        _check(input, options)
         live: list[SDKResult] = []
 
         async def execute(run: hf.Run) -> dict[str, Any]:
-            live.append(await self._converse(run, agent, input, session, on_event, options))
+            live.append(await self._converse(run, StoredCall.read(run, _FRAMEWORK), agent, input, on_event, options))
             return summary(live[-1], agent)
 
         if id is None:
@@ -67,27 +110,89 @@ class DurableRunner:
                     'a run needs an id by which it continues after a crash: pass id="…". '
                     'If a tool runs this agent, give that tool the effect "delegate"'
                 )
-            if run_context or secrets or labels or budget:
+            if run_context or secrets or labels or budget or limits or delay:
                 raise TypeError("without an id the agent is part of the calling run: give that run these options")
-            return live_result(await self._converse(joined, agent, input, session, on_event, options), input)
+            return live_result(await self._converse(joined, None, agent, input, on_event, options), input)
 
         thread = thread or (session.session_id if session is not None else None)
-        stored = await hf.run_async(
-            agent.name, execute, shown(to_jsonable_python(input)), id=id, thread=thread, on_busy=self._on_busy,
-            context=run_context, secrets=secrets, labels=labels, budget=budget, reopen=True, client=self._client,
-        )  # fmt: skip
-        return live_result(live[-1], input) if live else restored_result(stored, agent, input)
+        ours: RunOptions = {"id": id, "thread": thread, "run_context": run_context, "secrets": secrets}
+        ours |= {"labels": labels, "budget": budget, "limits": limits, "delay": delay}
+        call: StoredCall = StoredCall(_FRAMEWORK, is_streamed=on_event is not None)
+        info: hf.RunInfo = await attach(self._order(call, agent, input, options, ours), execute, blocks=False)
+        return live_result(live[-1], input) if live else restored_result(info.result, agent, input)
 
     def run_sync(self, agent: Agent[Any], input: Input, **options: Any) -> Result:
         """`run` for code without an event loop."""
         return wait_for(self.run(agent, input, **options))
 
+    async def start(self, agent: Agent[Any], input: Input, **options: Any) -> hf.AsyncRunHandle[Result]:
+        """Starts a run for the workers that serve the agent.
+
+        Its `thread` remembers the conversation, unless the workers make a session or OpenAI keeps the conversation.
+
+        Args:
+            agent: The agent that begins.
+            input: The user's message, or a list of items.
+            **options: Those of `run`, without `on_event`. The default `id` is a random one.
+
+        Raises:
+            hf.Invalid: An argument cannot be stored, such as `context`. A worker can make it, see `served`.
+            hf.ThreadBusy: The thread has another active run.
+        """
+        return (await self._start(agent, input, options, blocks=False)).aio
+
+    def start_sync(self, agent: Agent[Any], input: Input, **options: Any) -> hf.RunHandle[Result]:
+        """`start` for code without an event loop."""
+        return finish(self._start(agent, input, options, blocks=True))
+
+    def served(self, agent: Agent[Any], **factories: Factory) -> hf.Workflow[[Any], Any]:
+        """Returns the agent for `hf.serve`.
+
+        Args:
+            agent: The agent with which the runs begin.
+            **factories: They make the options of `Runner.run` that a run cannot store, such as
+                `context=lambda run: Shop(run.context["customer"])`. Each gets the `hf.Run`, and may be `async`.
+        """
+        check_factories(factories, _SDK_OPTIONS)
+
+        async def serve(run: hf.Run, input: Any) -> Any:
+            call, made = await StoredCall.for_worker(run, _FRAMEWORK, factories)
+            if call.details.get("session") not in (None, getattr(made.get("session"), "session_id", None)):
+                raise refusal(run, f"it began with the session {call.details['session']!r}", "let the factory open it")
+            options: dict[str, Any] = call.values | made
+            input = options.pop(INPUT, from_text(run._execution.event["input"], str))
+            return summary(await self._converse(run, call, agent, input, None, options), agent)
+
+        return hf.Workflow(serve, name=agent.name, limits=self._limits)
+
+    async def _start(self, agent: Agent[Any], input: Input, options: dict[str, Any], blocks: bool) -> hf.RunHandle[Any]:
+        ours = cast(RunOptions, {name: options.pop(name) for name in options.keys() & RunOptions.__annotations__})
+        _check(input, options)
+        order: Order = self._order(StoredCall(_FRAMEWORK, is_started=True), agent, input, options, ours)
+        return (await start(order, blocks))._reading(lambda info: restored_result(info.result, agent, input))
+
+    def _order(
+        self, call: StoredCall, agent: Agent[Any], input: Input, options: dict[str, Any], ours: RunOptions
+    ) -> Order:
+        plain: Any = to_jsonable_python(input)
+        if not isinstance(described := shown(plain), str):
+            call.keep(INPUT, plain, ours.get("secrets"))
+        for name, value in options.items():
+            if name in ("context", "run_config") and value is not None:  # They often have credentials.
+                call.lacking.append(name)
+            elif value is not None or name == "max_turns":
+                call.keep(name, value, ours.get("secrets"))
+        if options.get("session") is not None:
+            call.details["session"] = options["session"].session_id
+        usual: RunOptions = {"on_busy": self._on_busy, "client": self._client}
+        return call.order(agent.name, described, usual | ours | {"limits": ours.get("limits") or self._limits})
+
     async def _converse(
         self,
         run: hf.Run,
+        call: StoredCall | None,
         agent: Agent[Any],
         input: Input,
-        session: Session | None,
         on_event: Callable[[StreamEvent], object] | None,
         options: dict[str, Any],
     ) -> SDKResult:
@@ -95,6 +200,13 @@ class DurableRunner:
         is_of_earlier_release = not run.checkpoints and not run.patched("holdfast: inner agents of OpenAI's SDK")
         table = await checked_table(self._tools, agent, options.get("context"), outer.table if outer else None)
         scope = Scope(run, table, name, agent, is_of_earlier_release)
+        is_started: bool = call is not None and call.is_started
+        if self._stream_tokens or (outer is None and not _has_guardrails(agent, options.get("run_config"))):
+            scope.streaming = streaming(self._stream_tokens, is_started or (call is not None and call.is_streamed))
+        session: Session | None = options.get("session")
+        is_remote: bool = bool(options.get("previous_response_id") or options.get("auto_previous_response_id"))
+        if is_started and session is None and run.thread is not None and not is_remote:
+            session = ThreadSession(run, run.thread)
         options = options | {"session": None if session is None else RecordedSession(session, scope)}
         result: SDKResult
         with scope.entered():
@@ -113,3 +225,18 @@ class DurableRunner:
                 "a hosted MCP tool asks for an approval, which Holdfast cannot give: set on_approval_request"
             )
         return result
+
+
+def _check(input: Input, options: dict[str, Any]) -> None:
+    if unknown := sorted(options.keys() - _SDK_OPTIONS):
+        raise TypeError(f"neither DurableRunner nor the SDK's Runner.run has the option {unknown[0]!r}")
+    refuse_unrecordable_run(input, options)
+
+
+def _has_guardrails(agent: Agent[Any], config: Any) -> bool:
+    """Whether a guardrail may still reject an answer when the model has begun it."""
+    owners: list[Any] = [*reachable(agent), config or {}]
+    return any(
+        fields.get("output_guardrails") or any(each.run_in_parallel for each in fields.get("input_guardrails") or ())
+        for fields in (owner if isinstance(owner, dict) else vars(owner) for owner in owners)
+    )

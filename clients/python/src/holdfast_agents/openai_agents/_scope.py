@@ -13,6 +13,7 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
+from .._conversation import Streaming
 from .._tool_steps import digest, last_numbered, numbered
 from ._table import Table
 
@@ -32,6 +33,8 @@ class Scope:
     session_id: str | None = None
     lacks_history: bool = False
     """Whether the session has lost what the run first read. Recorded answers do not need it, but a new request does."""
+    streaming: Streaming = "off"
+    """It is off for inner agents and guardrails, which do not speak to the user."""
 
     def key(self, *identity: object) -> str:
         return numbered(self.run, digest([self.name, *identity]))

@@ -90,7 +90,7 @@ class _BoundOperation:
         async def execute() -> Any:
             result = await self._execute(params)
             text = json.dumps(codec.dump(result))
-            return {"$returned": text, "shown": _summary(_response(result))} if is_model else text
+            return {"$returned": text, "shown": _summary(response_of(result))} if is_model else text
 
         # Calls of one turn run side by side, so each counts its own operations.
         context = getattr(params, "ctx", None) or getattr(params, "run_context", None)
@@ -109,7 +109,7 @@ class _BoundOperation:
         if is_model:
             scope().is_answer_released = isinstance(recorded, str)
         if is_model or isinstance(result, ModelResponse):  # A compaction costs tokens too.
-            record_turn(run, key, _turn(_response(result)))
+            record_turn(run, key, _turn(response_of(result)))
         return result
 
     async def _call_tool(self, run: hf.Run, params: Any, options: ToolOptions) -> Result:
@@ -159,7 +159,7 @@ def _name_in_table(operation: CapabilityOperationId) -> str:
     return f"{operation.capability_id}.{operation.operation}"
 
 
-def _response(result: Any) -> ModelResponse:
+def response_of(result: Any) -> ModelResponse:
     """The result of a streamed request has more parts."""
     response: ModelResponse = getattr(result, "response", result)
     return response

@@ -31,21 +31,29 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
+from .._conversation import streaming
 from .._rules import is_guarded
 from .._tool_steps import ToolOptions, Tools, digest, numbered, recording_run, reject_inside_step, tool_options
-from ._backend import StepBackend
+from ._backend import StepBackend, response_of
 from ._inner_agents import Supplier, supplier
 from ._outputs import function_names, output_as_step
-from ._scope import Scope, asked_call, bound, current_scope, scope
+from ._scope import Scope, asked_call, bound, current_scope, scope, started
 from ._table import Table, is_built_in, leaf_name
+from ._tokens import emitting
 from ._toolsets import AllTools, BackendTools
 
 
 class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
     """Records the agent's model requests and tool calls as steps. Outside a run of Holdfast it does nothing.
 
-    `tools` gives the effect or the options of tools by their names. The other arguments are those of Pydantic AI's
-    own durability capabilities.
+    Args:
+        tools: The effect or the options of tools, by name. All other tools are unprotected.
+        models: Further models that a run may choose, by their ids, as in Pydantic AI's own durability capabilities.
+        event_stream_handler: Gets the events of each run inside its steps, so a replay does not repeat them.
+        name: The name under which workers know the agent. The default is the agent's own.
+        limits: Limits for the agent's runs.
+        stream_tokens: Whether the model's tokens go to the run's stream. False keeps all its text out. By default,
+            runs from `start` and streamed calls send tokens, and other calls send each answer in one piece.
     """
 
     engine_spec: ClassVar[DurabilityEngineSpec] = DurabilityEngineSpec(
@@ -66,9 +74,13 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         models: Mapping[str, Model] | None = None,
         event_stream_handler: EventStreamHandler[AgentDepsT] | None = None,
         name: str | None = None,
+        limits: hf.Limits | None = None,
+        stream_tokens: bool | None = None,
     ) -> None:
         super().__init__(models=models, event_stream_handler=event_stream_handler, name=name)
         self._table: Table = Table(tool_options(tools))
+        self._limits: hf.Limits | None = limits
+        self._stream_tokens: bool | None = stream_tokens
 
     @property
     def in_durable_context(self) -> bool:
@@ -99,7 +111,12 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         # A workflow may run agents side by side, and they may start in another order after a crash. Pydantic AI's own
         # run_id cannot tell them apart, because it is random.
         prompt = to_jsonable_python(ctx.prompt, bytes_mode="base64", fallback=lambda part: type(part).__name__)
-        own = Scope(numbered(run, digest([scope().name, self.name, prompt])))
+        own = Scope(numbered(run, digest([scope().name, self.name, prompt])), run=run)
+        is_inner: bool = scope().run is run
+        if not is_inner and (start := started.get()) is not None and start.run is run:
+            own.streaming, own.turn = streaming(self._stream_tokens, wants_tokens=True), start.turn
+        elif not is_inner or self._stream_tokens:  # An inner agent speaks to the outer one, and not to the user.
+            own.streaming = streaming(self._stream_tokens, wants_tokens=False)
         if isinstance(delegation := supplier.get(), _Delegation):
             own.inherited, own.known_names = delegation.unmatched, set(scope().known_names)
         with bound(current_scope, own), bound(supplier, None):
@@ -110,6 +127,7 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
     ) -> ModelResponse:
         if self.in_durable_context:
             self._table.check(ctx)
+            await _save_turn(ctx)
         return await super().wrap_model_request(ctx, request_context=request_context, handler=handler)
 
     async def wrap_tool_execute(
@@ -124,6 +142,7 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         if not self.in_durable_context:
             return await super().wrap_tool_execute(ctx, call=call, tool_def=tool_def, args=args, handler=handler)
         self._table.check(ctx)
+        await _save_turn(ctx)
         options = self._table.options(call.tool_name, leaf_name(tool_def))
         delegates = options.get("effect") == "delegate" or (tool_def.durable is False and not options)
         is_recorded = self._is_recorded(ctx, call, tool_def)
@@ -145,6 +164,7 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
     ) -> Any:
         if not output_context.has_function or (run := recording_run()) is None:
             return await handler(output)
+        await _save_turn(ctx)
         name, call = output_context.function_name or "output", output_context.tool_call
         options = self._table.options(name, call.tool_name if call else None)
         delegates = options.get("effect") == "delegate"
@@ -159,6 +179,20 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
             )
         return await output_as_step(run, name, output, ctx, options, lambda: handler(output))
 
+    # Pydantic AI has no public hook inside a model's step. `check_hooks` makes sure that these exist.
+    async def _model_request_operation(self, params: Any) -> ModelResponse:
+        """Streams inside the usual step, so that its key and its record do not depend on `stream_tokens`."""
+        if scope().streaming == "tokens":
+            return response_of(await self._model_request_stream_operation(params))
+        response: ModelResponse = await super()._model_request_operation(params)
+        if scope().streaming != "off" and response.text:
+            hf.emit_text(response.text)
+        return response
+
+    def _model_stream_event_handler(self) -> EventStreamHandler[AgentDepsT] | None:
+        handler: EventStreamHandler[AgentDepsT] | None = super()._model_stream_event_handler()
+        return handler if scope().streaming == "off" else emitting(handler)
+
     def _is_recorded(self, ctx: RunContext[AgentDepsT], call: ToolCallPart, definition: ToolDefinition) -> bool:
         """Whether the call reaches `AllTools` or the backend, or needs no record."""
         tool = (ctx.tool_manager and ctx.tool_manager.tools or {}).get(call.tool_name)
@@ -167,6 +201,20 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
 
     def _delegation(self, delegates: bool) -> Supplier | None:
         return _Delegation(self._table) if delegates else None
+
+
+def check_hooks() -> None:
+    for name in ("_model_request_operation", "_model_request_stream_operation", "_model_stream_event_handler"):
+        if not hasattr(BaseDurabilityCapability, name):
+            raise ImportError(
+                f"Holdfast cannot stream the answers of this Pydantic AI, which has no {name}: upgrade "
+                "holdfast-agents, or install an earlier version of pydantic-ai-slim"
+            )
+
+
+async def _save_turn(context: RunContext[Any]) -> None:
+    if (turn := scope().turn) is not None:
+        await turn.save([message for message in context.messages if message.run_id == context.run_id])
 
 
 class _Delegation:

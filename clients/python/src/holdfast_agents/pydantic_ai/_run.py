@@ -5,19 +5,28 @@ from __future__ import annotations
 import inspect
 import json
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import Any, TypeVar, cast
 
 from pydantic import TypeAdapter
-from pydantic_ai import AgentRunResult, ModelMessagesTypeAdapter, UserContent, UserError
+from pydantic_ai import AgentRunResult, UserContent, UserError
 from pydantic_ai.agent import AbstractAgent
 from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
+from .. import _stored_calls
+from .._blocking import finish
+from .._served import workflow_of
+from .._stored_calls import Factory, RunOptions, StoredCall, check_factories
 from .._tool_steps import shown, wait_for
+from ..durable import Order, attach
+from ._arguments import FRAMEWORK, HISTORY, restored_arguments, stored_call
 from ._durability import HoldfastDurability
+from ._history import GivenHistory, ThreadTurn, dumped, turns_before
 from ._outputs import restored_output, stored_output
+from ._scope import Started, bound, started
 
+_Output = TypeVar("_Output")
 _RESULT: TypeAdapter[AgentRunResult[Any]] = TypeAdapter(AgentRunResult[Any])
 _RECORDED_FIELDS: set[str] = {"output", "output_tool_name", "usage", "run_id", "conversation_id", "metadata"}
 
@@ -34,53 +43,47 @@ async def run(
     secrets: Mapping[str, str] | None = None,
     labels: Mapping[str, str] | None = None,
     budget: hf.Budget | None = None,
+    limits: hf.Limits | None = None,
+    delay: float | None = None,
     **options: Any,
 ) -> AgentRunResult[Any]:
-    """Like `agent.run(prompt, **options)`. Call it again with the same `id` to continue after a crash or a failure.
+    """Like `agent.run(prompt, **options)`, as a durable run in this process.
 
-    A `thread` has one active run at a time; the default is the option `conversation_id`. Raises `hf.RunWaiting` if a
-    person must answer first. If the run has completed before, the result is rebuilt from the journal.
-    `run_context`, `secrets`, `labels` and `budget` are those of `hf.run_async`, which calls the first `context`.
+    After a crash, a worker that serves the agent continues the run. So does the same call, also after a failure. If the
+    run has completed before, the result is rebuilt from the journal.
+
+    Args:
+        agent: An agent with the capability `HoldfastDurability`.
+        prompt: The user's message.
+        id: The run's id.
+        thread: A conversation, which has one active run at a time. The default is the option `conversation_id`.
+        on_busy: What the run does while its thread has another active one.
+        client: The default is `hf.default_client()`.
+        run_context: Values for `hf.call().context`, by which runs are also found, limited and erased.
+        secrets: Like `run_context`, but masked in what the run stores.
+        labels: Names and values by which people find the run.
+        budget: The most tokens or money that the run may use.
+        limits: Limits for this run, in place of those of the capability.
+        delay: The seconds to wait before the run begins.
+        **options: Those of `agent.run`.
+
+    Raises:
+        hf.RunWaiting: A person must answer first.
     """
-    durability = HoldfastDurability.from_agent(agent)
-    if durability is None:
-        raise UserError("the agent would record nothing: create it with `capabilities=[HoldfastDurability()]`")
-    inspect.signature(agent.run).bind(prompt, **options)  # An unknown option must not leave a failed run behind.
-    specification = options.get("output_type") or agent.output_type
+    ours: RunOptions = {"id": id, "thread": thread, "on_busy": on_busy, "client": client, "run_context": run_context}
+    ours |= {"secrets": secrets, "labels": labels, "budget": budget, "limits": limits, "delay": delay}
+    order, history = _order(agent, prompt, options, ours, is_started=False)
     live: list[AgentRunResult[Any]] = []
 
-    async def execute(_: hf.Run) -> Any:
-        result = await agent.run(prompt, **options)
+    async def execute(run: hf.Run) -> Any:
+        if history is not None:
+            await history.save(run)
+        result, recorded = await _converse(run, StoredCall.read(run, FRAMEWORK), agent, prompt, options)
         live.append(result)
-        # The caller has the earlier messages, and they could exceed the size of a result.
-        details = _RESULT.dump_python(result, mode="json", include=_RECORDED_FIELDS)
-        details["messages"] = ModelMessagesTypeAdapter.dump_python(result.new_messages(), mode="json")
-        output = details.pop("output")
-        return {"output": output, "details": json.dumps(details | stored_output(result.output, output, specification))}
+        return recorded
 
-    recorded = await hf.run_async(
-        durability.name,
-        execute,
-        shown(to_jsonable_python(prompt, bytes_mode="base64")),
-        id=id,
-        thread=thread or options.get("conversation_id"),
-        on_busy=on_busy,
-        context=run_context,
-        secrets=secrets,
-        labels=labels,
-        budget=budget,
-        reopen=True,
-        client=client,
-    )
-    if live:
-        return live[-1]
-    conversation = options.get("conversation")
-    history = list((options.get("message_history") or ()) if conversation is None else conversation.messages)
-    details = json.loads(recorded["details"])
-    output = restored_output(recorded["output"], details, specification)
-    return _RESULT.validate_python(
-        details | {"output": output, "messages": history + details["messages"], "new_message_index": len(history)}
-    )
+    info: hf.RunInfo = await attach(order, execute, blocks=False)
+    return live[-1] if live else await _restored(info, agent, options, client)
 
 
 def run_sync(
@@ -88,3 +91,113 @@ def run_sync(
 ) -> AgentRunResult[Any]:
     """`run` for code without an event loop."""
     return wait_for(run(agent, prompt, id=id, **options))
+
+
+async def start(
+    agent: AbstractAgent[Any, _Output], prompt: str | Sequence[UserContent] | None = None, **options: Any
+) -> hf.AsyncRunHandle[AgentRunResult[_Output]]:
+    """Starts a run for the workers that serve the agent. Its `thread` remembers the conversation.
+
+    Args:
+        agent: An agent with the capability `HoldfastDurability`.
+        prompt: The user's message.
+        **options: Those of `run`. The default `id` is a random one. With a `message_history`, the run neither reads
+            the thread's conversation nor adds to it.
+
+    Raises:
+        hf.Invalid: An argument cannot be stored, such as `deps`. A worker can make it, see `served`.
+        hf.ThreadBusy: The thread has another active run.
+    """
+    return (await _start(agent, prompt, options, blocks=False)).aio
+
+
+def start_sync(
+    agent: AbstractAgent[Any, _Output], prompt: str | Sequence[UserContent] | None = None, **options: Any
+) -> hf.RunHandle[AgentRunResult[_Output]]:
+    """`start` for code without an event loop."""
+    return finish(_start(agent, prompt, options, blocks=True))
+
+
+def served(agent: AbstractAgent[Any, Any], **factories: Factory) -> hf.Workflow[[Any], Any]:
+    """Returns the agent for `hf.serve`, with functions that make what a run cannot store.
+
+    Args:
+        agent: An agent with the capability `HoldfastDurability`. If it needs no factory, serve it as it is.
+        **factories: By the options of `agent.run`, such as `deps=lambda run: Shop(run.context["customer"])`. Each gets
+            the `hf.Run`, and may be `async`.
+    """
+    durability: HoldfastDurability[Any] = _durability(agent)
+    check_factories(factories, inspect.signature(agent.run).parameters.keys() - {"user_prompt"})
+
+    async def serve(run: hf.Run, input: Any) -> Any:
+        call, made = await StoredCall.for_worker(run, FRAMEWORK, factories)
+        prompt, options = await restored_arguments(run, call)
+        return (await _converse(run, call, agent, prompt, options | made))[1]
+
+    return hf.Workflow(serve, name=durability.name, limits=durability._limits)
+
+
+workflow_of.register(AbstractAgent, served)
+
+
+def _durability(agent: AbstractAgent[Any, Any]) -> HoldfastDurability[Any]:
+    if (durability := HoldfastDurability.from_agent(agent)) is None:
+        raise UserError("the agent would record nothing: create it with `capabilities=[HoldfastDurability()]`")
+    return durability
+
+
+def _order(
+    agent: AbstractAgent[Any, Any], prompt: Any, options: dict[str, Any], ours: RunOptions, is_started: bool
+) -> tuple[Order, GivenHistory | None]:
+    durability: HoldfastDurability[Any] = _durability(agent)
+    inspect.signature(agent.run).bind(prompt, **options)  # An unknown option must not leave a failed run behind.
+    ours["thread"] = ours.get("thread") or options.get("conversation_id")
+    ours["limits"] = ours.get("limits") or durability._limits
+    call, history = stored_call(prompt, options, ours, is_started)
+    return call.order(durability.name, shown(to_jsonable_python(prompt, bytes_mode="base64")), ours), history
+
+
+async def _start(
+    agent: AbstractAgent[Any, Any], prompt: Any, options: dict[str, Any], blocks: bool
+) -> hf.RunHandle[Any]:
+    ours = cast(RunOptions, {name: options.pop(name) for name in options.keys() & RunOptions.__annotations__})
+    order, _ = _order(agent, prompt, options, ours, is_started=True)
+    handle: hf.RunHandle[Any] = await _stored_calls.start(order, blocks)
+    return handle._reading(lambda info: _restored(info, agent, options, order.client))
+
+
+async def _converse(
+    run: hf.Run, call: StoredCall | None, agent: AbstractAgent[Any, Any], prompt: Any, options: dict[str, Any]
+) -> tuple[AgentRunResult[Any], dict[str, Any]]:
+    """Returns the agent's result, and that of the run."""
+    turn: ThreadTurn | None = None
+    if call is not None and call.is_started:
+        thread: str | None = run.thread or call.details.get("thread")  # A fork reads the thread of its original.
+        if thread is not None and options.get(HISTORY) is None and options.get("conversation") is None:
+            turn = await ThreadTurn.begin(run, thread)
+            options = options | {HISTORY: await turns_before(run.client, *turn.address)}
+    with bound(started, Started(run, turn) if call is not None and call.is_started else None):
+        result: AgentRunResult[Any] = await agent.run(prompt, **options)
+    # The caller or the thread has the earlier messages, and they could exceed the size of a result.
+    details = _RESULT.dump_python(result, mode="json", include=_RECORDED_FIELDS)
+    details["messages"] = dumped(result.new_messages())
+    if turn is not None:
+        await turn.save(result.new_messages(), is_complete=True)
+        details["turn"] = turn.address
+    output = details.pop("output")
+    details |= stored_output(result.output, output, options.get("output_type") or agent.output_type)
+    return result, {"output": output, "details": json.dumps(details)}
+
+
+async def _restored(
+    info: hf.RunInfo, agent: AbstractAgent[Any, Any], options: dict[str, Any], client: hf.Client | None
+) -> AgentRunResult[Any]:
+    recorded, conversation = info.result, options.get("conversation")
+    details = json.loads(recorded["details"])
+    history = list((options.get(HISTORY) or ()) if conversation is None else conversation.messages)
+    if "turn" in details:
+        history = await turns_before(client or hf.default_client(), *details.pop("turn"))
+    output = restored_output(recorded["output"], details, options.get("output_type") or agent.output_type)
+    return _RESULT.validate_python(
+        details | {"output": output, "messages": history + details["messages"], "new_message_index": len(history)}
+    )

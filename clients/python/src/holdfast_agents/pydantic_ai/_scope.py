@@ -10,7 +10,11 @@ from typing import Any, TypeVar
 
 from pydantic_ai import AbstractToolset, ToolCallPart
 
+import holdfast_agents as hf
+
+from .._conversation import Streaming
 from .._tool_steps import ToolOptions
+from ._history import ThreadTurn
 
 T = TypeVar("T")
 
@@ -30,9 +34,22 @@ class Scope:
 
     It is None before the first answer, when the calls come from the history.
     """
+    streaming: Streaming = "off"
+    turn: ThreadTurn | None = None
+    """Is set if the thread remembers this agent's messages."""
+    run: hf.Run | None = None
+
+
+@dataclass(frozen=True)
+class Started:
+    """A run that was started for the workers."""
+
+    run: hf.Run
+    turn: ThreadTurn | None
 
 
 current_scope: ContextVar[Scope | None] = ContextVar("holdfast_pydantic_ai_scope", default=None)
+started: ContextVar[Started | None] = ContextVar("holdfast_pydantic_ai_started", default=None)
 asked_call: ContextVar[ToolCallPart | None] = ContextVar("holdfast_pydantic_ai_call", default=None)
 """The call as the model has made it. Toolsets get it with validated arguments, and perhaps under another name."""
 called_leaf: ContextVar[AbstractToolset[Any] | None] = ContextVar("holdfast_pydantic_ai_leaf", default=None)

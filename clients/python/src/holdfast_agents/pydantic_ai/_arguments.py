@@ -1,0 +1,98 @@
+"""Stores the arguments of `agent.run` for a worker, and reads them back."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+from collections.abc import Mapping
+from typing import Any
+
+from pydantic import TypeAdapter
+from pydantic_ai import (
+    DeferredToolResults,
+    ModelMessagesTypeAdapter,
+    ModelRequest,
+    RunUsage,
+    UsageLimits,
+    UserPromptPart,
+)
+
+import holdfast_agents as hf
+
+from .._stored_calls import INPUT, RunOptions, StoredCall, refusal
+from .._tool_steps import shown
+from .._values import from_text
+from ._history import GivenHistory, dumped, given_history
+from ._tokens import ignore_events
+
+FRAMEWORK: str = "Pydantic AI"
+HISTORY: str = "message_history"
+_CLASSES: dict[str, type] = {
+    "usage": RunUsage,
+    "usage_limits": UsageLimits,
+    "deferred_tool_results": DeferredToolResults,
+}
+
+
+def stored_call(
+    prompt: Any, options: Mapping[str, Any], run: RunOptions, is_started: bool
+) -> tuple[StoredCall, GivenHistory | None]:
+    """Returns the call, and the history that the run's first execution must save."""
+    given: dict[str, Any] = {name: value for name, value in options.items() if value is not None}
+    call: StoredCall = StoredCall(FRAMEWORK, is_started, details={"thread": run.get("thread")})
+    call.is_streamed = not is_started and given.pop("event_stream_handler", None) is not None
+    if (whole := given.pop("conversation", None)) is not None:
+        given |= {HISTORY: whole.messages, "usage": whole.usage, "conversation_id": whole.conversation_id}
+    if not isinstance(prompt, str) or shown(prompt) is not prompt:
+        given[INPUT] = prompt
+    history: GivenHistory | None = None
+    # A run that must wait for its turn may lose its caller before its first execution.
+    may_wait: bool = is_started or run.get("on_busy") != "reject" or bool(run.get("limits") or run.get("delay"))
+    for name, value in given.items():
+        written: Any = _written(name, value)
+        if name == HISTORY and value and isinstance(written, list) and not may_wait and (thread := run.get("thread")):
+            history = GivenHistory(thread, written)
+            call.details[HISTORY] = history.address
+        else:
+            call.keep(name, written, run.get("secrets"))
+    return call, history
+
+
+async def restored_arguments(run: hf.Run, call: StoredCall) -> tuple[Any, dict[str, Any]]:
+    """Returns the prompt and the options."""
+    options: dict[str, Any] = {name: _read(name, value) for name, value in call.values.items()}
+    if HISTORY in call.details:
+        options[HISTORY] = await given_history(run.client, *call.details[HISTORY])
+        if options[HISTORY] is None:
+            raise refusal(run, f"its caller has ended before {HISTORY!r} was stored", "send the request again")
+    if call.is_streamed:  # The steps of streamed requests have other keys.
+        options["event_stream_handler"] = ignore_events
+    return options.pop(INPUT, from_text(run._execution.event["input"], str)), options
+
+
+def _written(name: str, value: Any) -> Any:
+    """Returns something other than JSON for a value that would come back changed, or that often has credentials."""
+    if name == "deps" or (name == "model_settings" and isinstance(value, dict) and "extra_headers" in value):
+        return NotImplemented
+    with contextlib.suppress(TypeError, ValueError):
+        if name == HISTORY:
+            return dumped(value)
+        if name == INPUT and value is not None:
+            return dumped([ModelRequest([UserPromptPart(value)])])
+        if name not in _CLASSES:
+            return value
+        if _read(name, written := _adapter(name).dump_python(value, mode="json")) == value:
+            return written
+    return NotImplemented
+
+
+def _read(name: str, value: Any) -> Any:
+    if name in (HISTORY, INPUT) and value is not None:
+        messages: Any = ModelMessagesTypeAdapter.validate_python(value)
+        return messages if name == HISTORY else messages[0].parts[0].content
+    return _adapter(name).validate_python(value) if name in _CLASSES else value
+
+
+@functools.cache
+def _adapter(name: str) -> TypeAdapter[Any]:
+    return TypeAdapter(_CLASSES[name])

@@ -1,0 +1,105 @@
+"""Keeps the messages of a thread in one fenced map, each of them once.
+
+turn/TOKEN         the new messages of a run that was started for the workers, by the run's first fencing token
+given/DIGEST       a message of a caller's own history, with the digest of those before it
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Sequence
+from typing import Any
+
+from pydantic_ai import ModelMessage, ModelMessagesTypeAdapter, ModelRequest, ModelResponse, ToolReturnPart
+
+import holdfast_agents as hf
+
+from .._conversation import masked, own_thread
+from .._tool_steps import digest
+
+_NAMESPACE: str = "pydantic-ai"
+_TURNS: str = "turn/"
+_GIVEN: str = "given/"
+_UNKNOWN: str = "The run ended before it read a result. The outcome is unknown, so ask before you make this call again."
+
+
+def dumped(messages: Sequence[ModelMessage]) -> list[Any]:
+    return list(ModelMessagesTypeAdapter.dump_python(list(messages), mode="json"))
+
+
+class ThreadTurn:
+    """One run's part of its thread's conversation."""
+
+    def __init__(self, run: hf.Run, thread: str, key: str, count: int) -> None:
+        self.address: list[str] = [thread, key]
+        self._run: hf.Run = run
+        self._count: int = count
+        self._writing: asyncio.Lock = asyncio.Lock()
+
+    @classmethod
+    async def begin(cls, run: hf.Run, thread: str) -> ThreadTurn:
+        def place() -> str:
+            return f"{_TURNS}{run.token:020}"
+
+        if run.thread == thread:
+            await _take(run, thread, {})
+        key: str = await run.step(place, name="session.turn", key="session.turn", effect="pure")
+        (text,) = await _map(run.client, thread).read([key])
+        return cls(run, thread, key, 0 if text is None else len(json.loads(text)["messages"]))
+
+    async def save(self, messages: Sequence[ModelMessage], is_complete: bool = False) -> None:
+        """The next run must learn of this one's calls also if it is cancelled, or the model would make them again."""
+        thread, key = self.address
+        async with self._writing:
+            # A fork has no thread. A replay must not take back what a later step has saved.
+            if self._run.thread == thread and (is_complete or len(messages) > self._count):
+                text: str = masked(self._run, json.dumps({"messages": dumped(messages), "complete": is_complete}))
+                await _map(self._run.client, thread).write(put={key: text}, token=self._run.token)
+                self._count = len(messages)
+
+
+async def turns_before(client: hf.Client, thread: str, key: str) -> list[ModelMessage]:
+    messages: list[ModelMessage] = []
+    for _, text in await _map(client, thread).range(_TURNS, before=key):
+        turn: dict[str, Any] = json.loads(text)
+        messages += ModelMessagesTypeAdapter.validate_python(turn["messages"])
+        if not turn["complete"] and isinstance(last := messages[-1], ModelResponse) and (calls := last.tool_calls):
+            messages.append(ModelRequest([ToolReturnPart(one.tool_name, _UNKNOWN, one.tool_call_id) for one in calls]))
+    return messages
+
+
+class GivenHistory:
+    """A caller's own history. A copy in each run would grow quadratically, so a run stores only its address."""
+
+    def __init__(self, thread: str, messages: list[Any]) -> None:
+        self._entries: dict[str, str] = {}
+        key: str = ""
+        for message in messages:
+            text: str = json.dumps([key, message], separators=(",", ":"))
+            key = _GIVEN + digest(text)
+            self._entries[key] = text
+        self.address: list[str] = [thread, key]
+
+    async def save(self, run: hf.Run) -> None:
+        await _take(run, self.address[0], {key: masked(run, text) for key, text in self._entries.items()})
+
+
+async def given_history(client: hf.Client, thread: str, key: str) -> list[ModelMessage] | None:
+    """Returns None if the caller has ended before it could store the history."""
+    entries: dict[str, str] = dict(await _map(client, thread).range(_GIVEN))
+    messages: list[Any] = []
+    while key in entries:
+        key, message = json.loads(entries[key])
+        messages.append(message)
+    return None if key else ModelMessagesTypeAdapter.validate_python(messages[::-1])
+
+
+async def _take(run: hf.Run, thread: str, entries: dict[str, str]) -> None:
+    """Fences the thread's former owner off, and keeps the map for as long as this run."""
+    await asyncio.to_thread(own_thread, run, _NAMESPACE, thread)
+    await _map(run.client, thread).write(add=entries, token=run.token)
+
+
+def _map(client: hf.Client, thread: str) -> hf.AsyncMap:
+    return client.aio.map(f"{_NAMESPACE}/thread/{thread}")
