@@ -1,5 +1,6 @@
 import HoldfastJobs
 import HoldfastRedis
+import RedisFixture
 import TestWorld
 import Testing
 

@@ -12,7 +12,7 @@ struct RaceCast: Sendable {
 
     var handlers: HandlerRegistry {
         var handlers = HandlerRegistry()
-        runs.serve(in: &handlers, observe: { _, _ in }, performer: { try performer(named: $0.agent) })
+        runs.serve(in: &handlers, names: [], observe: { _, _ in }, performer: { try performer(named: $0.agent) })
         for racer in world.racers {
             handlers.register(racer.id) { (seen: RaceWorld.Seen, context: JobContext) in
                 try await world.deliver(racer, seen, key: context.jobID.text, on: machine)

@@ -43,7 +43,7 @@ final class SearchMachine: Sendable {
         runs.processes = world.processes(of: self)
         let cast = SearchCast(world: world, machine: self, runs: runs)
         var handlers = HandlerRegistry()
-        runs.serve(in: &handlers, observe: { _, _ in }, performer: { try cast.performer(named: $0.agent) })
+        runs.serve(in: &handlers, names: [], observe: { _, _ in }, performer: { try cast.performer(named: $0.agent) })
         for intent in world.plan.root.family.flatMap(\.intents) {
             handlers.register(intent.name) { (_: SearchCast.Arguments, context: JobContext) in
                 try await world.deliver(intent, key: context.jobID.text, on: self)
