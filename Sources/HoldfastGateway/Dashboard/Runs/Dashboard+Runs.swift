@@ -47,8 +47,9 @@ extension Dashboard {
         let end: RunEnd? = isCut ? try await services.runs.end(of: id) : timeline.end
         let last = run.status.isOver ? newest?.at ?? run.updated : max(now, newest?.at ?? now)
         let view = StepView(run: id, start: run.created, end: last)
+        // The outlines are in the first partition, which may be down while the run's is up.
         let outline: GraphOutline? =
-            timeline.isWorkflow && !isCut ? try await services.runs.outline(of: run.agent) : nil
+            timeline.isWorkflow && !isCut ? try? await services.runs.outline(of: run.agent) : nil
         let graph: GraphView? = outline.flatMap { GraphView($0, entries, status: run.status) }
         let answer = end?.answer.map { text -> Markup in
             let whole = view.link(newest?.number ?? 1)
