@@ -5,7 +5,8 @@ extension Rule {
     /// only the first partition of a cluster. The compiler cannot keep their code from using it.
     static let partition = Rule(name: "partition") { file in
         guard file.isSwift, file.module != nil, file.contains("client.") else { return [] }
-        let wholeType = /(extension|struct|class) (Queue|Job(Administration|Group|sOverview)|CronTable|Worker)[ :]/
+        let wholeType =
+            /(extension|struct|class) (AgentRuns|Queue|Job(Administration|Group|sOverview)|CronTable|Worker)[ :]/
         let command = /(^|[^.\w]|self\.)client\.(send|run|pipeline|scan|members|statuses|fields|withBlocking\w+)[ (]/
         var isInWholeType = false
         return file.lines.enumerated().compactMap { index, line in

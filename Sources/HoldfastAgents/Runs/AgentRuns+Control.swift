@@ -64,7 +64,7 @@ extension AgentRuns {
             throw .wrongState("the run \(run) is \(reply.text ?? ""): cancel it first")
         }
         // The index notices by itself only that the oldest runs are gone.
-        _ = try? await with(store).listed([run])
+        _ = try? await store.listed([run])
         try await releaseCheckpoints(ofDeleted: record, in: store)
     }
 }

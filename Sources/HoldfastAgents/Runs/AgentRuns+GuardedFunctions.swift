@@ -11,6 +11,6 @@ extension AgentRuns {
     public func guardFunctions(_ functions: Set<String>) async throws(RunError) {
         guard !functions.isEmpty else { return }
         let key: RedisArgument = RedisArgument(store.keys.guarded)
-        _ = try await store.send(RedisCommand("SADD", arguments: [key] + functions.map { RedisArgument($0) }))
+        _ = try await store.first.send(RedisCommand("SADD", arguments: [key] + functions.map { RedisArgument($0) }))
     }
 }

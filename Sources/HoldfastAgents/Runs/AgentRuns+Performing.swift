@@ -161,17 +161,15 @@ extension AgentRuns {
     func work(
         on attachment: Attachment, _ service: Service, isStopping: @escaping @Sendable () -> Bool = { false }
     ) async throws -> RunExit {
-        var service: Service = service
-        service.runs = with(attachment.store)
         let activation: RunJournal.Activation = attachment.activation
         let owner: LeaseHolder = LeaseHolder(name: activation.execution, activation: activation, isStopping: isStopping)
         do {
-            return try await attachment.hold { [service] in
+            return try await attachment.hold {
                 var opening: (record: RunRecord, entries: [RunEntry])? = attachment.opening
                 while true {
-                    do { return try await service.execute(attachment.run, owner, opening.take()) } catch let error
-                        as RetryLater
-                    {
+                    do {
+                        return try await service.execute(attachment.run, in: attachment.store, owner, opening.take())
+                    } catch let error as RetryLater {
                         try await client.runtime.sleep(for: error.pause)
                     }
                 }

@@ -15,32 +15,10 @@ extension AgentRuns {
     /// - Parameter statuses: Limits the list to runs with these statuses. Empty for all runs.
     /// - Throws: ``RunError``
     public func list(_ statuses: Set<RunStatus> = [], limit: Int = 100) async throws(RunError) -> [RunInfo] {
-        if client.isPartitioned {
-            let parts: [[RunInfo]] = try await partitions.concurrentMap { part throws(RunError) in
-                try await part.list(statuses, limit: limit)
-            }
-            return Array(parts.joined().sorted { $0.updated > $1.updated }.prefix(limit))
+        let parts: [[RunInfo]] = try await store.partitions.gather { part throws(RunError) in
+            try await part.list(statuses, limit: limit)
         }
-        var found: [RunInfo] = []
-        for status in RunStatus.allCases where statuses.isEmpty || statuses.contains(status) {
-            let reply = try await store.send(
-                RedisCommand(
-                    "ZREVRANGE", RedisArgument("\(store.keys.prefix):hf:runs:\(status.rawValue)"), 0,
-                    RedisArgument(max(1, limit) - 1)))
-            let ids = (reply.array ?? []).compactMap(\.text)
-            let commands = ids.map { id in
-                RedisCommand("HMGET", arguments: [RedisArgument(store.key("run", id))] + RunRecord.fields)
-            }
-            let outcomes: [Result<RedisReply, RedisError>]
-            do { outcomes = try await client.pipeline(commands) } catch { throw .store(error) }
-            for (id, outcome) in zip(ids, outcomes) {
-                let reply: RedisReply
-                do { reply = try outcome.get() } catch { throw .store(error) }
-                // A run whose record has expired stays in the index for a while.
-                if let record = RunRecord(run: id, reply) { found.append(RunInfo(record)) }
-            }
-        }
-        return Array(found.sorted { $0.updated > $1.updated }.prefix(limit))
+        return Array(parts.joined().sorted { $0.updated > $1.updated }.prefix(limit))
     }
 
     /// The entries of a run's journal after a number, oldest first.
@@ -80,8 +58,10 @@ extension AgentRuns {
         _ run: String, after number: Int = 0, onText: (String) throws -> Void = { _ in },
         onDelay: (String) throws -> Void = { _ in }, _ body: (RunEntry) async throws -> Bool
     ) async throws {
-        let runs: AgentRuns = try await holding(run)
-        try await runs.store.withSubscriber { try await runs.follow(run, after: number, $0, onText, onDelay, body) }
+        let part: RunStore = try await store.holding(run)
+        var runs: AgentRuns = self
+        runs.store.located = (run, part)
+        try await part.withSubscriber { try await runs.follow(run, after: number, $0, onText, onDelay, body) }
     }
 
     private func follow(
@@ -94,7 +74,7 @@ extension AgentRuns {
             guard try await pass(run, after: &last, to: body) else { return }
             try await client.runtime.sleep(for: Self.pollInterval)
         }
-        for await event in subscriber.messages(on: store.key("watch", run)) {
+        for await event in subscriber.messages(on: try await store.holding(run).key("watch", run)) {
             if event == .interrupted { continue }
             if case .message(let bytes) = event {
                 switch RunSignal(bytes) {
@@ -189,5 +169,30 @@ extension RunInfo {
             id: record.run, status: record.status, agent: record.agent, thread: record.thread, parent: record.parent,
             created: record.created, updated: record.updated, turns: Int(record.summary["turns"]?.integer ?? 0),
             usage: record.usage)
+    }
+}
+
+extension RunStore {
+    fileprivate func list(_ statuses: Set<RunStatus>, limit: Int) async throws(RunError) -> [RunInfo] {
+        var found: [RunInfo] = []
+        for status in RunStatus.allCases where statuses.isEmpty || statuses.contains(status) {
+            let reply = try await send(
+                RedisCommand(
+                    "ZREVRANGE", RedisArgument("\(keys.prefix):hf:runs:\(status.rawValue)"), 0,
+                    RedisArgument(max(1, limit) - 1)))
+            let ids = (reply.array ?? []).compactMap(\.text)
+            let commands = ids.map { id in
+                RedisCommand("HMGET", arguments: [RedisArgument(key("run", id))] + RunRecord.fields)
+            }
+            let outcomes: [Result<RedisReply, RedisError>]
+            do { outcomes = try await client.pipeline(commands) } catch { throw .store(error) }
+            for (id, outcome) in zip(ids, outcomes) {
+                let reply: RedisReply
+                do { reply = try outcome.get() } catch { throw .store(error) }
+                // A run whose record has expired stays in the index for a while.
+                if let record = RunRecord(run: id, reply) { found.append(RunInfo(record)) }
+            }
+        }
+        return found
     }
 }

@@ -15,7 +15,7 @@ extension AgentRuns {
             Instant(nanoseconds: .max)
         }
         let journal: RunJournal = RunJournal(
-            run: run, store: store, activation: activation, most: -1, owned: 0, wakes: 0, seen: 0)
+            run: run, store: store.first, activation: activation, most: -1, owned: 0, wakes: 0, seen: 0)
         let host: RunHost = RunHost(
             name: "", runtime: client.runtime, observe: { _ in }, isStopping: { false },
             locks: RunLocks(client.runtime), context: request.context)

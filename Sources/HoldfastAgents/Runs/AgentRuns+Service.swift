@@ -11,10 +11,11 @@ extension AgentRuns.Service {
     /// - Parameter opening: The run, if the caller has just read it.
     /// - Throws: `HandBack` if the owner stops, and `RetryLater`.
     func execute(
-        _ run: String, _ owner: LeaseHolder, _ opening: (record: RunRecord, entries: [RunEntry])? = nil
+        _ run: String, in store: RunStore, _ owner: LeaseHolder,
+        _ opening: (record: RunRecord, entries: [RunEntry])? = nil
     ) async throws -> RunExit {
         do {
-            return try await proceed(with: run, owner, opening)
+            return try await proceed(with: run, in: store, owner, opening)
         } catch RunError.store(let error) {
             if Task.isCancelled { throw CancellationError() }
             // If the job failed, no worker would continue the run. So the job is retried: when the store works again,
@@ -24,17 +25,17 @@ extension AgentRuns.Service {
     }
 
     private func proceed(
-        with run: String, _ owner: LeaseHolder, _ opening: (record: RunRecord, entries: [RunEntry])?
+        with run: String, in store: RunStore, _ owner: LeaseHolder, _ opening: (record: RunRecord, entries: [RunEntry])?
     ) async throws -> RunExit {
         var known: (record: RunRecord, entries: [RunEntry])? = opening
         while true {
-            if known == nil { known = try await read(run) }
+            if known == nil { known = try await read(run, in: store) }
             guard let (record, entries) = known.take() else { return .interrupted }
             guard case .created(var request)? = entries.first?.event else {
                 throw RunError.damaged("the journal does not begin with a request")
             }
             request.context.secrets = record.secrets
-            guard let (performer, failure) = try await performer(of: request, record, entries, owner) else {
+            guard let (performer, failure) = try await performer(of: request, in: store, record, entries, owner) else {
                 journals.remove(run)
                 return .interrupted
             }
@@ -45,8 +46,9 @@ extension AgentRuns.Service {
             do {
                 let exit: RunExit = try await spans.continuing(owner.job == nil ? record.trace : nil) {
                     try await spans.invoke(run, agent: request.agent, thread: request.thread, by: performer) {
-                        try await runs.store.cancelling(run, at: admission.deadline) {
-                            try await drive(performer, mistake, request, record, entries, admission, owner, locks)
+                        try await store.cancelling(run, at: admission.deadline) {
+                            try await drive(
+                                performer, mistake, request, record, entries, admission, owner, locks, store)
                         }
                     }
                 }
@@ -67,23 +69,23 @@ extension AgentRuns.Service {
     }
 
     /// - Returns: nil if the run is over or gone.
-    private func read(_ run: String) async throws -> (record: RunRecord, entries: [RunEntry])? {
+    private func read(_ run: String, in store: RunStore) async throws -> (record: RunRecord, entries: [RunEntry])? {
         // Both reads share a round trip.
-        async let early: [RunEntry]? = try? journals.entries(of: run, in: runs.store)
-        guard let record = try await runs.store.record(of: run), !record.status.isOver else {
+        async let early: [RunEntry]? = try? journals.entries(of: run, in: store)
+        guard let record = try await store.record(of: run), !record.status.isOver else {
             _ = await early
             journals.remove(run)
             return nil
         }
         // The entries must not be older than the record. Newer ones count as news.
         if let entries = await early, entries.last?.number == record.entries { return (record, entries) }
-        return (record, try await journals.entries(of: run, in: runs.store))
+        return (record, try await journals.entries(of: run, in: store))
     }
 
     /// The performer of a run, or else the reason why the run fails. Nil if the run has gone to other workers.
     /// - Throws: `RetryLater` if another worker may be able to execute it.
     private func performer(
-        of request: RunRequest, _ record: RunRecord, _ entries: [RunEntry], _ owner: LeaseHolder
+        of request: RunRequest, in store: RunStore, _ record: RunRecord, _ entries: [RunEntry], _ owner: LeaseHolder
     ) async throws -> (RunPerformer, String?)? {
         var isUnknown: Bool = false
         do {
@@ -102,25 +104,25 @@ extension AgentRuns.Service {
             guard error is RetryLater else { return (.placeholder(for: entries), "\(error)") }
             // A worker that executes other runs of this name must stay at their queue, so it puts this one off.
             if isUnknown, let router, !router.knows(request.agent) {
-                if try await !router.forward(record, from: owner.activation, needsCode: !canEnd, in: runs.store) {
-                    await explain(error, to: record.run)
+                if try await !router.forward(record, from: owner.activation, needsCode: !canEnd, in: store) {
+                    await explain(error, to: record.run, in: store)
                 }
                 return nil
             }
-            await explain(error, to: record.run)
+            await explain(error, to: record.run, in: store)
             // A cancellation may have come while this job was running, and then has not replaced it.
-            if canEnd, try await runs.store.isCancelled(record.run) { return (.placeholder(for: entries), "\(error)") }
+            if canEnd, try await store.isCancelled(record.run) { return (.placeholder(for: entries), "\(error)") }
             throw error
         }
     }
 
-    private func explain(_ delay: any Error, to run: String) async {
-        await runs.store.announce(delay: "a worker says: \(delay)", of: run)
+    private func explain(_ delay: any Error, to run: String, in store: RunStore) async {
+        await store.announce(delay: "a worker says: \(delay)", of: run)
     }
 
-    private func marks(of run: String, _ job: JobContext?) -> MarkLog? {
+    private func marks(of run: String, in store: RunStore, _ job: JobContext?) -> MarkLog? {
         guard let witness = runs.witness else { return nil }
-        if let marks = witness.marks(of: run, in: runs.store, workersLocks: job?.locks) { return marks }
+        if let marks = witness.marks(of: run, in: store, workersLocks: job?.locks) { return marks }
         if let job, unwitnessed.isFirst() {
             job.logger.info("without lock nodes, a store that loses writes can make a run repeat an effect")
         }
@@ -130,11 +132,11 @@ extension AgentRuns.Service {
     /// Executes a run until it is over, waits, or must be handed on.
     private func drive(
         _ performer: RunPerformer, _ mistake: String?, _ request: RunRequest, _ record: RunRecord,
-        _ entries: [RunEntry], _ admission: RunAdmission, _ owner: LeaseHolder, _ locks: RunLocks
+        _ entries: [RunEntry], _ admission: RunAdmission, _ owner: LeaseHolder, _ locks: RunLocks, _ store: RunStore
     ) async throws(RunError) -> RunExit {
         let run: String = record.run
         var journal = RunJournal(
-            run: run, store: runs.store, activation: owner.activation, most: runs.mostKept ?? -1, owned: record.owned,
+            run: run, store: store, activation: owner.activation, most: runs.mostKept ?? -1, owned: record.owned,
             wakes: record.wakes, seen: entries.last?.number ?? 0)
         journal.retention = request.retention
         if case .agent(let agent) = performer { journal.retention = journal.retention.completed(by: agent.retention) }
@@ -144,8 +146,8 @@ extension AgentRuns.Service {
         func host(_ runtime: any Runtime) -> RunHost {
             RunHost(
                 name: owner.name, runtime: runtime, observe: { observe(run, $0) }, isStopping: owner.isStopping,
-                marks: marks(of: run, owner.job),
-                workWitness: runs.witness?.work(of: record, in: runs.store, workersLocks: owner.job?.locks),
+                marks: marks(of: run, in: store, owner.job),
+                workWitness: runs.witness?.work(of: record, in: store, workersLocks: owner.job?.locks),
                 nodes: runs.locks ?? runs.witness?.locks ?? owner.job?.locks, locks: locks, context: request.context,
                 processes: runs.processes, stream: StreamWriter.Settings(journal.retention, record))
         }
@@ -164,13 +166,13 @@ extension AgentRuns.Service {
             return exit
         case .program(let program):
             journal.movesLargeResults = true
-            let whole: [RunEntry] = try await runs.store.completed(entries, of: run)
+            let whole: [RunEntry] = try await store.completed(entries, of: run)
             var executor = CallExecutor(StepState(), whole, journal, on: host(runs.client.runtime))
             guard try await executor.admit(admission) else { return .waiting }
             let driver = StepDriver(StepRunner(executor))
             let exit: RunExit = try await driver.drive(program, mistake: mistake, trace: record.trace)
             // The run has ended in any case. After a failure here, its checkpoints stay until the thread's next end.
-            if case .over = exit, program.keepsCheckpoints { try? await runs.store.expireCheckpoints(of: run) }
+            if case .over = exit, program.keepsCheckpoints { try? await store.expireCheckpoints(of: run) }
             if exit == .interrupted, pauses, try await driver.pause() { return .waiting }
             return exit
         }

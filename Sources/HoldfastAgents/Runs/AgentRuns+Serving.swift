@@ -37,9 +37,7 @@ extension AgentRuns {
         let service: Service = Service(runs: self, directory: performer, observe: observe, router: router, ended: ended)
         handlers.subqueues = router
         handlers.register(RunScripts.function) { (call: RunCall, context: JobContext) in
-            var service: Service = service
-            service.runs = with(store.part(of: context))
-            _ = try await service.execute(call.run, LeaseHolder(context))
+            _ = try await service.execute(call.run, in: store.part(of: context), LeaseHolder(context))
         }
         handlers.register(Self.startFunction) { (call: StartCall, context: JobContext) in
             try await startScheduled(call.request, policy: ThreadPolicy(rawValue: call.policy) ?? .reject, context)
@@ -61,9 +59,11 @@ extension AgentRuns {
                     .call(RunScripts.wake, [RedisArgument(call.run), RedisArgument(call.alarm)])
             }
         }
-        handlers.register(RunScripts.vacateFunction) { (call: VacateCall, _: JobContext) in
+        handlers.register(RunScripts.vacateFunction) { (call: VacateCall, context: JobContext) in
             try await Self.untilStored {
-                for (gate, limit) in call.gates { try await SharedGates(store).release(call.member, gate, limit) }
+                for (gate, limit) in call.gates {
+                    try await SharedGates(store.part(of: context)).release(call.member, gate, limit)
+                }
             }
         }
         handlers.register(RunScripts.watchFunction) { (watch: JobWatch, context: JobContext) in
@@ -110,8 +110,7 @@ extension AgentRuns {
 
     /// Executes runs in a worker.
     struct Service: Sendable {
-        /// While it executes a run, those of the run's partition.
-        var runs: AgentRuns
+        let runs: AgentRuns
         let directory: Performers
         let observe: @Sendable (String, AgentEvent) -> Void
         /// How long a run waits, in total, for a model that does not answer.

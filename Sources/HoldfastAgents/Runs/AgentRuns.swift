@@ -36,13 +36,13 @@ public struct AgentRuns: Sendable {
     /// worker's `HandlerRegistry`.
     public var locks: LockCluster?
     var processes: ProcessWatch = .live
-    var store: RunStore
+    var store: PartitionedRunStore
 
     package var keys: RQKeys { store.keys }
     public var client: RedisClient { store.client }
 
     public init(_ client: RedisClient, keys: RQKeys = .standard) {
-        store = RunStore(client, keys: keys)
+        store = PartitionedRunStore(client, keys: keys)
     }
 
     /// What happens when a run starts in a thread that has an active run.
@@ -106,8 +106,9 @@ public struct AgentRuns: Sendable {
         do { try await client.recordLayout() } catch { throw .store(error) }
         let required: RedisClient? = try await store.requiredPartition(for: request)
         func create(_ id: String, in partition: RedisClient, _ token: String) async throws(RunError) -> Begun {
-            try await with(store.part(in: partition))
-                .create(request, id: id, policy, by: by, as: execution, webhook: webhook, reservation: token)
+            try await self.create(
+                request, in: store.part(in: partition), id: id, policy, by: by, as: execution, webhook: webhook,
+                reservation: token)
         }
         guard let id else {
             let partition: RedisClient = if let required { required } else { await client.availablePartition() }
@@ -128,10 +129,11 @@ public struct AgentRuns: Sendable {
         }
     }
 
-    /// Starts a run in this store's own partition.
+    /// Starts a run in one partition.
     /// - Parameter reservation: The token of an `IDReservation`, or empty if the id needs none.
     private func create(
-        _ request: RunRequest, id: String, _ policy: ThreadPolicy, by: String, as execution: String, webhook: String?,
+        _ request: RunRequest, in store: RunStore, id: String, _ policy: ThreadPolicy, by: String, as execution: String,
+        webhook: String?,
         reservation: String
     ) async throws(RunError) -> Begun {
         let secrets: String = request.context.secrets.isEmpty ? "" : JSONValue(texts: request.context.secrets).text

@@ -13,7 +13,7 @@ struct LostAnswer: Sendable {
             if case .answered = entry.event { true } else { false }
         }
         guard let last = answers.last else { return }
-        let client: RedisClient = try await runs.holding(run).client
+        let client: RedisClient = try await runs.partition(of: run)
         let journal: RedisArgument = RedisArgument(client.configuration.key("rq:hf:journal:\(run)"))
         try await client.send(RedisCommand("XDEL", journal, RedisArgument("\(last.number)-0")))
     }

@@ -7,7 +7,7 @@ import HoldfastRedis
 struct PasswordOptions: ParsableArguments {
     /// The file or the command for the store, or for the lock nodes.
     struct Origin: Codable {
-        /// `store` or `nodes`.
+        /// The first word of the options, such as `store` or `nodes`.
         let servers: String
         let file: String?
         let command: String?

@@ -80,7 +80,7 @@ import Testing
                     return redis.call('XADD', KEYS[1], '*', unpack(fields))
                     """
                 try await fixture.client.send(RedisCommand("EVAL", RedisArgument(script), 1, RedisArgument(key)))
-                let outcome = try await fixture.runs.store.result(
+                let outcome = try await fixture.runs.store.first.result(
                     ofJob: id, in: queue.name, effect: .idempotent, mayHaveActed: false)
                 if case .failed? = outcome { judged.append(true) } else { judged.append(false) }
             }

@@ -34,7 +34,7 @@ import Testing
 
     /// The journal of the run's present worker.
     private static func journal(_ fixture: RunFixture) async throws -> RunJournal {
-        let store = fixture.runs.store
+        let store = fixture.runs.store.first
         let record = try #require(try await store.record(of: "r"))
         let job = try #require(try await fixture.client.send(RedisCommand("HGET", "rq:hf:run:r", "job")).text)
         let held = try await fixture.client.send(RedisCommand("HGET", RedisArgument("rq:job:\(job)"), "hf_execution"))

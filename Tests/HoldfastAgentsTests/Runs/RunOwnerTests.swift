@@ -30,7 +30,7 @@ import Testing
         try await RunFixture.with { fixture in
             let agent = try Agent.scripted([tool("pay", CallLog(), approval: .always)], .init(calls: [.init("pay")]))
             #expect(try await fixture.run(agent).status == .waiting)
-            let record = try #require(try await fixture.runs.store.record(of: "r"))
+            let record = try #require(try await fixture.runs.store.first.record(of: "r"))
             let late: [RedisArgument] = [
                 "rq", "r", "agents", "run-of-another", "0123", RedisArgument(record.owned), "", "", "", "{}", "", -1,
                 "answered", #"{"finish":"stop","heard":0}"#, "", "",

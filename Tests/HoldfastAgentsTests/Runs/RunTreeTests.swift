@@ -86,7 +86,7 @@ import Testing
             try await fixture.runs.start("test", "go", id: "r", thread: "t")
             try await fixture.runs.cancel("r")
             try await fixture.serving({ _ in nil }) { try await fixture.until(.cancelled) }
-            let remembered = try await RunMemory.recall("t", fixture.runs.store)
+            let remembered = try await RunMemory.recall("t", fixture.runs.store.first)
             try await fixture.runs.reopen("r")
             let model = TranscriptModel(.init(say: "ok"))
             _ = try await fixture.resume(Agent(model: model, instructions: "Be brief."))
@@ -163,7 +163,7 @@ import Testing
     /// Two workers take turns, so neither has executed the step before.
     @Test func aRunThatWaitsAtEachStepReadsEachEntryOnceForEachWorker() async throws {
         try await RunFixture.with { fixture in
-            let (caches, store) = ([JournalCache(), JournalCache()], fixture.runs.store)
+            let (caches, store) = ([JournalCache(), JournalCache()], fixture.runs.store.first)
             func bytes(_ run: String, steps: Int) async throws -> Int {
                 try await fixture.runs.start("test", "go", id: run)
                 try await fixture.client.send(RedisCommand("CONFIG", "RESETSTAT"))

@@ -54,7 +54,7 @@ struct SearchTrial: Sendable {
         let open = try await runs.approvals()
         let shown = try await runs.approvals(of: SearchWorld.root)
         for approval in open where !shown.contains(approval) {
-            if try await runs.store.isCancelled(approval.run) { continue }
+            if try await runs.store.first.isCancelled(approval.run) { continue }
             if try await runs.approvals().contains(approval) {
                 world.violate(.progress, "the root does not show the question \(approval.id)")
             }

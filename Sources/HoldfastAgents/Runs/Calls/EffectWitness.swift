@@ -40,5 +40,5 @@ public struct EffectWitness: Sendable {
 extension AgentRuns {
     /// Deletes the marks of a run that was deleted, so that a new run with its id raises no question. It needs
     /// ``EffectWitness/locks``. Marks on nodes that do not answer stay until they expire.
-    public func deleteMarks(of run: String) async { await witness?.marks(of: run, in: store)?.remove() }
+    public func deleteMarks(of run: String) async { await witness?.marks(of: run, in: store.first)?.remove() }
 }

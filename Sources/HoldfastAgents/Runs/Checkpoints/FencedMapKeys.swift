@@ -8,11 +8,11 @@ package struct FencedMapKeys: Sendable {
     package let keys: [RedisArgument]
 }
 
-extension RunStore {
+extension PartitionedRunStore {
     func map(_ name: String) async throws(RunError) -> FencedMapKeys {
         let client: RedisClient
-        do { client = try await whole.partition(ofValue: name) } catch { throw .store(error) }
-        let prefix: String = RunStore(whole, keys: keys).keys.prefix
+        do { client = try await self.client.partition(ofValue: name) } catch { throw .store(error) }
+        let prefix: String = self.keys.prefix
         let keys: [RedisArgument] = ["map", "map-order", "map-fence"].map {
             RedisArgument(client.configuration.key("\(prefix):hf:\($0):\(name)"))
         }

@@ -14,7 +14,7 @@ extension RunStore {
         let reply: [RedisReply] = try await call(CheckpointScripts.schedule, [RedisArgument(run)]).array ?? []
         if let seconds = reply.last?.integer, seconds > 0 {
             for (thread, token) in CheckpointThread.tokens(in: reply.first?.text) {
-                _ = try await map(thread.map).run(
+                _ = try await installation.map(thread.map).run(
                     CheckpointScripts.expire, [RedisArgument(token), RedisArgument(seconds)])
             }
         }
@@ -43,10 +43,10 @@ extension RunStore {
     /// - Returns: whether there were any.
     @discardableResult
     func delete(_ thread: CheckpointThread, upTo token: String? = nil) async throws(RunError) -> Bool {
-        let reply: RedisReply = try await map(thread.map).run(
+        let reply: RedisReply = try await installation.map(thread.map).run(
             CheckpointScripts.expire, [RedisArgument(token ?? ""), 0])
         if reply.array?.last?.integer == 0 {
-            _ = try await map(thread.list).run(CheckpointScripts.unlist, [RedisArgument(thread.name)])
+            _ = try await installation.map(thread.list).run(CheckpointScripts.unlist, [RedisArgument(thread.name)])
         }
         return reply.array?.first?.integer == 1
     }
@@ -55,7 +55,8 @@ extension RunStore {
     func exportCheckpoints(of run: String) async throws(RunError) -> [String: [String: String]] {
         var exported: [String: [String: String]] = [:]
         for (thread, token) in try await checkpoints(of: run) {
-            let reply: RedisReply = try await map(thread.map).run(CheckpointScripts.export, [RedisArgument(token)])
+            let reply: RedisReply = try await installation.map(thread.map).run(
+                CheckpointScripts.export, [RedisArgument(token)])
             let texts: [String] = (reply.array ?? []).map { $0.text ?? "" }
             for index in stride(from: 0, to: texts.count - 1, by: 2) {
                 exported[thread.runThread, default: [:]][texts[index]] = texts[index + 1]

@@ -30,7 +30,8 @@ extension RunStore {
     func standing(of claim: String, _ holder: ClaimHolder, for waiter: String) async throws(RunError) -> ClaimStanding {
         let isNear: Bool = client.configuration.key(holder.prefix) == keys.prefix
         guard let theirKeys = isNear ? keys : try? RQKeys(prefix: holder.prefix) else { return .open }
-        let theirs: RunStore = try await (isNear ? self : RunStore(whole, keys: theirKeys)).locate(holder.run)
+        let theirs: RunStore =
+            try await isNear ? locate(holder.run) : PartitionedRunStore(whole, keys: theirKeys).holding(holder.run)
         let home: String = theirs.client === client ? "" : try await home(of: waiter)?.text ?? ""
         let arguments: [String] = [
             holder.run, holder.queue, holder.job, holder.execution, isNear && holder.run != waiter ? waiter : "", home,

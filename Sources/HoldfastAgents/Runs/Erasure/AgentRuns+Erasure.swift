@@ -59,7 +59,8 @@ extension AgentRuns {
 
     /// - Returns: whether the thread had a memory or checkpoints.
     private func delete(thread: String) async throws(RunError) -> Bool {
-        var existed: Bool = try await store.owning(thread: thread).delete(thread: thread)
+        let store: RunStore = try await store.owning(thread: thread)
+        var existed: Bool = try await store.delete(thread: thread)
         for candidate in CheckpointThread.all(ofRunThread: thread) where try await store.delete(candidate) {
             existed = true
         }
@@ -124,7 +125,7 @@ extension AgentRuns {
             default: break
             }
         }
-        _ = try await store.first.read(all: notes.map { RedisCommand("DEL", $0) })
+        _ = try await self.store.first.read(all: notes.map { RedisCommand("DEL", $0) })
         let ids: [JobID] = try names.map { try JobID($0) }
         // A limit or a unique key puts the job of a call into any partition.
         return try await self.store.partitions.concurrentMap { part in

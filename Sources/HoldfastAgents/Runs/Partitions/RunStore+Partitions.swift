@@ -1,53 +1,21 @@
 import HoldfastJobs
 import HoldfastRedis
 
-/// A run lives in one partition of a cluster, with its journal, its thread and the runs below it. The functions of
-/// ``RunStore`` work on the partition of its client, so a caller first finds the store that has the run.
+/// Lets a run reach runs and jobs in other partitions.
 extension RunStore {
-    /// The store of each partition. One that has a single partition is its own only part.
-    var partitions: Partitions<RunStore> { Partitions(of: client, part(in:)) }
+    var installation: PartitionedRunStore { PartitionedRunStore(whole, keys: keys) }
 
-    /// The part with the data that an installation has only once.
-    var first: RunStore { part(in: whole.partitions[0]) }
-
-    func part(in partition: RedisClient) -> RunStore { RunStore(partition, of: whole, keys: keys) }
-
-    /// The part that has a running job.
-    func part(of job: JobContext) -> RunStore { part(in: whole.partition(like: job.client)) }
-
-    /// The part that has a run. Without such a run, any part. A part trusts its caller, and returns itself.
-    func holding(_ run: String) async throws(RunError) -> RunStore {
-        client.isPartitioned ? try await locate(run) : self
-    }
+    func part(in partition: RedisClient) -> RunStore { installation.part(in: partition) }
 
     /// The part that has a run, which may be another one than this.
     func locate(_ run: String) async throws(RunError) -> RunStore {
         do {
-            return part(in: try await whole.partition(holding: key("run", run), named: run, likely: likely))
+            return part(in: try await whole.partition(holding: key("run", run), named: run, likely: client))
         } catch { throw .store(error) }
     }
 
     func locate(_ job: JobID) async throws(JobsError) -> RunStore {
-        part(in: try await whole.partition(of: job, keys, likely: likely))
-    }
-
-    private var likely: RedisClient? { client === whole ? nil : client }
-
-    /// The partition that a new run needs. Nil if any will do.
-    func requiredPartition(for request: RunRequest) async throws(RunError) -> RedisClient? {
-        guard whole.isPartitioned else { return nil }
-        if let parent = request.parent {
-            guard request.thread == nil else {
-                throw .invalid("with several partitions a run cannot have both a parent and a thread: leave one out")
-            }
-            return try await locate(parent).client
-        }
-        guard let thread = request.thread else { return nil }
-        return try await owning(thread: thread).client
-    }
-
-    func owning(thread: String) async throws(RunError) -> RunStore {
-        do { return part(in: try await whole.partition(owning: thread)) } catch { throw .store(error) }
+        part(in: try await whole.partition(of: job, keys, likely: client))
     }
 
     /// Lua: `wakeRemote(id, queue)` wakes a run of another partition, by a job for the workers of its queue.
@@ -75,18 +43,4 @@ extension RunStore {
             call('HSET', run(ARGV[2]), 'waiters', cjson.encode(waiters))
             return 1
             """)
-}
-
-extension AgentRuns {
-    /// These runs in each partition.
-    var partitions: [AgentRuns] { store.partitions.all.map(with) }
-
-    /// These runs in the partition that has one of them, for a caller that asks about it many times.
-    package func holding(_ run: String) async throws(RunError) -> AgentRuns { with(try await store.holding(run)) }
-
-    func with(_ store: RunStore) -> AgentRuns {
-        var runs: AgentRuns = self
-        runs.store = store
-        return runs
-    }
 }

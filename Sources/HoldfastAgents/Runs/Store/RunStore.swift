@@ -2,16 +2,16 @@ import HoldfastJobs
 import HoldfastRedis
 import HoldfastRuntime
 
-/// Reads runs and their journals, and calls the scripts that change them.
+/// Reads the runs and journals of one partition, and calls the scripts that change them.
 struct RunStore: Sendable {
-    /// The client of one partition, or ``whole``.
     let client: RedisClient
     let keys: RQKeys
     /// The client of all partitions.
     let whole: RedisClient
 
-    init(_ client: RedisClient, of whole: RedisClient? = nil, keys: RQKeys) {
-        (self.client, self.keys, self.whole) = (client, keys.on(client), whole ?? client)
+    init(_ client: RedisClient, of whole: RedisClient, keys: RQKeys) {
+        precondition(!client.isPartitioned, "get the store of a partition from PartitionedRunStore")
+        (self.client, self.keys, self.whole) = (client, keys.on(client), whole)
     }
 
     /// The most entries in one reply.

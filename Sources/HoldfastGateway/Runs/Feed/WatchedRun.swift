@@ -40,9 +40,9 @@ final class WatchedRun: Sendable {
     /// - Parameter subscribe: Gets the client of the run's partition.
     func listen(_ subscribe: @escaping @Sendable (RedisClient) -> AsyncStream<RedisSubscriber.Event>?) {
         let listener = runs.client.runtime.own(on: runs.client.strand.executor) { [weak self, runs, run] in
-            var partition: RedisClient? = try? await runs.holding(run).client
+            var partition: RedisClient? = try? await runs.partition(of: run)
             while partition == nil, (try? await runs.client.runtime.sleep(for: .seconds(1))) != nil {
-                partition = try? await runs.holding(run).client
+                partition = try? await runs.partition(of: run)
             }
             guard let events = partition.flatMap(subscribe) else { return }
             for await event in events { await self?.receive(event) }

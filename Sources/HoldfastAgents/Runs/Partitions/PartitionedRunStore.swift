@@ -1,0 +1,57 @@
+import HoldfastJobs
+package import HoldfastRedis
+
+/// The runs of the whole store. It sends no command of its own, but finds the ``RunStore`` of a partition.
+///
+/// A run lives in one partition of a cluster, with its journal, its thread and the runs below it.
+struct PartitionedRunStore: Sendable {
+    let client: RedisClient
+    let keys: RQKeys
+    /// Spares the search for a run that the caller asks about many times.
+    var located: (run: String, part: RunStore)?
+
+    init(_ client: RedisClient, keys: RQKeys) { (self.client, self.keys) = (client, keys.on(client)) }
+
+    var partitions: Partitions<RunStore> {
+        Partitions(of: client) { [client, keys] in RunStore($0, of: client, keys: keys) }
+    }
+
+    /// The part with the data that an installation has only once.
+    var first: RunStore { partitions.first }
+
+    func part(in partition: RedisClient) -> RunStore { partitions[partition] }
+
+    /// The part that has a running job.
+    func part(of job: JobContext) -> RunStore { part(in: client.partition(like: job.client)) }
+
+    /// The part that has a run. Without such a run, any part.
+    func holding(_ run: String) async throws(RunError) -> RunStore {
+        guard client.isPartitioned else { return first }
+        if let located, located.run == run { return located.part }
+        do {
+            return part(in: try await client.partition(holding: first.key("run", run), named: run))
+        } catch { throw .store(error) }
+    }
+
+    /// The partition that a new run needs. Nil if any will do.
+    func requiredPartition(for request: RunRequest) async throws(RunError) -> RedisClient? {
+        guard client.isPartitioned else { return nil }
+        if let parent = request.parent {
+            guard request.thread == nil else {
+                throw .invalid("with several partitions a run cannot have both a parent and a thread: leave one out")
+            }
+            return try await holding(parent).client
+        }
+        guard let thread = request.thread else { return nil }
+        return try await owning(thread: thread).client
+    }
+
+    func owning(thread: String) async throws(RunError) -> RunStore {
+        do { return part(in: try await client.partition(owning: thread)) } catch { throw .store(error) }
+    }
+}
+
+extension AgentRuns {
+    /// The client of the partition that has a run.
+    package func partition(of run: String) async throws(RunError) -> RedisClient { try await store.holding(run).client }
+}
