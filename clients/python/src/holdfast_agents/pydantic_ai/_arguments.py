@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import functools
 from collections.abc import Mapping
 from typing import Any
 
 from pydantic import TypeAdapter
 from pydantic_ai import (
+    Conversation,
     DeferredToolResults,
     ModelMessagesTypeAdapter,
     ModelRequest,
@@ -28,6 +30,7 @@ from ._tokens import ignore_events
 FRAMEWORK: str = "Pydantic AI"
 HISTORY: str = "message_history"
 _CLASSES: dict[str, type] = {
+    "conversation": Conversation,
     "usage": RunUsage,
     "usage_limits": UsageLimits,
     "deferred_tool_results": DeferredToolResults,
@@ -41,8 +44,10 @@ def stored_call(
     given: dict[str, Any] = {name: value for name, value in options.items() if value is not None}
     call: StoredCall = StoredCall(FRAMEWORK, is_started, details={"thread": run.get("thread")})
     call.is_streamed = not is_started and given.pop("event_stream_handler", None) is not None
-    if (whole := given.pop("conversation", None)) is not None:
-        given |= {HISTORY: whole.messages, "usage": whole.usage, "conversation_id": whole.conversation_id}
+    if (whole := given.get("conversation")) is not None:
+        # Its messages are stored as any other history.
+        given |= {HISTORY: whole.messages, "conversation": copy.copy(whole)}
+        given["conversation"].messages = []
     if not isinstance(prompt, str) or shown(prompt) is not prompt:
         given[INPUT] = prompt
     history: GivenHistory | None = None
@@ -58,13 +63,18 @@ def stored_call(
     return call, history
 
 
-async def restored_arguments(run: hf.Run, call: StoredCall) -> tuple[Any, dict[str, Any]]:
-    """Returns the prompt and the options."""
+async def restored_arguments(run: hf.Run, call: StoredCall, made: Mapping[str, Any]) -> tuple[Any, dict[str, Any]]:
+    """Returns the prompt and the options. `made` has what the worker's factories have made."""
     options: dict[str, Any] = {name: _read(name, value) for name, value in call.values.items()}
     if HISTORY in call.details:
         options[HISTORY] = await given_history(run.client, *call.details[HISTORY])
         if options[HISTORY] is None:
             raise refusal(run, f"its caller has ended before {HISTORY!r} was stored", "send the request again")
+    options |= made
+    if "conversation" in made:
+        options.pop(HISTORY, None)
+    elif "conversation" in options:
+        options["conversation"].messages = options.pop(HISTORY)
     if call.is_streamed:  # The steps of streamed requests have other keys.
         options["event_stream_handler"] = ignore_events
     return options.pop(INPUT, from_text(run._execution.event["input"], str)), options

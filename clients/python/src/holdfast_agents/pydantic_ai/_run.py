@@ -131,8 +131,8 @@ def served(agent: AbstractAgent[Any, Any], **factories: Factory) -> hf.Workflow[
 
     async def serve(run: hf.Run, input: Any) -> Any:
         call, made = await StoredCall.for_worker(run, FRAMEWORK, factories)
-        prompt, options = await restored_arguments(run, call)
-        return (await _converse(run, call, agent, prompt, options | made))[1]
+        prompt, options = await restored_arguments(run, call, made)
+        return (await _converse(run, call, agent, prompt, options))[1]
 
     return hf.Workflow(serve, name=durability.name, limits=durability._limits)
 

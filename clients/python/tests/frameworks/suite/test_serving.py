@@ -82,9 +82,10 @@ def said(messages):
     return [message.text for message in messages]
 
 
-def one_node(name, node, **options):
+def one_node(name, node):
     graph = StateGraph(MessagesState).add_node("node", node, retry_policy=RetryPolicy(0, jitter=False))
-    return durable(graph.set_entry_point("node").compile(), name=name, **options)
+    with pytest.warns(UserWarning, match="no ToolNode"):
+        return durable(graph.set_entry_point("node").compile(), name=name)
 
 
 @in_loop
@@ -240,15 +241,18 @@ async def test_only_its_caller_continues_a_run_of_an_earlier_release(kind, scrip
     assert effects.lines() == ["paid"] and len(model.requests) == 2
 
 
+@pytest.mark.parametrize("given", ["message_history", "conversation"])
 @pytest.mark.parametrize("has_thread", [True, False])
 @in_loop
-async def test_pydantic_ai_goes_on_with_its_callers_history_and_options(scripted, client, name, has_thread):
+async def test_pydantic_ai_goes_on_with_its_callers_history_and_options(scripted, client, name, has_thread, given):
     model, chat = scripted([{"say": "Hello, Ann."}, *PAYMENT]), PydanticAI(name, APPROVAL)
 
     async def ignore(context, events):
         pass
 
-    options = {"message_history": (await chat.thing.run("Hi.")).all_messages(), "instructions": "Be brief."}
+    earlier = await chat.thing.run("Hi.")
+    options = {given: earlier.conversation if given == "conversation" else earlier.all_messages()}
+    options["instructions"] = "Be brief."
     options |= {"usage_limits": pydantic_ai.UsageLimits(request_limit=5), "event_stream_handler": ignore}
     prompt = ["Pay.", pydantic_ai.BinaryContent(b"\x89PNG\xff", media_type="image/png")]
     await approved(chat.call("run", prompt, name if has_thread else None, id=name, **options))
