@@ -212,6 +212,14 @@ class DurableGraph(Runnable[Any, Any]):
         return hf.Workflow(serve, name=self._served_name(), checkpoints=True, limits=self._limits)
 
     def invoke(self, input: Any, config: RunnableConfig | None = None, *, id: str | None = None, **options: Any) -> Any:
+        """Like LangGraph's `invoke`, as a durable run in this process.
+
+        Args:
+            input: The graph's input, a `Command`, or None to continue the thread's unfinished run.
+            config: LangGraph's configuration, with a `thread_id`.
+            id: The run's id, by which a repeated call continues it. The default is a random one.
+            **options: Those of LangGraph's `invoke`, and those of a run, which `start` describes.
+        """
         request, options = self._request(input, config, id, options)
         results: list[Any] = []
 
@@ -228,6 +236,7 @@ class DurableGraph(Runnable[Any, Any]):
     async def ainvoke(
         self, input: Any, config: RunnableConfig | None = None, *, id: str | None = None, **options: Any
     ) -> Any:
+        """`invoke` for code in an event loop."""
         request, options = self._request(input, config, id, options)
         results: list[Any] = []
 
@@ -244,7 +253,7 @@ class DurableGraph(Runnable[Any, Any]):
     def stream(
         self, input: Any, config: RunnableConfig | None = None, *, id: str | None = None, **options: Any
     ) -> Iterator[Any]:
-        """Yields the chunks of what is executed now, or the result of a finished run.
+        """Yields the chunks of what is executed now, or the result of a finished run. See `invoke` for the arguments.
 
         The last chunks, such as an interrupt, come when the run has completed, so the reader may leave at them.
         """
@@ -275,6 +284,7 @@ class DurableGraph(Runnable[Any, Any]):
     def astream(
         self, input: Any, config: RunnableConfig | None = None, *, id: str | None = None, **options: Any
     ) -> AsyncIterator[Any]:
+        """`stream` for code in an event loop."""
         request, options = self._request(input, config, id, options)
 
         async def repeat(ending: Ending, thread: str) -> list[Any]:
