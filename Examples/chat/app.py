@@ -1,0 +1,79 @@
+"""The chat's web server. Start as many as you like: each executes runs, and each can stream any run.
+
+The example has no log-in, so a chat's random id is its only protection.
+"""
+
+import asyncio
+import json
+import os
+from pathlib import Path
+from typing import Annotated, Any
+from uuid import UUID
+
+import bank
+import holdfast_agents as hf
+from agent import graph
+from fastapi import Body, FastAPI, Header, Request
+from fastapi.responses import JSONResponse, RedirectResponse, StreamingResponse
+from fastapi.staticfiles import StaticFiles
+
+STATUSES: dict[type, int] = {hf.Invalid: 400, hf.NotFound: 404, hf.OtherRequest: 409, hf.WrongState: 409}
+
+app: FastAPI = FastAPI(lifespan=hf.serving(graph, lease=5))
+client: hf.AsyncClient = hf.default_client().aio
+
+
+@app.put("/chats/{chat}/messages/{message}", status_code=202)
+async def send(chat: UUID, message: UUID, text: Annotated[str, Body(embed=True, min_length=1, max_length=1000)]) -> str:
+    """The page chooses the message's id, so a repeated request starts no second run."""
+    input: dict[str, Any] = {"messages": [{"role": "user", "content": text}]}
+    config: Any = {"configurable": {"thread_id": str(chat)}}
+    return str(await graph.astart(input, config, id=f"{chat}.{message}", labels={"chat": str(chat)}))
+
+
+@app.get("/chats/{chat}/messages/{message}/stream")
+async def stream(chat: UUID, message: UUID, last_event_id: Annotated[str | None, Header()] = None) -> StreamingResponse:
+    run: hf.AsyncRunHandle[Any] = client.handle(f"{chat}.{message}")
+    await run.status()  # An unknown run gets its 404 before the response begins.
+    events = (event.sse() async for event in run.stream(after=last_event_id))
+    return StreamingResponse(events, media_type="text/event-stream", headers={"Cache-Control": "no-store"})
+
+
+@app.put("/chats/{chat}/messages/{message}/decision")
+async def decide(
+    chat: UUID, message: UUID, question: Annotated[str, Body()], approved: Annotated[bool, Body()]
+) -> None:
+    """Answers only a question of this message, and only while that is open."""
+    for asked in await client.questions(f"{chat}.{message}"):
+        if asked.id == question:
+            await (client.approve if approved else client.deny)(asked, by="the chat's user")
+
+
+@app.get("/chats/{chat}/messages")
+async def history(chat: UUID) -> list[dict[str, str]]:
+    """The user's latest 100 messages. The page reads each answer from its stream."""
+    runs: list[hf.ListedRun] = sorted(await client.runs(labels={"chat": str(chat)}), key=lambda run: run.created)
+    return await asyncio.gather(*(sent_message(run.id) for run in runs))
+
+
+async def sent_message(run: str) -> dict[str, str]:
+    created: dict[str, Any] = (await client.journal(run))[0]
+    return {"id": run.partition(".")[2], "text": json.loads(created["data"]["input"])["messages"][0]["content"]}
+
+
+@app.get("/ledger")
+def ledger() -> list[dict[str, Any]]:
+    return list(bank.payments())
+
+
+@app.get("/dashboard")
+def dashboard() -> RedirectResponse:
+    return RedirectResponse(os.environ["CHAT_DASHBOARD"])
+
+
+@app.exception_handler(hf.Error)
+def explain(request: Request, error: hf.Error) -> JSONResponse:
+    return JSONResponse({"detail": str(error)}, STATUSES.get(type(error), 503))
+
+
+app.mount("/", StaticFiles(directory=Path(__file__).parent / "static", html=True))
