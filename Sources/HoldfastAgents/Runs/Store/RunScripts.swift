@@ -92,6 +92,8 @@ enum RunScripts {
               'keep', ARGV[7], 'thread', name, 'parent', parent, 'agent', ARGV[11], 'created', micros,
               'trace', ARGV[14], 'webhook', ARGV[15])
             if ARGV[17] ~= '' then call('HSET', run(id), 'secrets', ARGV[17]) end
+            -- An earlier release deletes a run without its stream.
+            call('DEL', stream(id))
             attach(id, 19)
             write(id, 'created', ARGV[12])
             local taker = ARGV[5] ~= '' and ARGV[5]

@@ -2,12 +2,22 @@ import Synchronization
 
 /// Streams one answer of an agent's model, so that the text which stays is that of the recorded answer.
 final class AnswerOutput: Sendable {
+    private static let prefix: String = "turn:"
+    private static let correctionSuffix: String = "/corrected"
+
+    /// Whether a part has an answer as the model wrote it.
+    static func isOriginal(part: String) -> Bool { part.hasPrefix(prefix) && !part.hasSuffix(correctionSuffix) }
+
+    private let name: String
     private let writer: StreamWriter
     private let part: StreamPart
     /// Nil while the model has not streamed.
     private let emitted: Mutex<String?> = Mutex(nil)
 
-    init(turn: Int, _ writer: StreamWriter) { (self.writer, part) = (writer, writer.begin("turn:\(turn)")) }
+    init(turn: Int, _ writer: StreamWriter) {
+        name = "\(Self.prefix)\(turn)"
+        (self.writer, part) = (writer, writer.begin(name))
+    }
 
     func add(_ piece: String) {
         emitted.withLock { if $0?.append(piece) == nil { $0 = piece } }
@@ -23,9 +33,14 @@ final class AnswerOutput: Sendable {
     /// - Parameter text: That of the answer. It lacks the thoughts and the calls that a model has written as text.
     func finish(with text: String) async {
         if let emitted = emitted.withLock({ $0 }) {
-            let isContinued: Bool = text.utf8.starts(with: emitted.utf8)
-            if !isContinued { part.void() }
-            part.emit(text: String(decoding: text.utf8.dropFirst(isContinued ? emitted.utf8.count : 0), as: UTF8.self))
+            if text.utf8.starts(with: emitted.utf8) {
+                part.emit(text: String(decoding: text.utf8.dropFirst(emitted.utf8.count), as: UTF8.self))
+            } else {
+                part.void()
+                let correction: StreamPart = writer.part(name + Self.correctionSuffix)
+                correction.emit(text: text)
+                correction.close()
+            }
         }
         part.close()
         await writer.flush()

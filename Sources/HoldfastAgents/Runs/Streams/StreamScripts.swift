@@ -29,18 +29,18 @@ enum StreamScripts {
         local micros = string.format('%d%06d', time[1], time[2])
         local publish = KEYS[1] and 'SPUBLISH' or 'PUBLISH'
         local over = { completed = true, stopped = true, failed = true, cancelled = true }
-        local function trim(stream, bytes, limit, last)
-          while bytes > limit do
-            local first
-            for _, entry in ipairs(call('XRANGE', stream, '-', '+', 'COUNT', 100)) do
+        local function surplus(stream, bytes, limit, last)
+          local first = 0
+          while bytes > limit and first < last do
+            local page = call('XRANGE', stream, first, '+', 'COUNT', 100)
+            if not page[1] then return first, 0 end
+            for _, entry in ipairs(page) do
               first = tonumber(string.match(entry[1], '^%d+'))
               if bytes <= limit or first == last then break end
               bytes, first = bytes - #entry[2][4] - \(overhead), first + 1
             end
-            call('XTRIM', stream, 'MINID', string.format('%d-0', first))
-            if first == last then break end
           end
-          return bytes
+          return first, bytes
         end
         local function append(at)
           local P, id, queue, job, execution, writer, batch, limit, ledger, count = unpack(ARGV, at, at + 9)
@@ -54,9 +54,13 @@ enum StreamScripts {
           if done >= tonumber(batch) then return { 'ok' } end
           local lines = {}
           local function add(data)
-            last, bytes = last + 1, bytes + #data + \(overhead)
+            local first = 0
+            bytes = bytes + #data + \(overhead)
+            -- Trimming a little more leaves the next entries nothing to do. An ACL need not allow XTRIM.
+            if bytes > tonumber(limit) then first, bytes = surplus(stream, bytes, limit * 0.95, last) end
+            last = last + 1
             local number = string.format('%d', last)
-            call('XADD', stream, number .. '-' .. micros, 'journal', known[3], 'data', data)
+            call('XADD', stream, 'MINID', first, number .. '-' .. micros, 'journal', known[3], 'data', data)
             lines[#lines + 1] = number .. ' ' .. micros .. ' ' .. known[3] .. ' ' .. data
           end
           local function mark(part, isVoid)
@@ -82,8 +86,6 @@ enum StreamScripts {
               mark(value, kind == 'void')
             end
           end
-          -- Trimming a little more leaves the next batches nothing to do.
-          if lines[1] and bytes > tonumber(limit) then bytes = trim(stream, bytes, limit * 0.95, last) end
           call('HSET', hash, 'streamed', string.format('%d %d %s %s', last, bytes, batch, writer),
             'streams', ledger ~= '' and ledger or known[5] or '0')
           -- A user without the channel is refused, and that must not end the script.
