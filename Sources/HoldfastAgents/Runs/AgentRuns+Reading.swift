@@ -80,7 +80,7 @@ extension AgentRuns {
                 switch RunSignal(bytes) {
                 case .news: break
                 case .streamed(let entries):
-                    for text in entries.compactMap(\.text) { try onText(text) }
+                    for text in entries.compactMap(\.answerText) { try onText(text) }
                     continue
                 case .text(let text):
                     try onText(text)

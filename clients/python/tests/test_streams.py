@@ -3,6 +3,8 @@
 import asyncio
 import itertools
 import json
+import os
+import signal
 import sys
 import threading
 
@@ -157,6 +159,39 @@ def test_a_secret_is_masked_wherever_it_is_split(client, name):
     hf.run_sync(name, lambda run: (run.step(leak), leak()), id=name, secrets={"key": "sk-12345678s"})
     assert shown(client.stream(name)) == ("<{context.key}>" * 12 + "sk-") * 2
     assert "12345678" not in str(store("XRANGE", key_of(name), "-", "+"))
+
+
+def test_a_letter_that_may_begin_a_secret_holds_nothing_else_back(client, name):
+    def search():
+        hf.emit_text("Searching documents")
+        hf.emit("progress", 1)
+        return [event.text or event.name for event in itertools.islice(client.stream(name), 2)]
+
+    seen = hf.run_sync(name, lambda run: run.step(search, timeout=30), id=name, secrets={"key": "sk-12345678"})
+    assert (seen, shown(client.stream(name))) == (["Searching document", "progress"], "Searching documents")
+
+
+def test_a_new_run_does_not_get_the_stream_that_an_earlier_release_has_left(client, name):
+    execute(name, lambda run: hf.emit_text("old"))
+    store("DEL", key_of(name, "run"), key_of(name, "journal"))
+    execute(name, lambda run: hf.emit_text("new"))
+    assert shown(client.stream(name)) == "new"
+
+
+def test_a_crash_voids_the_output_of_a_step_that_a_person_settles(cluster, client, name):
+    def pay():
+        hf.emit_text("Pay")
+        next(client.stream(name))
+        os.kill(own._child.connection().pid, signal.SIGKILL)
+
+    def code(run):
+        run.step(pay, key="pay")
+
+    with hf.Client() as own, pytest.raises(hf.Disconnected):
+        hf.run_sync(name, code, id=name, client=own)
+    client.settle(until_asked(name, code))
+    execute(name, code)
+    assert shown(client.stream(name)) == ""
 
 
 def test_a_long_stream_arrives_in_order_and_stays_out_of_the_journal(client, name):

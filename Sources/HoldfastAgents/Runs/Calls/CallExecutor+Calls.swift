@@ -50,7 +50,7 @@ extension CallExecutor {
         let runner: ToolRunner = ToolRunner(
             runtime: runtime, timeLimit: timeLimit, deadline: deadline, observe: host.observe)
         let digests: (@Sendable () async -> [String: String])? = digestsAfterWrite(attempt, order)
-        let output: StreamPart = stream.begin("step:\(state.calls.place(attempt.context.index))")
+        let output: StreamPart = stream.begin(state.calls.place(attempt.context.index).streamPart)
         return {
             var attempt: AgentLoop.PlannedCall = attempt
             attempt.context.output = output

@@ -105,6 +105,10 @@ struct CallExecutor<State: RunProjection>: Sendable {
 
     /// - Parameter opening: The messages before the first answer, if the run is new.
     mutating func begin(opening: [Message]? = nil) async throws(RunError) {
+        // A person or a look-up may settle a call that was cut off, and then no attempt voids its output.
+        for index in state.calls.openIndexes where state.calls[index].stage == .begun {
+            stream.void(state.calls.place(index).streamPart)
+        }
         // Output that rests on lost results must be void before new results take their place.
         await stream.flush()
         record(.begun(worker: host.name, opening: opening))

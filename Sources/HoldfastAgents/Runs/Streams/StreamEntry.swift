@@ -8,8 +8,10 @@ package struct StreamEntry: Sendable, Hashable {
     let journalLength: Int
     let content: RunStreamEvent.Content
 
-    /// Nil unless the entry is a piece of text.
-    package var text: String? { if case .text(let text, _) = content { text } else { nil } }
+    /// A piece of an agent's answer, for readers that know neither parts nor voids. Nil for other entries.
+    package var answerText: String? {
+        if case .text(let text, let part) = content, AnswerOutput.isOriginal(part: part) { text } else { nil }
+    }
 }
 
 extension StreamEntry {

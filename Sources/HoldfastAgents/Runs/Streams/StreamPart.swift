@@ -83,8 +83,24 @@ package final class StreamPart: Sendable, Hashable {
             state.held.count += 1
             state.held.bytes += bytes
             let mustWait: Bool = state.masks.contains { $0.mayContinue(state.held.text) }
-            if !mustWait || state.held.bytes > writer.limit { release(&state) }
+            if !mustWait || state.held.bytes > writer.limit { return release(&state) }
+            // A replay counts the calls of a workflow's code, so these cannot be split.
+            if name != nil { releaseBeginning(&state) }
         }
+    }
+
+    /// Holds back only the end of the text, which may be the beginning of a secret.
+    private func releaseBeginning(_ state: inout State) {
+        var (beginning, end): (String, [Unicode.Scalar]) = (state.held.text, [])
+        while state.masks.contains(where: { $0.mayContinue(beginning) }), let last = beginning.unicodeScalars.popLast()
+        {
+            end.append(last)
+        }
+        guard !beginning.isEmpty || !state.held.events.isEmpty else { return }
+        state.held.text = beginning
+        release(&state)
+        let rest: String = String(String.UnicodeScalarView(end.reversed()))
+        state.held = Output(text: rest, count: 1, bytes: rest.utf8.count)
     }
 
     private func release(_ state: inout State) {
@@ -101,6 +117,10 @@ package final class StreamPart: Sendable, Hashable {
     package static func == (left: StreamPart, right: StreamPart) -> Bool { left === right }
 
     package func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+}
+
+extension CallPlace {
+    var streamPart: String { "step:\(self)" }
 }
 
 extension SecretMask {

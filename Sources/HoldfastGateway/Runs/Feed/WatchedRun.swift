@@ -117,7 +117,7 @@ final class WatchedRun: Sendable {
             switch RunSignal(bytes) {
             case .news: break
             case .streamed(let entries):
-                let text: String = entries.compactMap(\.text).joined()
+                let text: String = entries.compactMap(\.answerText).joined()
                 if !text.isEmpty { for reader in readers(where: \.wantsText) { reader.add(text) } }
                 return
             case .text(let text):
