@@ -66,7 +66,9 @@ nav:
   - Build:
       - Agents and workflows:
           - Your framework's agent: python-frameworks.md
+          - chat.md
           - workflows.md
+          - streams.md
           - shared-state.md
           - look-ups.md
           - customers.md
@@ -117,6 +119,7 @@ nav:
           - api/steps.md
           - api/frameworks.md
           - api/client.md
+          - api/handles.md
           - api/locks.md
           - api/testing.md
           - api/errors.md

@@ -10,6 +10,10 @@ class AsUsersSeeIt(griffe.Extension):  # type: ignore[misc]
         for name, member in list(cls.members.items()):
             if isinstance(member, griffe.Attribute) and str(member.value).startswith("blocking("):
                 cls.set_member(name, blocking_form(member))
+        if "dataclass" in cls.labels and cls.docstring and "Args:" not in cls.docstring.value:
+            # The reference leaves out members without a docstring, but a record must show all its fields.
+            for field in cls.attributes.values():
+                field.docstring = field.docstring or griffe.Docstring("")
         # A constructor that nothing describes is one that only the package calls.
         constructor = cls.members.get("__init__")
         if constructor and not any("Args:" in part.docstring.value for part in (cls, constructor) if part.docstring):

@@ -1,5 +1,6 @@
 """The Python code of the guides."""
 
+import asyncio
 import re
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -11,7 +12,7 @@ DOCS = Path(__file__).parents[3] / "docs"
 
 def code(page, heading):
     text = (DOCS / page).read_text()
-    return re.search(rf"^##+ {heading}\n.*?```python\n(.*?)```", text, re.DOTALL | re.MULTILINE)[1]
+    return re.search(rf"^#+ {heading}\n.*?```python\n(.*?)```", text, re.DOTALL | re.MULTILINE)[1]
 
 
 def test_the_lock(client):
@@ -30,6 +31,13 @@ def test_shared_state(client):
     with ThreadPoolExecutor(4) as threads:
         list(threads.map(names["deposit"].run, ["ann"] * 4, [1, 2, 4, 8], timeout=PATIENCE))
     assert names["balances"] == {"ann": 15}
+
+
+def test_the_stream(client, capsys):
+    names = {}
+    exec(code("streams.md", "Streams and events"), names)
+    asyncio.run(names["main"]())
+    assert "waiting for payment" in capsys.readouterr().out and client.info("lamp-7").result == 1200
 
 
 def test_the_tool():
