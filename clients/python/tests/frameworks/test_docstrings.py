@@ -16,7 +16,7 @@ LISTED = {name for page in PAGES for name in re.findall(r"^::: (\S+)", page.read
 HANDED_OUT = {
     "Answer", "AsyncClient", "AsyncMap", "Call", "DurableGraph", "Guarded", "Holder", "Holdfast", "Lease", "Map",
     "Message", "Question", "Result", "Run", "RunInfo", "StoppedRun", "SyncRun", "Tool", "AsyncJobHandle",
-    "AsyncRunHandle", "Erasure", "JobHandle", "ListedRun", "RunHandle", "RunPage", "Schedule",
+    "AsyncRunHandle", "Erasure", "JobHandle", "ListedRun", "RunHandle", "RunPage", "Schedule", "Serving",
 }  # fmt: skip
 
 
