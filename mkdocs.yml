@@ -49,7 +49,6 @@ plugins:
             show_signature_annotations: true
             signature_crossrefs: true
             show_overloads: false
-            show_bases: false
             show_attribute_values: false
             show_source: false
             show_root_heading: true

@@ -1,8 +1,11 @@
 """An extension for Griffe, which reads the package's sources for the reference without importing them."""
 
+import re
 from typing import Any
 
 import griffe
+
+TWIN: re.Pattern[str] = re.compile(r"^(Like|The blocking form of) `(\w*(?:Client|Handle|Run)\.\w+)`")
 
 
 class AsUsersSeeIt(griffe.Extension):  # type: ignore[misc]
@@ -20,6 +23,8 @@ class AsUsersSeeIt(griffe.Extension):  # type: ignore[misc]
             cls.del_member("__init__")
 
     def on_function(self, *, func: griffe.Function, **_: Any) -> None:
+        if func.docstring:
+            func.docstring.value = TWIN.sub(r"\1 [`\2`][holdfast_agents.\2]", func.docstring.value)
         # Where `**options` stands for the keywords of the last overload, that one tells the reader more.
         if func.overloads and len(func.overloads[-1].parameters) > len(func.parameters) + 1:
             positional = [one for one in func.parameters if one.kind is griffe.ParameterKind.positional_only]
@@ -32,10 +37,11 @@ def blocking_form(attribute: griffe.Attribute) -> griffe.Function:
     """Turns `ask = blocking(Run.ask)` into a method that links to its original."""
     written = attribute.value.arguments[0]
     original = attribute.modules_collection[written.canonical_path]
+    summary: str = original.docstring.lines[0]
     return griffe.Function(
         attribute.name,
         lineno=attribute.lineno,
         parameters=original.parameters,
         returns=original.returns,
-        docstring=griffe.Docstring(f"The blocking form of [`{written}`][holdfast_agents.{written}]."),
+        docstring=griffe.Docstring(f"{summary} This is the blocking form of [`{written}`][holdfast_agents.{written}]."),
     )

@@ -16,7 +16,7 @@ LISTED = {name for page in PAGES for name in re.findall(r"^::: (\S+)", page.read
 HANDED_OUT = {
     "Answer", "AsyncClient", "AsyncMap", "Call", "DurableGraph", "Guarded", "Holder", "Holdfast", "Lease", "Map",
     "Message", "Question", "Result", "Run", "RunInfo", "StoppedRun", "SyncRun", "Tool", "AsyncJobHandle",
-    "AsyncRunHandle", "Erasure", "JobHandle", "ListedRun", "RunHandle", "RunPage", "Schedule", "Serving",
+    "AsyncRunHandle", "Erasure", "JobHandle", "ListedRun", "RunHandle", "RunPage", "Schedule", "Serving", "Emitter",
 }  # fmt: skip
 
 
@@ -57,7 +57,7 @@ def functions(name, thing):
     elif inspect.isroutine(thing) and is_ours(thing):
         yield name, thing, thing.__doc__
     elif inspect.isclass(thing) and is_ours(thing):
-        if thing.__name__ not in HANDED_OUT and not issubclass(thing, BaseException | dict):
+        if thing.__name__ not in HANDED_OUT and not issubclass(thing, BaseException | dict | hf.StreamEvent):
             yield name, thing.__init__, thing.__init__.__doc__ or thing.__doc__
         # A framework describes the methods of its own interfaces.
         foreign = {member for base in thing.__mro__ if not is_ours(base) for member in vars(base)}
