@@ -275,7 +275,7 @@ class AsyncClient(_RecordRequests, _ScheduleRequests, _JobRequests):
 
 
 class Client:
-    """The way to one cluster. All threads and event loops may share it, and it survives a fork.
+    """The way to one cluster. The whole process may use it concurrently, and it survives a fork.
 
     Without `nodes`, `store` and `directory`, the servers are those of HOLDFAST_NODES, HOLDFAST_STORE and HOLDFAST_DIR,
     or of the cluster in `.holdfast`. If there is none, the first request starts the embedded cluster there, unless

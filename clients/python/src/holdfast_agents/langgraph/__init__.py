@@ -1,7 +1,9 @@
 """Makes a graph of LangGraph survive crashes, with one writer for each thread.
 
-    graph = durable(graph, tools={"find_order": "pure"})
-    graph.invoke({"messages": ["Refund order 7."]}, {"configurable": {"thread_id": "customer-3"}}, id="ticket-17")
+```python
+graph = durable(graph, tools={"find_order": "pure"})
+graph.invoke({"messages": ["Refund order 7."]}, {"configurable": {"thread_id": "customer-3"}}, id="ticket-17")
+```
 """
 
 from . import _hooks

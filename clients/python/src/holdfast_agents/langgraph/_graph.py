@@ -178,14 +178,14 @@ class DurableGraph(Runnable[Any, Any]):
     async def astart(
         self, input: Any, config: RunnableConfig | None = None, *, id: str | None = None, **options: Any
     ) -> hf.AsyncRunHandle[Any]:
-        """`start` for code in an event loop."""
+        """Like `start`, for asyncio."""
         return (await asyncio.to_thread(self.start, input, config, id=id, **options)).aio
 
     def served(self, *, blocking: bool = False, **factories: Factory) -> hf.Workflow[[Any], Any]:
         """Returns the graph for `hf.serve`, with functions that make what a run cannot store.
 
         Args:
-            blocking: Whether runs from `start` use `invoke` in a thread, for middleware that has no `async` form.
+            blocking: Whether runs from `start` use `invoke` in an executor, for middleware that has no `async` form.
             **factories: Each gets the `hf.Run`, and may be `async`. `context` returns LangGraph's context, and
                 `configurable` returns further entries for that part of the configuration.
         """

@@ -83,13 +83,28 @@ class HoldfastSaver(BaseCheckpointSaver[str]):
         return self._client or hf.default_client()
 
     def thread_map(self, thread: str) -> hf.Map:
+        """Return the fenced map that holds a thread's checkpoints.
+
+        Args:
+            thread: LangGraph's `thread_id`.
+        """
         return self.client.map(f"{self.name}/thread/{thread}")
 
     def encode(self, value: Any) -> str:
+        """Return a value as a text that the store can hold.
+
+        Args:
+            value: Anything that the saver's `serde` can write.
+        """
         kind, data = self.serde.dumps_typed(value)
         return f"{kind}:{base64.b64encode(data).decode()}"
 
     def decode(self, text: str) -> Any:
+        """Return the value of a stored text.
+
+        Args:
+            text: A text from `encode`, or its compressed form.
+        """
         kind, _, data = text.rpartition(":")
         if kind.startswith(COMPRESSED):
             return self.serde.loads_typed((kind.removeprefix(COMPRESSED), zlib.decompress(base64.b64decode(data))))
@@ -180,7 +195,11 @@ class HoldfastSaver(BaseCheckpointSaver[str]):
         self._threads().write(delete=[str(thread_id)])
 
     def import_threads(self, source: BaseCheckpointSaver[Any]) -> int:
-        """Copies all checkpoints of another checkpointer, and returns their number. Nobody may write meanwhile."""
+        """Copies all checkpoints of another checkpointer, and returns their number. Nobody may write meanwhile.
+
+        Args:
+            source: The checkpointer that has the threads now.
+        """
         count = 0
         for count, saved in enumerate(source.list(None), start=1):  # noqa: B007
             parent = saved.parent_config or _config(*_address(saved.config), None)

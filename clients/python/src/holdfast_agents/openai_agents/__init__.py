@@ -1,7 +1,9 @@
 """Makes an agent of the OpenAI Agents SDK survive crashes.
 
-    runner = DurableRunner({"find_order": "pure"})
-    result = await runner.run(agent, "Refund order 7.", id="ticket-17", thread="customer-3")
+```python
+runner = DurableRunner({"find_order": "pure"})
+result = await runner.run(agent, "Refund order 7.", id="ticket-17", thread="customer-3")
+```
 """
 
 from ._hooks import install as _install

@@ -122,7 +122,7 @@ class DurableRunner:
         return live_result(live[-1], input) if live else restored_result(info.result, agent, input)
 
     def run_sync(self, agent: Agent[Any], input: Input, **options: Any) -> Result:
-        """`run` for code without an event loop."""
+        """The blocking form of `run`."""
         return wait_for(self.run(agent, input, **options))
 
     async def start(self, agent: Agent[Any], input: Input, **options: Any) -> hf.AsyncRunHandle[Result]:
@@ -142,7 +142,7 @@ class DurableRunner:
         return (await self._start(agent, input, options, blocks=False)).aio
 
     def start_sync(self, agent: Agent[Any], input: Input, **options: Any) -> hf.RunHandle[Result]:
-        """`start` for code without an event loop."""
+        """The blocking form of `start`."""
         return finish(self._start(agent, input, options, blocks=True))
 
     def served(self, agent: Agent[Any], **factories: Factory) -> hf.Workflow[[Any], Any]:

@@ -1,7 +1,9 @@
 """Makes an agent of Pydantic AI survive crashes.
 
+```python
 agent = Agent("openai:gpt-5", name="support", capabilities=[HoldfastDurability({"find_order": "pure"})])
 result = await run(agent, "Refund order 7.", id="ticket-17", thread="customer-3")
+```
 """
 
 from ._durability import HoldfastDurability

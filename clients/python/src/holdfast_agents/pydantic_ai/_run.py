@@ -89,7 +89,7 @@ async def run(
 def run_sync(
     agent: AbstractAgent[Any, Any], prompt: str | Sequence[UserContent] | None = None, *, id: str, **options: Any
 ) -> AgentRunResult[Any]:
-    """`run` for code without an event loop."""
+    """The blocking form of `run`."""
     return wait_for(run(agent, prompt, id=id, **options))
 
 
@@ -114,7 +114,7 @@ async def start(
 def start_sync(
     agent: AbstractAgent[Any, _Output], prompt: str | Sequence[UserContent] | None = None, **options: Any
 ) -> hf.RunHandle[AgentRunResult[_Output]]:
-    """`start` for code without an event loop."""
+    """The blocking form of `start`."""
     return finish(_start(agent, prompt, options, blocks=True))
 
 
