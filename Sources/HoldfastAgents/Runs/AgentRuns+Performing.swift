@@ -41,6 +41,8 @@ extension AgentRuns {
         let execution: String
         /// Set if the start has taken the run.
         var attachment: Attachment?
+        /// The request's delay and deadline together.
+        var timeLimit: Duration?
         /// How long it waits for its thread while the active run has no process. Nil waits without end.
         package var patience: Duration?
         /// How long it waits while another process executes the run.
@@ -57,7 +59,11 @@ extension AgentRuns {
     package func begin(
         _ request: RunRequest, id: String?, policy: ThreadPolicy, by: String
     ) async throws(RunError) -> Begun {
-        do { return try await start(request, id: id, policy, by: by, as: newExecution()) } catch {
+        do {
+            var begun: Begun = try await start(request, id: id, policy, by: by, as: newExecution())
+            begun.timeLimit = request.limits.deadline.map { $0 + (request.delay ?? .zero) }
+            return begun
+        } catch {
             guard case .threadBusy(_, let active) = error, try await awaitEnd(ofCancelled: active) else { throw error }
             return try await begin(request, id: id, policy: policy, by: by)
         }
@@ -118,6 +124,9 @@ extension AgentRuns {
             case .success(let attachment): return attachment
             case .failure(.over): continue
             case .failure(.pending):
+                if let limit = begun.timeLimit, record.created.advanced(by: limit) <= runtime.wallTime {
+                    _ = try await store.cancel(run, reason: RunStore.lateReason, by: "")
+                }
                 let stalled: String? = try await awaitTurn(in: record.thread ?? "", of: store)
                 stalledSince = stalled == nil ? nil : stalledSince ?? runtime.now
                 if let stalled, let patience = begun.patience, let stalledSince,
@@ -147,16 +156,6 @@ extension AgentRuns {
         return info
     }
 
-    /// Whether the run waits, and it or a run below it needs a person.
-    private func waitsForPerson(_ run: String) async throws(RunError) -> Bool {
-        let store: RunStore = try await store.holding(run)
-        guard let record = try await store.record(of: run), record.status == .waiting else { return false }
-        // Whatever else is written wakes the run, so the entry that lets it wait is the last one.
-        let last: RunEntry? = try await store.entries(of: run, after: record.entries - 1, limit: 1).first
-        if case .waiting(RunEvent.pauseReason, _)? = last?.event { return true }
-        return try await !approvals(of: run, limit: 1).isEmpty
-    }
-
     /// Executes a run until it is over or waits, or until this process stops or has lost it.
     func work(
         on attachment: Attachment, _ service: Service, isStopping: @escaping @Sendable () -> Bool = { false }
@@ -179,30 +178,5 @@ extension AgentRuns {
             guard error is HandBack || error is CancellationError else { throw error }
             return .interrupted
         }
-    }
-
-    /// Serves the jobs that wake runs while this run waits, because there may be no other worker for them.
-    /// - Returns: false if the run needs a person.
-    private func awaitWake(of run: String) async throws -> Bool {
-        if try await waitsForPerson(run) { return false }
-        let store: RunStore = try await store.holding(run)
-        var handlers: HandlerRegistry = HandlerRegistry()
-        serveCallbacks(in: &handlers)
-        var configuration: WorkerConfiguration = WorkerConfiguration()
-        (configuration.concurrency, configuration.lease) = (1, Self.attachedLease)
-        configuration.maintenanceInterval = .milliseconds(250)
-        let worker: Worker = try Worker(
-            queues: [queue.callbacks], client: client, handlers: handlers, configuration: configuration, keys: keys)
-        try await worker.run { [self] in
-            var polls: Int = 0
-            while let record = try? await store.record(of: run), record.status == .waiting {
-                // Most jobs are short, so the first polls are close together.
-                polls += 1
-                if polls % 10 == 0, (try? await waitsForPerson(run)) == true { break }
-                try await client.runtime.sleep(for: .milliseconds(min(2 + polls / 4, 200)))
-            }
-        }
-        try Task.checkCancellation()
-        return try await !waitsForPerson(run)
     }
 }

@@ -41,7 +41,7 @@ extension AgentRuns.Service {
             }
             let crashes: Int = owner.job?.crashes ?? 0
             let mistake: String? = crashes >= Self.mostCrashes ? "it has crashed its workers \(crashes) times" : failure
-            let admission: RunAdmission = RunAdmission(request, performer.limits, entries)
+            let admission: RunAdmission = RunAdmission(request, performer.limits, entries, isAttached: owner.job == nil)
             let (spans, locks): (AgentSpans, RunLocks) = (.system, RunLocks(runs.client.runtime))
             do {
                 let exit: RunExit = try await spans.continuing(owner.job == nil ? record.trace : nil) {

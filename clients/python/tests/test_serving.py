@@ -175,6 +175,48 @@ def test_runs_at_once_are_limited_in_all_and_for_each_customer(client, name):
         assert {client.wait(id, timeout=PATIENCE).status for id in [*ids, name]} == {"completed"}
 
 
+def test_callers_that_have_gone_keep_no_slot_and_those_that_wait_share_a_worker(client, name):
+    @hf.workflow(name=name, limits=hf.Limits(runs=1))
+    async def flow(run, stays: bool):
+        if stays:
+            await asyncio.Event().wait()
+
+    async def request(number, status):
+        id = f"{name}-{number}"
+        task = asyncio.create_task(flow.run_async(True, id=id, limits=hf.Limits(deadline=3600)))
+        await asyncio.to_thread(eventually, lambda: (info := client.info(id)) and info.status == status)
+        return task
+
+    async def main():
+        before = set(store("SMEMBERS", "rq:workers:agents.callbacks"))
+        tasks = [await request(number, "waiting" if number else "running") for number in range(5)]
+        assert len(set(store("SMEMBERS", "rq:workers:agents.callbacks")) - before) == 1
+        for task in reversed(tasks):
+            task.cancel()
+            await asyncio.wait([task])
+        await flow.run_async(False, id=name)
+
+    asyncio.run(main())
+    assert times(client, name, "waiting") == []
+
+
+def test_a_caller_that_has_died_keeps_no_slot(launch, client, name):
+    launch(sys.executable, "server.py", name, "machine").wait(PATIENCE)
+    assert store("SMEMBERS", f"rq:hf:slots:{name}") == [name]
+    assert echo(name, limits=hf.Limits(runs=1, deadline=60)).run("hi") == "hi"
+
+
+def test_a_deadline_ends_the_wait_for_a_thread(client, name):
+    flow = hf.Workflow(lambda run: run.ask("may I"), name=name)
+    with pytest.raises(hf.RunWaiting):
+        flow.run(id=name, thread=name, limits=hf.Limits(deadline=3600))
+    with pytest.raises(hf.RunFailed, match="its deadline has passed"):
+        flow.run(thread=name, on_busy="queue", limits=hf.Limits(deadline=0.1))
+    client.cancel(name)
+    assert client.wait(name, timeout=PATIENCE).status == "cancelled"
+    assert store("KEYS", f"rq:job:run-{name}-*") == []
+
+
 def test_a_rate_and_a_delay_hold_runs_back_without_a_worker(client, name):
     flow = echo(name, limits=hf.Limits(rate=hf.Rate(2, per=3600)))
 

@@ -5,6 +5,8 @@ import HoldfastRuntime
 /// The meaning of a run's limits for one activation, computed from its journal.
 struct RunAdmission: Sendable {
     let concurrency: RunConcurrency
+    /// How often a caller's own run looks for abandoned slots while it waits. Workers abandon none.
+    let recheck: Duration?
     /// The end of its delay, and its rate. Both are nil once the run has begun.
     private(set) var start: WallTime?
     private(set) var rate: ModelRate?
@@ -12,7 +14,8 @@ struct RunAdmission: Sendable {
     private(set) var deadline: WallTime?
 
     /// - Parameter usual: The limits of the run's agent or workflow.
-    init(_ request: RunRequest, _ usual: RunLimits, _ entries: [RunEntry]) {
+    init(_ request: RunRequest, _ usual: RunLimits, _ entries: [RunEntry], isAttached: Bool) {
+        recheck = isAttached ? .seconds(10) : nil
         let limits: RunLimits = request.limits.completed(by: usual)
         concurrency = limits.concurrency
         rate = limits.rate.map { ModelRate(name: "runs:\(request.agent)", requests: $0.runs, per: $0.window) }
@@ -46,8 +49,8 @@ extension CallExecutor {
             return ("its start at \(RQTime.format(start))", start)
         }
         if let gate = try await store.admit(run, at: state.request.map(admission.concurrency.gates) ?? []) {
-            let due: WallTime? =
-                store.whole.isPartitioned ? runtime.wallTime.advanced(by: SharedGates.checkInterval) : nil
+            let pause: Duration? = admission.recheck ?? (store.whole.isPartitioned ? SharedGates.checkInterval : nil)
+            let due: WallTime? = pause.map(runtime.wallTime.advanced)
             return ("a free slot: \(gate.subject) has \(gate.limit) at once", due)
         }
         guard let rate = admission.rate, let pause = try await store.reserve(rate, for: run) else { return nil }
@@ -56,7 +59,7 @@ extension CallExecutor {
 }
 
 extension RunStore {
-    private static let lateReason: String = "its deadline has passed"
+    static let lateReason: String = "its deadline has passed"
 
     /// Cancels a run if its deadline has passed, or passes while `body` executes it.
     func cancelling(_ run: String, at deadline: WallTime?, _ body: () async throws -> RunExit) async throws -> RunExit {

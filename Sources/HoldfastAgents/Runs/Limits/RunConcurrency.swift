@@ -85,17 +85,17 @@ public struct RunConcurrency: Sendable, Hashable {
     /// Atomic: a gate never has more runs than its limit, and a free slot is never left while runs wait for it.
     static let admit: RedisScript = RedisScript(
         name: "agent.admit",
-        RunLua.prelude + """
+        OwnerScripts.lua + """
             local id = ARGV[2]
             local status = field(run(id), 'status')
             if status ~= 'queued' and status ~= 'running' then return 0 end
             for at = 3, #ARGV, 2 do
               local gate = ARGV[at]
               if call('SISMEMBER', slots(gate), id) == 0 then
-                -- A worker of an earlier release frees no slot.
+                -- A worker of an earlier release frees no slot, and neither does a caller that has died.
                 for _, other in ipairs(call('SRANDMEMBER', slots(gate), 3)) do
                   local isIdle = field(run(other), 'status') == 'waiting' and field(run(other), 'gate') == ''
-                  if isIdle or not live(other) then call('SREM', slots(gate), other) end
+                  if isIdle or not live(other) or isAbandoned(other) then call('SREM', slots(gate), other) end
                 end
                 call('HSET', run(id), 'gate', gate)
                 call('ZADD', slotline(gate), field(run(id), 'created'), id)

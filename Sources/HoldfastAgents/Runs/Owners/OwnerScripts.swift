@@ -9,12 +9,18 @@ enum OwnerScripts {
 
     /// - `owner(queue, job)`: the job's execution, or nil, and the seconds that are left of its lease.
     /// - `dismiss(id, queue, job)`: deletes a run's job, and with it the right of its execution to write.
-    private static let lua: String =
-        RunLua.prelude + Lua.release + """
+    /// - `isAbandoned(id)`: whether a run has been ready for some seconds, and has neither a process nor a worker.
+    static let lua: String =
+        RunLua.prelude + Lua.release + RouteScripts.lua + """
             local function owner(queue, job)
               local execution = job and string.match(field(P .. ':job:' .. job, 'hf_execution'), ':(%w+)$')
               local ends = execution and call('ZSCORE', P .. ':lease:' .. queue, job .. ':' .. execution)
               return execution, ends and tonumber(ends) - NOW or 0
+            end
+            local function isAbandoned(id)
+              local known = call('HMGET', run(id), 'status', 'updated', 'queue', 'job', 'home', 'agent')
+              return (known[1] == 'queued' or known[1] == 'running') and MS - known[2] > 5000
+                and select(2, owner(known[3], known[4])) <= 0 and not isServed(known[5], known[6])
             end
             local function dismiss(id, queue, job)
               local hash, execution = P .. ':job:' .. job, owner(queue, job)
@@ -59,7 +65,7 @@ enum OwnerScripts {
             return { 'taken', activate(id, ARGV[3]) }
             """)
 
-    /// Gives a run back to the workers.
+    /// Gives a run back to the workers. It loses its slots, because there may be no worker.
     ///
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; id; queue, job and execution of the activation.
@@ -72,8 +78,36 @@ enum OwnerScripts {
             local known = call('HMGET', run(id), 'job')
             \(RunScripts.ownerGuard)
             dismiss(id, queue, job)
+            vacate(id)
             if live(id) then activate(id) end
             return { 'ok' }
+            """)
+
+    /// Takes a run whose caller has gone out of the line for a slot. A worker that serves it puts it back in its place.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id.
+    /// - Returns: nothing.
+    static let leaveLine: RedisScript = RedisScript(
+        name: "agent.leaveLine",
+        RunLua.prelude + """
+            local known = call('HMGET', run(ARGV[2]), 'status', 'gate')
+            if known[1] ~= 'waiting' or not known[2] then return end
+            vacate(ARGV[2])
+            wake(ARGV[2])
+            """)
+
+    /// Frees the slots of a run if it is abandoned.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id.
+    /// - Returns: the member that the run now is at ``SharedGates``, or ''.
+    /// Atomic: a run that somebody has just taken keeps its slots.
+    static let evict: RedisScript = RedisScript(
+        name: "agent.evict",
+        lua + """
+            if isAbandoned(ARGV[2]) then vacate(ARGV[2]) end
+            return field(run(ARGV[2]), 'member')
             """)
 
     /// Gives a new job to runs whose job somebody has canceled, stopped or deleted, and to runs that a process of an
@@ -117,7 +151,7 @@ enum OwnerScripts {
     /// - Returns: 1 or 0 for each member of `Attendance`; nothing if the run has ended, or does not exist.
     static let attendance: RedisScript = RedisScript(
         name: "agent.attendance",
-        lua + RouteScripts.lua + """
+        lua + """
             local known = call('HMGET', run(ARGV[2]), 'status', 'queue', 'job', 'home', 'stop', 'agent')
             if not known[1] or over[known[1]] then return {} end
             local isExecuted = select(2, owner(known[2], known[3])) > 0

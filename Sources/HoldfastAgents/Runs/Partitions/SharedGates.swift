@@ -59,8 +59,7 @@ struct SharedGates: Sendable {
     private func isStale(_ member: String) async throws(RunError) -> Bool {
         guard let run = (try? JSONValue(text: member))?[0]?.string else { return false }
         let holder: RunStore = try await store.locate(run)
-        return try await holder.send(RedisCommand("HGET", RedisArgument(holder.key("run", run)), "member")).text
-            != member
+        return try await holder.call(OwnerScripts.evict, [RedisArgument(run)]).text != member
     }
 
     private func call(

@@ -15,7 +15,7 @@ enum RunLua {
     /// - `jobState(id)`: the status of that job, or ''. `restart(id)`: replaces it.
     /// - `charge(parent, used)`: adds amounts of a ``RunBudget`` to what the runs below `parent`, and below each run
     ///   above it, have used. Returns the least that any of them has left.
-    /// - `alarm(id, due)`: wakes a run at a time. `forget(id, status)`: deletes a run.
+    /// - `alarm(id, due)`: wakes a run at a time, and not at its former one. `forget(id, status)`: deletes a run.
     /// - `report(id, number, kind, data, place)`: creates the webhook about an entry of a run: its end, or a question
     ///   about the call at this place.
     /// - `wakeRemote(id, queue)`: see ``RunStore/remoteLua``. `wakeAll(waiters)`: wakes the runs in a JSON object,
@@ -122,8 +122,14 @@ enum RunLua {
               end
               return least
             end
+            local function disarm(home, job)
+              if job and call('ZREM', P .. ':scheduled:' .. home .. '.callbacks', job) == 1 then
+                call('DEL', P .. ':job:' .. job)
+              end
+            end
             local function alarm(id, due)
-              local known = call('HMGET', run(id), 'home', 'stem', 'entries')
+              local known = call('HMGET', run(id), 'home', 'stem', 'entries', 'alarm')
+              disarm(known[1], known[4])
               local job = known[2] .. '-t' .. known[3]
               call('HSET', run(id), 'alarm', job)
               -- Every worker also serves the callbacks of its queue, and so does a process that waits for its run.
@@ -161,7 +167,8 @@ enum RunLua {
             \(RunRetention.lua)
             local function finish(id, status, memory, most, rule)
               local known = call('HMGET', run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
-                'secrets', 'files', 'retains', 'streams', 'status')
+                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm')
+              disarm(known[13], known[14])
               move(id, status, known[12])
               if known[6] or known[7] then vacate(id) end
               -- Other runs may be resumed, and then need their secrets.

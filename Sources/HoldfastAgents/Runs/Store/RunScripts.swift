@@ -23,7 +23,7 @@ enum RunScripts {
         create, append, decide, cancel, wake, reopen, remove, RunIndexScript.update,
         AgentRuns.voteScript, RunStore.attachScript, RunConcurrency.admit, ModelRate.reserve, RunStore.forgetScript,
         RunStore.awaitClaimScript, OwnerScripts.attach, OwnerScripts.handBack, OwnerScripts.adopt,
-        RouteScripts.announce, RouteScripts.forward, OwnerScripts.attendance, AgentRuns.sendScript,
+        RouteScripts.announce, RouteScripts.forward, OwnerScripts.attendance, OwnerScripts.evict, AgentRuns.sendScript,
         StreamScripts.append, StreamScripts.read,
     ]
 

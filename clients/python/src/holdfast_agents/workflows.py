@@ -12,13 +12,14 @@ from typing import Any, Concatenate, Generic, Protocol, overload
 from ._blocking import finish, refuse_running_loop
 from ._collisions import warn
 from ._results import hinted_json
+from ._threads import in_thread
 from ._typing import P, T, runs, runs_async, starts, starts_async
 from ._values import from_json, from_text, hints, to_json
 from .client import Client, OnBusy, default_client
 from .durable import Order, attach
 from .errors import Invalid, NotStorable, OtherRequest
 from .handles import AsyncRunHandle, RunHandle
-from .limits import Limits
+from .limits import Limits, combined
 from .reports import RunInfo
 from .runs import Run, SyncRun
 
@@ -156,9 +157,10 @@ class Workflow(Generic[P, T]):
 
     @runs_async
     async def run_async(self, /, *args: Any, **keywords: Any) -> Any:
-        """Like `run`."""
+        """Like `run`. A blocking workflow runs in a thread, and goes on there if the caller is cancelled."""
         if self._blocks:
-            return await asyncio.to_thread(self.run, *args, **keywords)
+            # Runs that wait for a slot would fill the event loop's own pool.
+            return await in_thread(lambda: self.run(*args, **keywords))
         return self._result((await attach(self._order(args, keywords), self._code, blocks=False)).text)
 
     async def _start(
@@ -184,7 +186,7 @@ class Workflow(Generic[P, T]):
         """Take these options out of `keywords`, except those that are arguments of the function."""
         unfilled = list(self._signature.parameters)[len(args) :]
         options = {name: keywords.pop(name) for name in names if name in keywords and name not in unfilled}
-        return options | {"limits": options.get("limits") or self.limits}
+        return options | {"limits": combined(options.get("limits"), self.limits)}
 
     def _warn_of_collisions(self, args: tuple[Any, ...], options: set[str]) -> None:
         for name in sorted(options.intersection(list(self._signature.parameters)[len(args) :])):

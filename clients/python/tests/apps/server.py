@@ -10,7 +10,7 @@ from support import Ledger
 import holdfast_agents as hf
 
 
-@hf.workflow(name=sys.argv[1])
+@hf.workflow(name=sys.argv[1], limits=hf.Limits(runs=1))
 async def order(run, victims: str) -> str:
     await run.step(Ledger().add, "paid")
     await run.step(die, victims, effect="idempotent")

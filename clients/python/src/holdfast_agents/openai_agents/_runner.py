@@ -185,7 +185,8 @@ class DurableRunner:
         if options.get("session") is not None:
             call.details["session"] = options["session"].session_id
         usual: RunOptions = {"on_busy": self._on_busy, "client": self._client}
-        return call.order(agent.name, described, usual | ours | {"limits": ours.get("limits") or self._limits})
+        limits = combined(ours.get("limits"), self._limits)
+        return call.order(agent.name, described, usual | ours | {"limits": limits})
 
     async def _converse(
         self,

@@ -152,7 +152,7 @@ def _order(
     durability: HoldfastDurability[Any] = _durability(agent)
     inspect.signature(agent.run).bind(prompt, **options)  # An unknown option must not leave a failed run behind.
     ours["thread"] = ours.get("thread") or options.get("conversation_id")
-    ours["limits"] = ours.get("limits") or durability._limits
+    ours["limits"] = combined(ours.get("limits"), durability._limits)
     call, history = stored_call(prompt, options, ours, is_started)
     return call.order(durability.name, shown(to_jsonable_python(prompt, bytes_mode="base64")), ours), history
 

@@ -1,0 +1,67 @@
+import HoldfastJobs
+import HoldfastRedis
+import HoldfastRuntime
+import Synchronization
+
+/// A caller waits for its own run, which waits for a time, a slot, a job, a child or an event.
+extension AgentRuns {
+    /// The queues of callbacks that a waiting caller of this process serves.
+    private final class ServedCallbacks: Sendable { let queues: Mutex<Set<String>> = Mutex([]) }
+
+    private static let servedCallbacks: SharedByClient<ServedCallbacks> = SharedByClient()
+
+    /// One waiting caller at a time serves the jobs that wake runs, because there may be no other worker for them.
+    /// - Returns: false if the run needs a person.
+    func awaitWake(of run: String) async throws -> Bool {
+        if try await waitsForPerson(run) { return false }
+        let store: RunStore = try await store.holding(run)
+        let served: ServedCallbacks = Self.servedCallbacks.object(for: client) { ServedCallbacks() }
+        let key: String = keys.queue(queue.callbacks)
+        do {
+            if try await poll(run, in: store, until: { served.queues.withLock { $0.insert(key).inserted } }) {
+                defer { served.queues.withLock { _ = $0.remove(key) } }
+                _ = try await callbackWorker().run { [self] in try await poll(run, in: store) { false } }
+            }
+            try Task.checkCancellation()
+        } catch {
+            _ = try? await client.runtime.shielded {
+                try await store.call(OwnerScripts.leaveLine, [RedisArgument(run)])
+            }
+            throw error
+        }
+        return try await !waitsForPerson(run)
+    }
+
+    /// - Returns: true as soon as the condition holds; false if the run no longer waits, or needs a person.
+    private func poll(_ run: String, in store: RunStore, until condition: () -> Bool) async throws -> Bool {
+        var (polls, pause): (Int, Duration) = (0, .milliseconds(2))
+        while let record = try? await store.record(of: run), record.status == .waiting {
+            if condition() { return true }
+            polls += 1
+            if polls % 10 == 0, (try? await waitsForPerson(run)) == true { break }
+            try await client.runtime.sleep(for: pause)
+            // Most jobs are short, so the first polls are close together.
+            pause = min(pause + pause / 16, .milliseconds(200))
+        }
+        return false
+    }
+
+    private func callbackWorker() throws -> Worker {
+        var handlers: HandlerRegistry = HandlerRegistry()
+        serveCallbacks(in: &handlers)
+        var configuration: WorkerConfiguration = WorkerConfiguration()
+        (configuration.lease, configuration.maintenanceInterval) = (Self.attachedLease, .milliseconds(250))
+        return try Worker(
+            queues: [queue.callbacks], client: client, handlers: handlers, configuration: configuration, keys: keys)
+    }
+
+    /// Whether the run waits, and it or a run below it needs a person.
+    private func waitsForPerson(_ run: String) async throws(RunError) -> Bool {
+        let store: RunStore = try await store.holding(run)
+        guard let record = try await store.record(of: run), record.status == .waiting else { return false }
+        // Whatever else is written wakes the run, so the entry that lets it wait is the last one.
+        let last: RunEntry? = try await store.entries(of: run, after: record.entries - 1, limit: 1).first
+        if case .waiting(RunEvent.pauseReason, _)? = last?.event { return true }
+        return try await !approvals(of: run, limit: 1).isEmpty
+    }
+}
