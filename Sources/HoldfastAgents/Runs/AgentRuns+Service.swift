@@ -39,7 +39,7 @@ extension AgentRuns.Service {
                 journals.remove(run)
                 return .interrupted
             }
-            let crashes: Int = owner.job?.crashes ?? 0
+            let crashes: Int = owner.job.map { max($0.crashes, entries.suspectedCrashes) } ?? 0
             let mistake: String? = crashes >= Self.mostCrashes ? "it has crashed its workers \(crashes) times" : failure
             let admission: RunAdmission = RunAdmission(request, performer.limits, entries, isAttached: owner.job == nil)
             let (spans, locks): (AgentSpans, RunLocks) = (.system, RunLocks(runs.client.runtime))
@@ -209,6 +209,20 @@ extension RunPerformer {
 }
 
 extension [RunEntry] {
+    /// When a workflow's code kills a client, the bridge survives and hands the run back, so its job counts no crash.
+    /// This is the number of the last activations that got nowhere, if there are more than a deployment explains.
+    fileprivate var suspectedCrashes: Int {
+        var count: Int = 0
+        scan: for entry in reversed() {
+            switch entry.event {
+            case .begun: count += 1
+            case .planned, .joined, .called: break
+            default: break scan
+            }
+        }
+        return count >= 8 && areOfWorkflow ? count : 0
+    }
+
     /// Whether these are the entries of a workflow that has begun.
     var areOfWorkflow: Bool {
         for entry in self {

@@ -41,6 +41,34 @@ def test_a_later_worker_continues_the_run_of_a_killed_request(launch, client, ef
     assert effects.lines("paid") == ["paid"]
 
 
+def test_a_run_that_kills_every_worker_fails_in_the_end(launch, client, name):
+    client.start(name, "every process", id=name)
+    for _ in range(8):
+        assert launch(sys.executable, "server.py", name).wait(PATIENCE) == -signal.SIGKILL
+    launch(sys.executable, "server.py", name)
+    assert client.wait(name, timeout=PATIENCE).reason == "it has crashed its workers 8 times"
+
+
+def test_a_server_that_stops_waits_for_the_step_of_a_cancelled_caller(client, name):
+    @hf.workflow(name=name)
+    async def pay(run):
+        await run.step(transfer)
+
+    async def transfer():
+        request.cancel()
+        await asyncio.sleep(1)  # The server stops meanwhile.
+
+    async def main():
+        nonlocal request
+        async with hf.serving(pay):
+            request = asyncio.create_task(pay.run_async(id=name))
+            await asyncio.wait([request])
+
+    request = None
+    asyncio.run(main())
+    assert len(times(client, name, "ended")) == 1
+
+
 def test_a_worker_continues_the_run_of_a_request_after_an_approval(client, name):
     flow = hf.Workflow(lambda run: bool(run.ask("may I")), name=name)
 

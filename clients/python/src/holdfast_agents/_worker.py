@@ -16,7 +16,7 @@ from ._process import close_old_async_connections, worker_signals
 from ._served import workflow_of
 from ._threads import in_thread
 from .client import Client, default_client
-from .durable import execute
+from .durable import execute, finish_leaving
 from .errors import Invalid
 from .runs import Run
 
@@ -55,6 +55,7 @@ class Worker:
                     log.warning("this process was paused for longer than its lease, and has lost its runs")
                 else:
                     result(reply)
+        await finish_leaving(self._fields["grace"])
         log.info("the worker has stopped")
 
     async def _serve(

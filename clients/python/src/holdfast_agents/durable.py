@@ -23,7 +23,8 @@ from .runs import Run, SyncRun
 
 T = TypeVar("T")
 
-_tasks: set[asyncio.Task[Any]] = set()
+_executing: set[asyncio.Task[Any]] = set()
+_leaving: set[asyncio.Task[Any]] = set()
 
 
 async def run_async(
@@ -212,7 +213,7 @@ class _Attachment:
 
     async def execute_in_task(self) -> Message:
         """The task outlives a cancelled caller, such as a request whose browser has gone, while steps are running."""
-        task = _keep(self._outcome())
+        task = _keep(self._outcome(), _executing)
         # A task that is cancelled before its first line would leave the request open.
         task.add_done_callback(lambda _: self._request.cancel() if task.cancelled() else None)
         try:
@@ -220,7 +221,7 @@ class _Attachment:
         except asyncio.CancelledError:
             if self._is_busy:
                 self._request.stop()
-                _keep(self._leave_after_steps(task))
+                _keep(self._leave_after_steps(task), _leaving)
             else:
                 task.cancel()
                 await asyncio.wait([task])
@@ -244,12 +245,19 @@ class _Attachment:
         while self._is_busy and not task.done():
             await asyncio.wait([task], timeout=0.05)
         task.cancel()
+        await asyncio.wait([task])
 
 
-def _keep(work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+async def finish_leaving(timeout: float) -> None:
+    """Wait for the steps that cancelled callers have left running in this event loop."""
+    if tasks := [task for task in _leaving.copy() if task.get_loop() is asyncio.get_running_loop()]:
+        await asyncio.wait(tasks, timeout=timeout)
+
+
+def _keep(work: Coroutine[Any, Any, T], tasks: set[asyncio.Task[Any]]) -> asyncio.Task[T]:
     """The event loop keeps only weak references to its tasks."""
-    _tasks.add(task := asyncio.create_task(work))
-    task.add_done_callback(_tasks.discard)
+    tasks.add(task := asyncio.create_task(work))
+    task.add_done_callback(tasks.discard)
     return task
 
 

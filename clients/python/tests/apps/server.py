@@ -12,6 +12,8 @@ import holdfast_agents as hf
 
 @hf.workflow(name=sys.argv[1], limits=hf.Limits(runs=1))
 async def order(run, victims: str) -> str:
+    if victims == "every process":
+        os.kill(os.getpid(), signal.SIGKILL)
     await run.step(Ledger().add, "paid")
     await run.step(die, victims, effect="idempotent")
     return "sent"
