@@ -23,6 +23,7 @@ from .._served import workflow_of
 from .._stored_calls import Factory, RunOptions, StoredCall, check_factories, start
 from .._threads import in_thread
 from .._tool_steps import Tools, recording_run, tool_options
+from ..limits import combined
 from ._arguments import FRAMEWORK, restored_arguments, stored_call
 from ._endings import Ending
 from ._invocation import Invocation, current_invocation, setting
@@ -370,7 +371,8 @@ class DurableGraph(Runnable[Any, Any]):
     def _new_request(
         self, input: Any, config: RunnableConfig | None, id: str | None, ours: RunOptions, theirs: dict[str, Any]
     ) -> Request:
-        usual: RunOptions = {"id": id, "on_busy": self._on_busy, "limits": self._limits}
+        usual: RunOptions = {"id": id, "on_busy": self._on_busy}
+        ours = ours | {"limits": combined(ours.get("limits"), self._limits)}
         call: StoredCall = stored_call(merge_configs(self._graph.config, config), self._compiled_config, theirs)
         mode: Streaming = streaming(self._stream_tokens, wants_tokens=False)
         return Request(self._graph, self._saver, input, config or {}, usual | ours, call, mode)

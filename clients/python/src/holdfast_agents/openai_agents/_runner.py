@@ -17,6 +17,7 @@ from .._stored_calls import INPUT, Factory, RunOptions, StoredCall, check_factor
 from .._tool_steps import ToolOptions, Tools, recording_run, shown, tool_options, wait_for
 from .._values import from_text
 from ..durable import Order, attach
+from ..limits import combined
 from ._hooks import refuse_unrecordable_run
 from ._result import Input, Result, SDKResult, live_result, restored_result, summary
 from ._scope import Scope, conversation_name, current_scope

@@ -20,6 +20,7 @@ from .._served import workflow_of
 from .._stored_calls import Factory, RunOptions, StoredCall, check_factories
 from .._tool_steps import shown, wait_for
 from ..durable import Order, attach
+from ..limits import combined
 from ._arguments import FRAMEWORK, HISTORY, restored_arguments, stored_call
 from ._durability import HoldfastDurability
 from ._history import GivenHistory, ThreadTurn, dumped, turns_before
