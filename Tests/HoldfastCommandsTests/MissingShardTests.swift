@@ -28,7 +28,7 @@ import Testing
         ("cluster doctor", .namesShard),
 
         ("/", .lists("run")), ("/runs", .lists("run")), ("/jobs", .lists("queue")),
-        ("/queues/broken", .lists("failed")), ("/costs", .namesShard), ("/locks", .namesShard),
+        ("/queues/broken", .namesShard), ("/costs", .namesShard), ("/locks", .namesShard),
         ("/threads/any", .namesShard), ("/runs/RUN", .namesShard), ("/runs/RUN/entries/1", .namesShard),
         ("/approvals/RUN:2:0", .namesShard), ("/jobs/JOB", .namesShard), ("/health", .namesShard),
         ("/health/ready", .namesShard), ("/health/live", .works), ("/runs/LOST-RUN", .refuses),
@@ -44,7 +44,8 @@ import Testing
         ("enqueue served holdfast.echo 1 --wait", .works),
 
         ("job show LOST-JOB", .refuses), ("job stop LOST-JOB", .refuses), ("job show nowhere", .refuses),
-        ("agent show LOST-RUN", .refuses), ("agent cancel LOST-RUN", .refuses), ("agent resume LOST-RUN", .refuses),
+        ("agent show LOST-RUN", .refuses), ("agent cancel LOST-RUN", .refuses),
+        ("agent resume LOST-RUN --detach", .refuses),
         ("agent deny LOST-RUN:2:0", .refuses), ("agent delete LOST-RUN", .refuses), ("agent export", .refuses),
         ("agent erase --context customer=ann", .refuses), ("agent schedule daily @daily clerk Pay", .refuses),
         ("enqueue QUEUE holdfast.echo --id mine", .refuses), ("queue pause QUEUE", .refuses),
