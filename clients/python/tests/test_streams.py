@@ -165,10 +165,10 @@ def test_a_letter_that_may_begin_a_secret_holds_nothing_else_back(client, name):
     def search():
         hf.emit_text("Searching documents")
         hf.emit("progress", 1)
-        return [event.text or event.name for event in itertools.islice(client.stream(name), 2)]
+        return [getattr(event, "text", event.kind) for event in itertools.islice(client.stream(name), 2)]
 
     seen = hf.run_sync(name, lambda run: run.step(search, timeout=30), id=name, secrets={"key": "sk-12345678"})
-    assert (seen, shown(client.stream(name))) == (["Searching document", "progress"], "Searching documents")
+    assert (seen, shown(client.stream(name))) == (["Searching document", "custom"], "Searching documents")
 
 
 def test_a_new_run_does_not_get_the_stream_that_an_earlier_release_has_left(client, name):
