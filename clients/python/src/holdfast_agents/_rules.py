@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import difflib
 import re
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
@@ -60,3 +61,18 @@ def check_arguments(name: str, options: Mapping[str, Any], arguments: Collection
     for argument in name_arguments(options) + (list(approve) if isinstance(approve, Mapping) else []):
         if argument not in arguments:
             raise Invalid(f"a rule of {name} names '{argument}', but its arguments are: {', '.join(arguments)}")
+
+
+def near_misses(table: Collection[Mapping[str, Any]]) -> list[tuple[str, str]]:
+    """Pairs of a name that is only written and one that is only read, which look as if they should be the same."""
+
+    def patterns(*rules: str) -> dict[str, str]:
+        names = (name for options in table for rule in rules for name in listed(options.get(rule) or ()))
+        return {re.sub(r"\{[^{}]+\}", "{}", name): name for name in names}
+
+    written, read = patterns("writes", "lock"), patterns("reads")
+    return [
+        (written[own], read[other])
+        for own in sorted(written.keys() - read)
+        for other in difflib.get_close_matches(own, read.keys() - written, n=1, cutoff=0.85)
+    ]

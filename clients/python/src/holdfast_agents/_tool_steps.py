@@ -7,6 +7,7 @@ import hashlib
 import json
 import os
 import threading
+import warnings
 from collections import Counter
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
@@ -17,7 +18,7 @@ from weakref import WeakKeyDictionary
 import holdfast_agents as hf
 
 from ._conversation import masked
-from ._rules import Names, is_guarded
+from ._rules import Names, is_guarded, name_arguments, near_misses
 from ._values import to_json
 
 # "unprotected-fail" is left out: a framework would show that failure to the model, which would call the tool again.
@@ -106,6 +107,11 @@ class ToolStep:
             return _failure(failure)
 
     def _step(self, call: Callable[[], Any]) -> hf.Step:
+        # The engine tells only the model, which cannot mend a mistake in the table.
+        for needed in name_arguments(self.options) if isinstance(self.arguments, dict) else ():
+            if needed not in self.arguments:
+                message = f"a name of {self.name!r} needs the argument {needed!r}, but its call has only"
+                warnings.warn(f"{message} {sorted(self.arguments)}, and is refused", stacklevel=1)
         options = {"name": self.name, "key": self.key, "arguments": self.arguments, "answer": self.answer}
         return hf.Step(call)._set({**options, **self.options, "wrap_found": _found}.items())
 
@@ -191,6 +197,9 @@ def tool_options(tools: Tools | None) -> dict[str, ToolOptions]:
         if options.get("effect") == "delegate" and len(options) > 1:
             raise ValueError(f"{name!r} delegates, so it takes no other option: give them to the other agent's tools")
         checked[name] = options
+    for written, read in near_misses(checked.values()):
+        message = f"no tool reads {written!r}, so its writes are not checked against reads. Did you mean {read!r}?"
+        warnings.warn(message, stacklevel=3)
     return checked
 
 

@@ -154,3 +154,19 @@ def test_a_run_continues_after_its_model_has_failed(build, scripted, name):
 def test_misspelt_options_are_refused(build, tools):
     with pytest.raises(ValueError, match="'pay' has the unknown .*: the (effects|options) are"):
         build([], tools)
+
+
+def test_misspelt_names_of_shared_state_give_warnings(build, scripted, name):
+    def look(cents: int) -> str:
+        """Looks."""
+
+    def pay(cents: int) -> str:
+        """Pays."""
+
+    scripted([*repeating({"cents": 5}), {"say": "It failed."}])
+    effects = {"look": {"effect": "pure", "reads": "order/{cents}"}, "pay": {"effect": "idempotent"}}
+    effects["pay"]["writes"] = "orders/{amount}"
+    with pytest.warns(UserWarning) as warned:
+        build([look, pay], effects)("Pay.", name)
+    told = " ".join(str(one.message) for one in warned)
+    assert "Did you mean 'order/{cents}'?" in told and "'amount', but its call has only ['cents']" in told
