@@ -155,6 +155,7 @@ def test_the_guide(scripted, client, name, effects):
             body = browser.get(f"/answers/{name}", headers={"Last-Event-ID": cursor}).text
             return [json.loads(data) for data in re.findall(r"^data: (.*)", body, re.MULTILINE)]
 
+        assert browser.get("/answers/unknown").status_code == 404
         whole = events()
         assert [event["kind"] for event in whole] == ["question", "decision", "text", "end"]
         assert whole[2]["text"] == REPORT and events(whole[1]["cursor"]) == whole[2:] and effects.lines() == ["paid"]
