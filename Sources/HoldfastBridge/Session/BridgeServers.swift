@@ -2,6 +2,7 @@ package import HoldfastAgents
 import HoldfastJobs
 package import HoldfastLocks
 import HoldfastRedis
+import Synchronization
 
 /// The servers of a session. Each is connected when a request first needs it, so a client that takes only locks needs
 /// no store.
@@ -11,6 +12,7 @@ package final class BridgeServers: Sendable {
     private let witness: @Sendable (AgentRuns, BridgeServers) async throws -> AgentRuns
     private let cluster: LazyConnection<LockCluster> = LazyConnection()
     private let store: LazyConnection<AgentRuns> = LazyConnection()
+    private let witnessed: Mutex<AgentRuns?> = Mutex(nil)
 
     /// - Parameter witness: Prepares the runs for a process that executes them.
     package init(
@@ -25,7 +27,13 @@ package final class BridgeServers: Sendable {
 
     func runs() async throws -> AgentRuns { try await store.value(connectRuns) }
 
-    func witnessedRuns() async throws -> AgentRuns { try await witness(try await runs(), self) }
+    /// Finding the lock nodes takes longer than a short run. Their absence is not kept, because it may be an outage.
+    func witnessedRuns() async throws -> AgentRuns {
+        if let known = witnessed.withLock({ $0 }) { return known }
+        let found: AgentRuns = try await witness(try await runs(), self)
+        if found.locks != nil { witnessed.withLock { $0 = found } }
+        return found
+    }
 
     func close() async {
         await cluster.known?.close()
