@@ -10,7 +10,7 @@ import pytest
 from support import PATIENCE, eventually
 
 import holdfast_agents as hf
-from holdfast_agents._attempts import Attempt
+from holdfast_agents._execution.attempts import Attempt
 
 
 def is_locked(name):

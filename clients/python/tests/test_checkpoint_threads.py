@@ -6,7 +6,7 @@ import pytest
 from support import eventually, holdfast, store
 
 import holdfast_agents as hf
-from holdfast_agents._conversation import own_thread
+from holdfast_agents._adapters.conversation import own_thread
 
 
 def chat(thread, /, namespace="langgraph", waits=False, client=None, name=None, **options):

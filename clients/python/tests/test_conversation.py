@@ -7,7 +7,7 @@ import pytest
 from support import PATIENCE, execute, holdfast, until_asked
 
 import holdfast_agents as hf
-from holdfast_agents._conversation import AskedCall, ModelTurn, masked, raise_if_ended, record_turn
+from holdfast_agents._adapters.conversation import AskedCall, ModelTurn, masked, raise_if_ended, record_turn
 
 SECRET = "sk-0123456789abcdef"
 

@@ -233,7 +233,7 @@ def test_rows_of_sqlalchemy_are_known_by_their_keys():
     orm = pytest.importorskip("sqlalchemy.orm")
     import sqlalchemy
 
-    from holdfast_agents._captures import primary_key
+    from holdfast_agents._execution.captures import primary_key
 
     class Base(orm.DeclarativeBase): ...
 

@@ -234,7 +234,7 @@ def test_a_step_is_the_same_however_its_arguments_are_given(client, name):
 
 
 def test_steps_that_do_not_fit_into_one_message_are_sent_in_several(client, monkeypatch):
-    monkeypatch.setattr("holdfast_agents._turns.LONGEST_MESSAGE", 250_000)
+    monkeypatch.setattr("holdfast_agents._execution.turns.LONGEST_MESSAGE", 250_000)
 
     async def code(run):
         with pytest.raises(hf.NotStorable, match="64 MiB"):

@@ -1,6 +1,6 @@
 """Locks with fencing tokens, durable workflows, tools and jobs."""
 
-from ._emitter import Emitter
+from ._execution.emitter import Emitter
 from ._program import RELEASE
 from .calls import Call, add_step_hook, call, current_call
 from .client import AsyncClient, Client, OnBusy, default_client, set_default_client

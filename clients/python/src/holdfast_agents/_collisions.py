@@ -9,6 +9,6 @@ import warnings
 def warn(message: str) -> None:
     """Point at the user's line, however many frames of this package lie between."""
     frame, level = inspect.currentframe(), 1
-    while frame is not None and frame.f_globals.get("__package__") == __package__:
+    while frame is not None and str(frame.f_globals.get("__package__")).partition(".")[0] == __package__:
         frame, level = frame.f_back, level + 1
     warnings.warn(message, stacklevel=level)

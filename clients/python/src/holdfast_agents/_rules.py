@@ -7,7 +7,7 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from ._values import to_json
+from ._values.encoding import to_json
 from .errors import Invalid
 from .look_ups import LookUp
 from .retries import Retry

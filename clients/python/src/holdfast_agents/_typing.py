@@ -19,7 +19,7 @@ else:
 
     from typing_extensions import TypeVar, TypeVarTuple, Unpack
 
-    from ._requests import Delay
+    from ._client.requests import Delay
     from ._rules import Approve, Names, Recheck
     from .client import Client, OnBusy
     from .costs import Budget

@@ -11,15 +11,15 @@ from dataclasses import asdict
 from typing import Any
 
 from ._blocking import blocking, finish
-from ._connection import Connection
-from ._job_requests import _JobRequests
+from ._bridge.connection import Connection
+from ._bridge.tracing import carrier
+from ._client.jobs import _JobRequests
+from ._client.records import _RecordRequests
+from ._client.requests import Delay, seconds
+from ._client.requests import OnBusy as OnBusy
+from ._client.schedules import _ScheduleRequests
 from ._program import find_program
-from ._record_requests import _RecordRequests
-from ._requests import Delay, seconds
-from ._requests import OnBusy as OnBusy
-from ._schedule_requests import _ScheduleRequests
-from ._tracing import carrier
-from ._values import from_text, to_json, to_text
+from ._values.encoding import from_text, to_json, to_text
 from .costs import Budget, Price
 from .errors import Invalid
 from .handles import AsyncRunHandle, RunHandle

@@ -8,12 +8,13 @@ from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from dataclasses import asdict, dataclass, replace
 from typing import Any, TypeVar
 
-from . import _tracing, calls, runs
+from . import calls, runs
 from ._blocking import finish
-from ._causes import record_origin
-from ._connection import Message, Request, result
-from ._execution import Execution
-from ._values import to_text
+from ._bridge import tracing
+from ._bridge.connection import Message, Request, result
+from ._execution.causes import record_origin
+from ._execution.execution import Execution
+from ._values.encoding import to_text
 from .client import Client, OnBusy, default_client
 from .costs import Budget
 from .errors import LeaseLost, RunFailed, RunWaiting, Suspended, describe
@@ -164,7 +165,7 @@ async def attach(order: Order, function: Callable[[Any], Any], blocks: bool) -> 
         limits=order.limits and order.limits._fields(),
         delay=order.delay,
         settings=order.settings,
-        trace=_tracing.carrier(),
+        trace=tracing.carrier(),
         patience=order.patience,
         reopen=order.reopen,
         checkpoints=order.checkpoints,

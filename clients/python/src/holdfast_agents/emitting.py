@@ -6,11 +6,12 @@ import functools
 from contextvars import Token
 from typing import Any
 
-from . import _emitter, calls, runs
+from . import calls, runs
 from ._blocking import finish
-from ._connection import Message
-from ._emitter import Emitter
-from ._execution import Execution
+from ._bridge.connection import Message
+from ._execution import emitter as _emitter
+from ._execution.emitter import Emitter
+from ._execution.execution import Execution
 from .errors import Disconnected, Invalid
 
 _NOWHERE: Emitter = Emitter(lambda message: None)

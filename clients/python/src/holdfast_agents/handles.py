@@ -9,8 +9,8 @@ from typing import Any, Generic, TypeVar, cast
 
 from . import streams
 from ._blocking import awaited, blocking, finish, refuse_running_loop
-from ._requests import _Handle
-from ._values import to_json
+from ._client.requests import _Handle
+from ._values.encoding import to_json
 from ._variables import T
 from .errors import ResultTimeout, RunFailed
 from .reports import RunInfo, RunStatus

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, Literal, cast
 
 from ._blocking import blocking
-from ._requests import _Handle
+from ._client.requests import _Handle
 from .errors import JobFailed, ResultTimeout
 
 JobStatus = Literal[

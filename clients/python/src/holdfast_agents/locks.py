@@ -7,8 +7,8 @@ from types import TracebackType
 from typing import Any
 
 from ._blocking import CancelScope, finish
-from ._connection import Request, result
-from ._values import from_text, to_text
+from ._bridge.connection import Request, result
+from ._values.encoding import from_text, to_text
 from .client import Client, default_client
 from .errors import Invalid, LeaseLost
 

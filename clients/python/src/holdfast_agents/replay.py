@@ -16,9 +16,9 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from ._blocking import finish, refuse_running_loop
-from ._connection import result
-from ._execution import Execution
-from ._threads import in_thread
+from ._bridge.connection import result
+from ._execution.execution import Execution
+from ._execution.threads import in_thread
 from .client import Client, default_client
 from .durable import execute
 from .errors import Error, Invalid

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from typing import Any, Literal
 
-from ._values import from_text
+from ._values.encoding import from_text
 from .questions import Question as Question  # Earlier releases had it here.
 
 RunStatus = Literal["pending", "queued", "running", "waiting", "completed", "stopped", "failed", "cancelled"]

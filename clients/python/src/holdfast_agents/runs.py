@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, overload
 
 from . import calls
 from ._blocking import blocking, finish
-from ._execution import Execution
+from ._execution.execution import Execution
 from ._rules import Names, rule_fields
-from ._values import Mismatch, from_json, from_text, to_json, to_text
+from ._values.encoding import Mismatch, from_json, from_text, to_json, to_text
 from .client import Client
 from .errors import Diverged, Invalid, ReceiveTimeout
 from .reports import Answer

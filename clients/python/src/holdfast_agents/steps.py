@@ -10,14 +10,14 @@ from collections.abc import Awaitable, Callable, Iterable
 from typing import Any, Generic, ParamSpec, overload
 
 from ._blocking import awaited
-from ._causes import record_cause
 from ._collisions import warn
-from ._identity import Identities, Identity
-from ._results import record, replay
+from ._execution.causes import record_cause
+from ._execution.identity import Identities, Identity
+from ._execution.threads import in_thread
 from ._rules import Approve, Names, Recheck, check_arguments, is_guarded, rule_fields
-from ._threads import in_thread
 from ._typing import T
-from ._values import PLAIN, Mismatch, hints, parameter_names, restored, signature_of, to_json
+from ._values.encoding import PLAIN, Mismatch, hints, parameter_names, restored, signature_of, to_json
+from ._values.results import record, replay
 from .calls import Call
 from .errors import Diverged, Invalid
 from .look_ups import LookUp, look_up_answer

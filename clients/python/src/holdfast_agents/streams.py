@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any, ClassVar, Literal
 
 from ._blocking import finish
-from ._connection import Connection, Message, Request, result
+from ._bridge.connection import Connection, Message, Request, result
 
 
 @dataclass(frozen=True)

@@ -9,8 +9,8 @@ from collections.abc import Callable
 from typing import Any, Generic, Literal, ParamSpec, TypeVar, overload
 
 from ._rules import Approve, Names, Recheck, check_arguments, listed, rule_fields
-from ._schemas import schema
-from ._values import Mismatch, from_json, to_json
+from ._values.encoding import Mismatch, from_json, to_json
+from ._values.schemas import schema
 from .errors import Invalid, Refused
 from .look_ups import LookUp
 from .retries import Retry

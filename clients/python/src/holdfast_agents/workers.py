@@ -7,7 +7,7 @@ import signal
 import threading
 
 from ._blocking import refuse_running_loop
-from ._worker import Worker, log
+from ._execution.worker import Worker, log
 from .client import Client
 from .errors import Error
 

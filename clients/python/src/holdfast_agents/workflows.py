@@ -11,10 +11,10 @@ from typing import Any, Concatenate, Generic, Protocol, overload
 
 from ._blocking import finish, refuse_running_loop
 from ._collisions import warn
-from ._results import hinted_json
-from ._threads import in_thread
+from ._execution.threads import in_thread
 from ._typing import P, T, runs, runs_async, starts, starts_async
-from ._values import from_json, from_text, hints, to_json
+from ._values.encoding import from_json, from_text, hints, to_json
+from ._values.results import hinted_json
 from .client import Client, OnBusy, default_client
 from .durable import Order, attach
 from .errors import Invalid, NotStorable, OtherRequest

@@ -16,7 +16,7 @@ import pytest
 from framework_agents import BUILDERS
 
 import holdfast_agents as hf
-from holdfast_agents._tool_steps import tool_options
+from holdfast_agents._adapters.tool_steps import tool_options
 from holdfast_agents.testing.plugin import holdfast  # noqa: F401
 
 ROOT = Path(__file__).parents[4]

@@ -16,7 +16,8 @@ from hypothesis import strategies as st
 from programs import PROGRAMS, Bug, Interpreter, World, nodes
 
 import holdfast_agents as hf
-from holdfast_agents import _execution, _identity, _turns, steps
+from holdfast_agents import steps
+from holdfast_agents._execution import execution, identity, turns
 
 COUNT = int(os.environ.get("HOLDFAST_SEEDS", "50"))
 SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
@@ -140,10 +141,10 @@ def no_recorded_error(step, reply, original):
 
 
 MUTANTS = {
-    "steps that look alike are the same": (_identity.Identities, "of", lambda *_: None),
+    "steps that look alike are the same": (identity.Identities, "of", lambda *_: None),
     "a value has no recorded type": (steps, "record", lambda value, _, what: (steps.to_json(value, what), None)),
-    "only the first execution knows the error": (_execution, "failure_of", no_recorded_error),
-    "results come in any order": (_turns.Turns, "take", no_order),
+    "only the first execution knows the error": (execution, "failure_of", no_recorded_error),
+    "results come in any order": (turns.Turns, "take", no_order),
 }
 
 

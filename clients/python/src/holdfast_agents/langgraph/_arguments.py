@@ -10,8 +10,8 @@ from langgraph.pregel import Pregel
 
 import holdfast_agents as hf
 
-from .._stored_calls import INPUT, StoredCall, refusal
-from .._values import SCALARS, from_text
+from .._adapters.stored_calls import INPUT, StoredCall, refusal
+from .._values.encoding import SCALARS, from_text
 from ._masking import masked_value
 from ._saver import HoldfastSaver
 

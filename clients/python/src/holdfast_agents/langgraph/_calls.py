@@ -17,7 +17,7 @@ from langgraph.types import interrupt
 import holdfast_agents as hf
 
 from .. import calls
-from .._tool_steps import Outcome, ToolOptions, ToolStep, digest, is_read
+from .._adapters.tool_steps import Outcome, ToolOptions, ToolStep, digest, is_read
 from ._descriptions import readable
 from ._invocation import Invocation, setting
 from ._keys import CallKey

@@ -8,7 +8,7 @@ from langchain_core.messages import BaseMessage
 from langgraph.types import Command
 from pydantic import BaseModel
 
-from .._values import to_json
+from .._values.encoding import to_json
 
 
 def described_input(value: Any) -> Any:

@@ -15,7 +15,7 @@ from langgraph.types import GraphOutput, Interrupt, StateSnapshot
 
 import holdfast_agents as hf
 
-from .._tool_steps import beginning, shown
+from .._adapters.tool_steps import beginning, shown
 from ._descriptions import readable
 from ._masking import masked_value
 from ._parts import PartReader, PartWriter

@@ -17,12 +17,12 @@ from langgraph.pregel import Pregel
 
 import holdfast_agents as hf
 
+from .._adapters.conversation import Streaming, streaming
+from .._adapters.served import workflow_of
+from .._adapters.stored_calls import Factory, RunOptions, StoredCall, check_factories, start
+from .._adapters.tool_steps import Tools, recording_run, tool_options
 from .._blocking import finish
-from .._conversation import Streaming, streaming
-from .._served import workflow_of
-from .._stored_calls import Factory, RunOptions, StoredCall, check_factories, start
-from .._threads import in_thread
-from .._tool_steps import Tools, recording_run, tool_options
+from .._execution.threads import in_thread
 from ..limits import combined
 from ._arguments import FRAMEWORK, restored_arguments, stored_call
 from ._endings import Ending

@@ -29,8 +29,8 @@ from langgraph.types import Command
 
 import holdfast_agents as hf
 
-from .._conversation import Streaming, masked, own_thread
-from .._tool_steps import Outcome
+from .._adapters.conversation import Streaming, masked, own_thread
+from .._adapters.tool_steps import Outcome
 from ._endings import Ending
 from ._keys import current_task
 from ._masking import masked_value

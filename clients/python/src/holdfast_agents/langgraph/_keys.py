@@ -14,8 +14,8 @@ from langchain_core.messages import AIMessage, ToolCall
 from langgraph.pregel._loop import PregelLoop
 from langgraph.types import PregelExecutableTask
 
-from .._tool_steps import digest
-from .._values import to_json
+from .._adapters.tool_steps import digest
+from .._values.encoding import to_json
 from ..emitting import Part
 
 ANSWERED: str = "answer."

@@ -9,7 +9,7 @@ from typing import Any
 
 import holdfast_agents as hf
 
-from .._tool_steps import Outcome, _failure, _outcome, digest
+from .._adapters.tool_steps import Outcome, _failure, _outcome, digest
 
 
 @dataclass(frozen=True)

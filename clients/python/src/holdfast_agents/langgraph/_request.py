@@ -15,10 +15,10 @@ from langgraph.pregel import Pregel
 
 import holdfast_agents as hf
 
+from .._adapters.conversation import Streaming
+from .._adapters.stored_calls import RunOptions, StoredCall
+from .._adapters.tool_steps import numbered, shown
 from .._blocking import finish
-from .._conversation import Streaming
-from .._stored_calls import RunOptions, StoredCall
-from .._tool_steps import numbered, shown
 from ..durable import Order, attach
 from ._arguments import pack
 from ._descriptions import described_input

@@ -20,8 +20,8 @@ from langgraph.pregel import Pregel
 
 import holdfast_agents as hf
 
+from .._adapters.tool_steps import ToolOptions, check_tool_names
 from .._rules import name_arguments
-from .._tool_steps import ToolOptions, check_tool_names
 
 _MOST_OBJECTS: int = 50_000
 _FRAMEWORKS: tuple[str, ...] = ("langchain.", "langchain_core.", "langgraph.")

@@ -19,8 +19,8 @@ from langgraph.types import PregelExecutableTask
 
 import holdfast_agents as hf
 
-from .._conversation import raise_if_ended, run_is_live
-from .._tool_steps import Outcome, ToolOptions, reject_inside_step, shown
+from .._adapters.conversation import raise_if_ended, run_is_live
+from .._adapters.tool_steps import Outcome, ToolOptions, reject_inside_step, shown
 from ..emitting import Part
 from ._calls import Call, current_call
 from ._descriptions import readable

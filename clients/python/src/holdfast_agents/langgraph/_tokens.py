@@ -13,7 +13,7 @@ from langgraph.constants import TAG_NOSTREAM
 
 import holdfast_agents as hf
 
-from .._emitter import Emitter
+from .._execution.emitter import Emitter
 from ..emitting import KeyedEmitter
 from ._keys import current_task
 

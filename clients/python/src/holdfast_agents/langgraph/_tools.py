@@ -21,8 +21,8 @@ from pydantic import ValidationError
 
 import holdfast_agents as hf
 
-from .._tool_steps import Outcome, ToolOptions, as_text, reject_inside_step
-from .._values import to_json
+from .._adapters.tool_steps import Outcome, ToolOptions, as_text, reject_inside_step
+from .._values.encoding import to_json
 from ._calls import Call
 from ._invocation import Invocation, current_invocation
 from ._keys import current_task

@@ -12,7 +12,7 @@ from langchain_core.outputs import LLMResult
 
 import holdfast_agents as hf
 
-from .._conversation import AskedCall, ModelTurn, record_turn
+from .._adapters.conversation import AskedCall, ModelTurn, record_turn
 from ._keys import current_task
 
 current_recorder: ContextVar[TurnRecorder | None] = ContextVar("holdfast_langgraph_recorder", default=None)

@@ -13,7 +13,7 @@ from langgraph.checkpoint.base import WRITES_IDX_MAP
 from langgraph.prebuilt import ToolNode
 from langgraph.pregel import Pregel
 
-from .._tool_steps import as_text
+from .._adapters.tool_steps import as_text
 from ._descriptions import readable
 from ._keys import ANSWERED, answered_key
 from ._records import Record

@@ -12,7 +12,7 @@ from agents.mcp._compat import mcp_error_code, result_is_error
 
 import holdfast_agents as hf
 
-from .._tool_steps import ToolOptions
+from .._adapters.tool_steps import ToolOptions
 
 # With these codes of JSON-RPC the server refuses the request itself.
 _REFUSALS: frozenset[int] = frozenset({-32700, -32600, -32601, -32602})

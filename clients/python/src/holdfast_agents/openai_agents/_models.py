@@ -15,8 +15,8 @@ from openai.types.responses import ResponseCompletedEvent, ResponseOutputItemDon
 
 import holdfast_agents as hf
 
-from .._conversation import AskedCall, ModelTurn, record_turn
-from .._tool_steps import original_error
+from .._adapters.conversation import AskedCall, ModelTurn, record_turn
+from .._adapters.tool_steps import original_error
 from ._scope import Scope
 from ._tools import parsed_arguments
 

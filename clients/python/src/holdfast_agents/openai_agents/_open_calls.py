@@ -13,8 +13,8 @@ from typing import Any
 
 import holdfast_agents as hf
 
-from .._conversation import own_thread
-from .._tool_steps import digest
+from .._adapters.conversation import own_thread
+from .._adapters.tool_steps import digest
 from ._models import qualified
 from ._tools import parsed_arguments
 

@@ -10,9 +10,9 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
-from .._results import record, replay
-from .._tool_steps import Outcome, as_text
-from .._values import Mismatch
+from .._adapters.tool_steps import Outcome, as_text
+from .._values.encoding import Mismatch
+from .._values.results import record, replay
 
 _OBJECT: str = "$object"
 

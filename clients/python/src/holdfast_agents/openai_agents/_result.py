@@ -22,8 +22,8 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
-from .._results import record, replay
-from .._values import Mismatch
+from .._values.encoding import Mismatch
+from .._values.results import record, replay
 from ._table import reachable
 
 Input = str | list[TResponseInputItem]

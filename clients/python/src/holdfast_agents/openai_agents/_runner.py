@@ -11,11 +11,11 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
+from .._adapters.conversation import streaming
+from .._adapters.stored_calls import INPUT, Factory, RunOptions, StoredCall, check_factories, refusal, start
+from .._adapters.tool_steps import ToolOptions, Tools, recording_run, shown, tool_options, wait_for
 from .._blocking import finish
-from .._conversation import streaming
-from .._stored_calls import INPUT, Factory, RunOptions, StoredCall, check_factories, refusal, start
-from .._tool_steps import ToolOptions, Tools, recording_run, shown, tool_options, wait_for
-from .._values import from_text
+from .._values.encoding import from_text
 from ..durable import Order, attach
 from ..limits import combined
 from ._hooks import refuse_unrecordable_run

@@ -13,8 +13,8 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
-from .._conversation import Streaming
-from .._tool_steps import digest, last_numbered, numbered
+from .._adapters.conversation import Streaming
+from .._adapters.tool_steps import digest, last_numbered, numbered
 from ._table import Table
 
 

@@ -12,7 +12,7 @@ from agents.memory.session import _call_session_method, _get_session_wrapper
 
 import holdfast_agents as hf
 
-from .._tool_steps import digest, original_error
+from .._adapters.tool_steps import digest, original_error
 from ._open_calls import open_calls_of_earlier_run, remember_run
 from ._scope import Scope
 

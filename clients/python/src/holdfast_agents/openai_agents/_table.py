@@ -10,8 +10,8 @@ from agents import Agent, FunctionTool, Handoff, RunContextWrapper
 
 import holdfast_agents as hf
 
+from .._adapters.tool_steps import ToolOptions, check_tool_names
 from .._rules import is_guarded
-from .._tool_steps import ToolOptions, check_tool_names
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from agents import SessionSettings, TResponseInputItem
 
 import holdfast_agents as hf
 
-from .._conversation import masked
+from .._adapters.conversation import masked
 from ._open_calls import session_map
 
 _ITEMS: str = "item/"

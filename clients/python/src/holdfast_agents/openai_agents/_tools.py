@@ -30,7 +30,7 @@ from agents.util._approvals import evaluate_function_tool_approval
 
 import holdfast_agents as hf
 
-from .._tool_steps import Outcome, ToolOptions, ToolStep, reject_inside_step
+from .._adapters.tool_steps import Outcome, ToolOptions, ToolStep, reject_inside_step
 from ._mcp import judging_answers, readable_content, refuse_own_retries
 from ._outputs import decoded, encoded, plain_output
 from ._scope import Scope

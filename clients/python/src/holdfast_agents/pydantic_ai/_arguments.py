@@ -21,9 +21,9 @@ from pydantic_ai import (
 
 import holdfast_agents as hf
 
-from .._stored_calls import INPUT, RunOptions, StoredCall, refusal
-from .._tool_steps import shown
-from .._values import from_text
+from .._adapters.stored_calls import INPUT, RunOptions, StoredCall, refusal
+from .._adapters.tool_steps import shown
+from .._values.encoding import from_text
 from ._history import GivenHistory, dumped, given_history
 from ._tokens import ignore_events
 

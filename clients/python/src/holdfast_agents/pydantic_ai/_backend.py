@@ -22,8 +22,8 @@ from pydantic_ai.durable_exec import (
 
 import holdfast_agents as hf
 
-from .._conversation import AskedCall, ModelTurn, record_turn
-from .._tool_steps import ToolOptions, digest, numbered, original_error, recording_run
+from .._adapters.conversation import AskedCall, ModelTurn, record_turn
+from .._adapters.tool_steps import ToolOptions, digest, numbered, original_error, recording_run
 from ._calls import Result, call_as_step
 from ._scope import asked_name, called_leaf, scope
 from ._table import Table

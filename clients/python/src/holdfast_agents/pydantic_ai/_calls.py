@@ -14,9 +14,9 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
-from .._conversation import masked
-from .._tool_steps import Outcome, ToolOptions, ToolStep, as_text, digest, is_read, numbered
-from .._values import TEXTUAL
+from .._adapters.conversation import masked
+from .._adapters.tool_steps import Outcome, ToolOptions, ToolStep, as_text, digest, is_read, numbered
+from .._values.encoding import TEXTUAL
 from ._scope import asked_call, scope
 
 Result = dict[str, Any]

@@ -31,9 +31,9 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
-from .._conversation import streaming
+from .._adapters.conversation import streaming
+from .._adapters.tool_steps import ToolOptions, Tools, digest, numbered, recording_run, reject_inside_step, tool_options
 from .._rules import is_guarded
-from .._tool_steps import ToolOptions, Tools, digest, numbered, recording_run, reject_inside_step, tool_options
 from ._backend import StepBackend, response_of
 from ._inner_agents import Supplier, supplier
 from ._outputs import function_names, output_as_step

@@ -15,8 +15,8 @@ from pydantic_ai import ModelMessage, ModelMessagesTypeAdapter, ModelRequest, Mo
 
 import holdfast_agents as hf
 
-from .._conversation import masked, own_thread
-from .._tool_steps import digest
+from .._adapters.conversation import masked, own_thread
+from .._adapters.tool_steps import digest
 
 _NAMESPACE: str = "pydantic-ai"
 _TURNS: str = "turn/"

@@ -14,7 +14,7 @@ from typing import Any
 from pydantic_ai import Agent
 from pydantic_ai.capabilities import AbstractCapability
 
-from .._tool_steps import recording_run
+from .._adapters.tool_steps import recording_run
 
 Supplier = Callable[[Agent[Any, Any]], list[AbstractCapability[Any]]]
 supplier: ContextVar[Supplier | None] = ContextVar("holdfast_pydantic_ai_supplier", default=None)

@@ -16,9 +16,9 @@ from pydantic_core import to_json
 
 import holdfast_agents as hf
 
-from .._results import record, replay
-from .._tool_steps import ToolOptions, ToolStep, as_text, digest, numbered
-from .._values import UNIONS, Mismatch
+from .._adapters.tool_steps import ToolOptions, ToolStep, as_text, digest, numbered
+from .._values.encoding import UNIONS, Mismatch
+from .._values.results import record, replay
 from ._calls import Result, as_json, readable
 from ._scope import scope
 

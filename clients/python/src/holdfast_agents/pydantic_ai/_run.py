@@ -14,11 +14,11 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
-from .. import _stored_calls
+from .._adapters import stored_calls
+from .._adapters.served import workflow_of
+from .._adapters.stored_calls import Factory, RunOptions, StoredCall, check_factories
+from .._adapters.tool_steps import shown, wait_for
 from .._blocking import finish
-from .._served import workflow_of
-from .._stored_calls import Factory, RunOptions, StoredCall, check_factories
-from .._tool_steps import shown, wait_for
 from ..durable import Order, attach
 from ..limits import combined
 from ._arguments import FRAMEWORK, HISTORY, restored_arguments, stored_call
@@ -163,7 +163,7 @@ async def _start(
 ) -> hf.RunHandle[Any]:
     ours = cast(RunOptions, {name: options.pop(name) for name in options.keys() & RunOptions.__annotations__})
     order, _ = _order(agent, prompt, options, ours, is_started=True)
-    handle: hf.RunHandle[Any] = await _stored_calls.start(order, blocks)
+    handle: hf.RunHandle[Any] = await stored_calls.start(order, blocks)
     return handle._reading(lambda info: _restored(info, agent, options, order.client))
 
 

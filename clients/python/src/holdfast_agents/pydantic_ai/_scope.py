@@ -12,8 +12,8 @@ from pydantic_ai import AbstractToolset, ToolCallPart
 
 import holdfast_agents as hf
 
-from .._conversation import Streaming
-from .._tool_steps import ToolOptions
+from .._adapters.conversation import Streaming
+from .._adapters.tool_steps import ToolOptions
 from ._history import ThreadTurn
 
 T = TypeVar("T")

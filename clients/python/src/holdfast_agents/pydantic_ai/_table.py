@@ -11,7 +11,7 @@ from pydantic_ai.toolsets._tool_search import ToolSearchToolset
 
 import holdfast_agents as hf
 
-from .._tool_steps import ToolOptions, check_tool_names
+from .._adapters.tool_steps import ToolOptions, check_tool_names
 from ._scope import scope
 
 LEAF_NAME: str = "holdfast_leaf_name"

@@ -9,8 +9,8 @@ from pydantic_ai import AbstractToolset, RunContext, ToolsetTool, WrapperToolset
 from pydantic_ai.durable_exec import JSON_CODEC, CallToolResult
 from pydantic_ai.durable_exec._toolset import unwrap_tool_call_result, wrap_tool_call_result
 
+from .._adapters.tool_steps import recording_run, reject_inside_step
 from .._rules import is_guarded
-from .._tool_steps import recording_run, reject_inside_step
 from ._calls import Result, call_as_step
 from ._scope import asked_call, asked_name, bound, called_leaf, scope
 from ._table import LEAF_NAME, Table, leaf_name

@@ -17,7 +17,7 @@ from langgraph.types import Command, RetryPolicy, interrupt
 from support import PATIENCE
 
 import holdfast_agents as hf
-from holdfast_agents._stored_calls import StoredCall
+from holdfast_agents._adapters.stored_calls import StoredCall
 from holdfast_agents.langgraph import durable
 
 from .cell import PROCESSES

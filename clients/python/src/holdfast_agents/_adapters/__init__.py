@@ -1,0 +1,1 @@
+"""The parts that the adapters of all frameworks share."""

@@ -1,0 +1,84 @@
+"""Lets an adapter report its framework's conversation to the engine, and learn the run's state in return."""
+
+from __future__ import annotations
+
+from dataclasses import asdict, dataclass
+from fnmatch import fnmatchcase
+from typing import Any, Literal
+
+from .._blocking import finish
+from .._values.encoding import to_json
+from ..costs import Price
+from ..errors import storable
+from ..runs import Run
+
+Streaming = Literal["off", "as it comes", "tokens"]
+"""How a model's text reaches the run's stream. Only "tokens" changes the requests to the model."""
+
+
+def streaming(stream_tokens: bool | None, wants_tokens: bool) -> Streaming:
+    """`stream_tokens` is the user's option. Without it, the way in which the run began decides."""
+    if stream_tokens is False:
+        return "off"
+    return "tokens" if stream_tokens or wants_tokens else "as it comes"
+
+
+@dataclass(frozen=True)
+class AskedCall:
+    id: str
+    tool: str
+    arguments: Any
+
+
+@dataclass(frozen=True)
+class ModelTurn:
+    """One answer of a model. `input_tokens` includes the cached ones."""
+
+    model: str
+    text: str
+    calls: list[AskedCall]
+    input_tokens: int
+    output_tokens: int
+    cached_tokens: int = 0
+
+
+def record_turn(run: Run, key: str, turn: ModelTurn) -> None:
+    """Have the turn written to the journal before the next step, once for each key. This waits for nothing."""
+    execution, price = run._execution, _price(run, turn.model)
+    calls = [
+        {"id": call.id, "tool": call.tool, "arguments": to_json(call.arguments, "the arguments", lenient=True)}
+        for call in turn.calls
+    ]
+    fields = {"key": key, "model": turn.model, "text": storable(turn.text), "calls": calls}
+    tokens = {"input": turn.input_tokens, "output": turn.output_tokens, "cache_read": turn.cached_tokens}
+    if not execution.is_suspended:
+        message = {"op": "turn", "execution": execution.number, "price": price and asdict(price)}
+        execution.owner.connection.send(message | fields | tokens)
+
+
+def _price(run: Run, model: str) -> Price | None:
+    prices = run.client._prices
+    return prices.get(model) or next((price for name, price in prices.items() if fnmatchcase(model, name)), None)
+
+
+def raise_if_ended(run: Run) -> None:
+    """Raise `Suspended` if the run was cancelled or lost. This asks the store."""
+    finish(run._execution.check(blocks=True, unless_cancelled=True))
+
+
+async def run_is_live(run: Run) -> None:
+    """`raise_if_ended` for code in an event loop."""
+    await run._execution.check(blocks=False, unless_cancelled=True)
+
+
+def own_thread(run: Run, namespace: str, thread: str) -> None:
+    """Let erasure, retention and export reach the checkpoints of a thread. Call it before the first write to them."""
+    fields = {"run": run.id, "namespace": namespace, "thread": thread, "token": run.token}
+    finish(run._execution.owner.connection.call(True, "run.checkpoints", **fields))
+
+
+def masked(run: Run, text: str) -> str:
+    """Replace the run's secrets, in the forms that the engine knows, before a text is packed where it cannot look."""
+    for secret, mask in run._execution.event["masks"]:
+        text = text.replace(secret, mask)
+    return text

@@ -1,0 +1,1 @@
+"""The child process `holdfast bridge`: its pipes, requests and replies."""

@@ -1,0 +1,63 @@
+"""What the parts of the client and its handles share."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from datetime import datetime, timedelta
+from typing import Any, Literal, TypeVar
+
+from .._bridge.connection import Connection
+
+OnBusy = Literal["reject", "queue", "interrupt", "replace"]
+Delay = float | timedelta | datetime
+Connect = Callable[[], Connection]
+H = TypeVar("H", bound="_Handle")
+
+
+class _Requests:
+    """Sends requests to the child. If it blocks, its coroutines never suspend."""
+
+    def __init__(self, connect: Connect, blocks: bool) -> None:
+        self._connect, self._blocks = connect, blocks
+
+    async def _call(self, op: str, /, **fields: Any) -> Any:
+        return await self._connect().call(self._blocks, op, **fields)
+
+
+class _Handle(str):
+    """An id that knows its client, and how to read its result."""
+
+    _requests: _Requests
+    _read: Callable[[Any], Any]
+
+    @classmethod
+    def _of(cls: type[H], id: str, requests: _Requests, read: Callable[[Any], Any]) -> H:
+        handle = cls(id)
+        handle._requests, handle._read = requests, read
+        return handle
+
+    @property
+    def id(self) -> str:
+        """The id as a plain `str`."""
+        return str(self)
+
+    def _as(self, kind: type[H], *, blocks: bool) -> H:
+        return kind._of(self, _Requests(self._requests._connect, blocks), self._read)
+
+    def __reduce__(self) -> tuple[type[str], tuple[str]]:
+        # Another process has another client, and may not even have this package.
+        return str, (self.id,)
+
+    def __copy__(self: H) -> H:
+        return self
+
+    def __deepcopy__(self: H, memo: object) -> H:
+        return self
+
+
+def seconds(delay: Delay | None) -> float | None:
+    """A time in the past means now."""
+    if isinstance(delay, datetime):
+        return max(0.0, delay.timestamp() - time.time())
+    return delay.total_seconds() if isinstance(delay, timedelta) else delay

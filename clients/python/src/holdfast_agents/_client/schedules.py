@@ -1,0 +1,81 @@
+"""The client's requests about schedules."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import asdict
+from typing import Any, Protocol
+
+from .._values.encoding import to_text
+from ..costs import Budget
+from ..limits import Limits
+from ..reports import Schedule
+from .requests import OnBusy, _Requests
+
+
+class _Declared(Protocol):
+    name: str
+    limits: Limits | None
+
+
+class _ScheduleRequests(_Requests):
+    async def schedule(
+        self,
+        name: str,
+        cron: str,
+        workflow: str | _Declared,
+        input: Any = None,
+        *,
+        zone: str = "UTC",
+        thread: str | None = None,
+        on_busy: OnBusy = "reject",
+        context: Mapping[str, str] | None = None,
+        labels: Mapping[str, str] | None = None,
+        limits: Limits | None = None,
+        budget: Budget | None = None,
+    ) -> None:
+        """Start a run at each time of a schedule, while `hf.serve` or `holdfast cron run` runs somewhere.
+
+        Each time starts one run, however many workers there are. One run makes up for all times that were missed.
+
+        Args:
+            name: The schedule's name. It replaces the schedule with this name, so each process may set it at its start.
+            cron: The times, as crontab's five fields, "@daily" or "@every 90s".
+            workflow: A `Workflow`, or the name of a workflow or an agent.
+            input: The input of each run. Give several arguments of a workflow as a dict.
+            zone: The time zone of `cron`, such as "Europe/Berlin".
+            thread: The conversation that the runs continue.
+            on_busy: What happens if the thread has an active run; "reject" skips that time.
+            context: Values for the runs' steps and tools.
+            labels: Names and values by which `runs` finds them.
+            limits: The limits of the runs; those of the `Workflow` by default.
+            budget: The tokens and the cost that each run may use.
+        """
+        if not isinstance(workflow, str):
+            limits, workflow = limits or workflow.limits, workflow.name
+        await self._call(
+            "schedule.set",
+            schedule=name,
+            cron=cron,
+            zone=zone,
+            name=workflow,
+            input=to_text(input, "the input"),
+            thread=thread,
+            on_busy=on_busy,
+            context=dict(context or {}),
+            labels=dict(labels or {}),
+            limits=limits and limits._fields(),
+            budget=budget and asdict(budget),
+        )
+
+    async def schedules(self) -> list[Schedule]:
+        """Return all schedules of runs, by name."""
+        return [Schedule._read(fields) for fields in await self._call("schedule.list")]
+
+    async def unschedule(self, name: str) -> bool:
+        """Remove a schedule. Its runs stay. Returns False if there was none.
+
+        Args:
+            name: The schedule's name.
+        """
+        return bool(await self._call("schedule.remove", schedule=name))

@@ -1,0 +1,74 @@
+"""The function of one attempt. Python cannot stop a blocking one, so it may run on after the attempt has ended."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import logging
+from collections.abc import Callable
+from concurrent.futures import CancelledError, Future
+from typing import Any
+
+from .._blocking import finish
+from .._bridge.connection import Request, result
+from ..errors import Error
+from ..steps import Step
+from . import threads
+
+_log: logging.Logger = logging.getLogger("holdfast_agents")
+
+
+class Attempt:
+    """Keeps the step's locks until its function has ended, and passes on a result that comes too late."""
+
+    def __init__(self, step: Step, request: Request, number: int) -> None:
+        self._step, self._request, self._number = step, request, number
+        self._locks: Request | None = None
+        self._thread: Future[Any] | None = None
+
+    async def call(self, blocks: bool) -> Any:
+        try:
+            if self._step._is_guarded:
+                self._locks = self._request.connection.request("call.keep", call=self._number)
+                result(await self._locks.receive(blocks))
+            value = await self._step._call(blocks, self._in_thread)
+        except BaseException:
+            if self._thread is None:
+                self._free_locks()
+            else:
+                threads.start(functools.partial(self._await_thread, self._thread))
+            raise
+        self._free_locks()
+        await self._settle(value, blocks)
+        return value
+
+    async def _in_thread(self, function: Callable[[], Any]) -> Any:
+        thread = threads.start(function)
+        try:
+            return await asyncio.wrap_future(thread)
+        except asyncio.CancelledError:
+            self._thread = thread
+            raise
+
+    def _await_thread(self, thread: Future[Any]) -> None:
+        try:
+            has_returned = thread.exception() is None
+        except CancelledError:  # The function has not begun.
+            has_returned = False
+        self._free_locks()
+        if has_returned:
+            finish(self._settle(thread.result(), blocks=True))
+
+    def _free_locks(self) -> None:
+        if self._locks is not None:
+            self._locks.stop()
+
+    async def _settle(self, value: Any, blocks: bool) -> None:
+        if not self._request.has_aborted(self._number):
+            return
+        name = self._step.name
+        try:
+            late = self._step._answer(value)["ok"]
+            result(await self._request.connection.request("call.settle", call=self._number, result=late).reply(blocks))
+        except Error as error:
+            _log.warning("the step %s has returned after its attempt, and its result is not recorded: %s", name, error)

@@ -1,0 +1,219 @@
+"""One execution of a run's code: it passes the steps to the engine, and calls their functions when it is told to."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Coroutine
+from typing import Any
+
+from .. import calls
+from .._blocking import finish
+from .._bridge.connection import Message, Request, encode
+from ..errors import Disconnected, Invalid, Suspended, from_reply
+from ..steps import Step
+from . import timers, turns
+from .causes import failure_of
+from .identity import Identities
+from .step_request import StepRequest, run_hooks
+
+
+class Execution:
+    def __init__(self, owner: Request, event: Message, is_attached: bool, width: int | None = None) -> None:
+        self.owner, self.event, self.is_attached = owner, event, is_attached
+        self.number: int = event["execution"]
+        self.crash: BaseException | None = None
+        self.identities = Identities()
+        self.divergence: str | None = None
+        self.turns = turns.Turns(owner.connection, self.number, width)
+        self.is_abandoned = False
+        """Whether this process has left the run as a crash would: it records nothing more."""
+        self._has_left = False
+        self._has_ended = False
+        self._is_closed = False
+        self._timers: timers.Timers | None = None
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._open_steps = 0
+        self._patches: dict[str, bool] = {}
+        # Functions that are called after their step has ended, with their arguments, by the id of that step.
+        self._undos: dict[int, tuple[Step, Any]] = {}
+        self._rechecks: dict[int, tuple[Step, Any]] = {}
+
+    @property
+    def is_suspended(self) -> bool:
+        return self._has_left or self.owner.is_aborted(self.number)
+
+    @property
+    def has_open_steps(self) -> bool:
+        """Whether a function runs, or the engine may be about to call one or to record its result."""
+        return self._open_steps > 0 or bool(self._tasks)
+
+    def suspend(self) -> Suspended:
+        self._has_left = True
+        return Suspended(f"the run {self.event['run']} does not continue here now")
+
+    def diverge(self, reason: str) -> Suspended:
+        """Leave the run unharmed, whatever the code makes of the exception."""
+        if not self.is_suspended:
+            self.divergence = reason
+            self.turns.close()
+        return self.suspend()
+
+    def enter(self, blocks: bool, has_order: bool) -> None:
+        """Call this in the task or the thread of the run's code. Code with checkpoints has no order to keep."""
+        self.identities.begin(blocks)
+        if not blocks:
+            self.turns.loop = asyncio.get_running_loop()
+            turns.current.set(self.turns)
+            self._timers = timers.Timers(self.turns, self.turns.loop) if has_order else None
+            timers.current.set(self._timers)
+        receive = self._timers.receive if self._timers is not None else lambda event: self.turns.arrive(event, None)
+        self.owner.listen(self.number, receive)
+
+    def abandon(self) -> None:
+        self.is_abandoned = self._has_left = True
+        self.turns.close()
+
+    async def close(self) -> None:
+        """Stop the functions that still run."""
+        self._is_closed = True
+        self.owner.listen(self.number, None)
+        self.turns.close()
+        if self._timers is not None:
+            self._timers.close()
+        if self.turns.is_at_home and (tasks := [task for task in self._tasks if task.get_loop() is self.turns.loop]):
+            for task in tasks:
+                task.cancel()
+            await asyncio.wait(tasks)
+
+    def start(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+        task = asyncio.get_running_loop().create_task(work)
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+        return task
+
+    def earlier_step(self, attempt: Message) -> tuple[Step, Any] | None:
+        """The step and the arguments of an undo or a recheck. Any open request may get those attempts."""
+        if "recheck" in attempt:
+            return self._rechecks[attempt["recheck"]]
+        return self._undos[attempt["undo"]] if "undo" in attempt else None
+
+    def patched(self, name: str) -> bool:
+        if (outer := calls.current.get()) is not None and outer.run == self.event["run"]:
+            raise Invalid(f"run.patched cannot be called inside the step {outer.name}: call it between steps")
+        if name not in self._patches and not self.is_suspended:
+            self.turns.flush()
+            reply = finish(self.owner.connection.request("run.patched", execution=self.number, name=name).reply(True))
+            self._patches[name] = self._outcome(name, reply, None)
+        if name not in self._patches:
+            raise self.suspend()
+        return self._patches[name]
+
+    async def check(self, blocks: bool, unless_cancelled: bool = False) -> None:
+        fields = {"execution": self.number, "unless_cancelled": unless_cancelled}
+        try:
+            if not self.is_suspended and await self.owner.connection.call(blocks, "run.check", **fields):
+                return
+        except Disconnected:
+            pass
+        raise self.suspend()
+
+    async def perform(self, steps: list[Step], blocks: bool) -> list[Any]:
+        """Execute steps together. Raises the first failure when all have ended."""
+        if (outer := calls.current.get()) is not None and outer.run == self.event["run"]:
+            # The outer step is recorded as a whole.
+            for step in steps:
+                if step._is_guarded:
+                    raise Invalid(
+                        f"{step.name} would skip its approval, lock, reads or writes inside the step {outer.name}: "
+                        "call it between steps"
+                    )
+            return [await step._call(blocks) for step in steps]
+        if blocks and len(steps) > 1:
+            return asyncio.run(self.perform(steps, blocks=False))
+        described = [step._describe() for step in steps]
+        requests = self._ask(described, blocks)
+        for index, fields in enumerate(described):
+            if "undo" in fields:
+                self._undos[requests[index].id] = (steps[index]._undo(), fields["arguments"])
+            if "recheck" in fields:
+                self._rechecks[requests[index].id] = (steps[index], fields["arguments"])
+        if len(steps) == 1:
+            return [await self._complete(steps[0], described[0], requests[0], blocks)]
+        work = (self._complete(*parts, blocks) for parts in zip(steps, described, requests, strict=True))
+        outcomes = await asyncio.gather(*work, return_exceptions=True)
+        failures = [outcome for outcome in outcomes if isinstance(outcome, BaseException)]
+        if failures:
+            raise next((failure for failure in failures if not isinstance(failure, Exception)), failures[0])
+        return outcomes
+
+    async def wait(self, fields: Message, blocks: bool) -> Any:
+        """Execute a step that has no function here: a question, a pause, a job or a run."""
+        if (outer := calls.current.get()) is not None and outer.run == self.event["run"]:
+            raise RuntimeError(f"{fields['name']} cannot wait inside the step {outer.name}: call it between steps")
+        return await self._complete(None, fields, self._ask([fields], blocks)[0], blocks)
+
+    async def end(self, fields: Message, blocks: bool) -> None:
+        """Tell how the code has ended, and undo steps if the engine asks for that."""
+        self.turns.flush()
+        self._has_left = self._has_ended = True
+        request = self.owner.connection.request("end", execution=self.number, **fields)
+        await StepRequest(self, request, None, {}).reply(blocks)
+
+    def _ask(self, steps: list[Message], blocks: bool) -> list[Request]:
+        if self.is_suspended:
+            raise self.suspend()
+        connection = self.owner.connection
+        requests: list[Request] = []
+        lines: list[bytes] = []
+        try:
+            for step in steps:
+                requests.append(connection.open())
+                lines.append(encode(step | {"id": requests[-1].id}, end=b""))
+        except BaseException:
+            for request in requests:
+                connection.discard(request)
+            raise
+        self.turns.ask(lines, blocks)
+        return requests
+
+    async def _complete(self, step: Step | None, fields: Message, request: Request, blocks: bool) -> Any:
+        asked = StepRequest(self, request, step, fields)
+        self._open_steps += step is not None
+        try:
+            reply = await asked.reply(blocks)
+        except BaseException as error:
+            if not self.leaves_as_crash(error) and not self._is_closed:
+                asked.withdraw(blocks)
+            raise
+        finally:
+            self._open_steps -= step is not None
+        await self.turns.take(reply, blocks)
+        if self._has_ended and not blocks:
+            raise asyncio.CancelledError  # The code has left this task behind.
+        if step is None:
+            return self._outcome(fields["name"], reply, None)
+        if asked.call is not None and "ok" in reply:
+            try:
+                run_hooks("recorded", asked.call)
+            except BaseException as error:
+                self.leaves_as_crash(error)
+                raise
+        step._verify(reply)
+        return step._restored(self._outcome(step.name, reply, asked.cause), reply)
+
+    def _outcome(self, name: str, reply: Message, cause: Exception | None) -> Any:
+        if (error := reply.get("error")) is None:
+            return reply["ok"]
+        if error["code"] in ("suspended", "disconnected", "cancelled"):
+            raise self.suspend() from cause
+        if error["code"] == "step_failed":
+            raise failure_of(name, reply, cause)
+        raise from_reply(error)
+
+    def leaves_as_crash(self, error: BaseException) -> bool:
+        """An interrupt in the caller's own process leaves the run at once, whatever the code makes of it."""
+        if self.is_attached and not isinstance(error, (asyncio.CancelledError, Suspended)):
+            self.crash = error
+            self.abandon()
+            self.owner.cancel()
+        return self.is_abandoned

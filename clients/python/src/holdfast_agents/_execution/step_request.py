@@ -1,0 +1,141 @@
+"""One step that the code has asked for: it calls the function for each attempt, until the engine replies."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from typing import TYPE_CHECKING, Any
+
+from .. import calls
+from .._blocking import CancelScope, finish
+from .._bridge import tracing
+from .._bridge.connection import Message, Request
+from ..calls import Call
+from ..steps import Step
+from . import emitter, turns
+from .attempts import Attempt
+
+if TYPE_CHECKING:
+    from .execution import Execution
+
+
+class StepRequest:
+    """`step` is None for a request without a function of its own: a wait, or the end of the code."""
+
+    def __init__(self, execution: Execution, request: Request, step: Step | None, fields: Message) -> None:
+        self._execution, self.request, self._step, self._fields = execution, request, step, fields
+        self.call: Call | None = None
+        self.cause: Exception | None = None
+        """What the function has raised in its last attempt here."""
+        self._is_withdrawn = False
+        self._attempt: asyncio.Task[None] | None = None
+        self._unanswered: int | None = None
+
+    @property
+    def _is_unwanted(self) -> bool:
+        """Another request with the same key may still wait for the step. Only the engine knows that."""
+        return self._is_withdrawn and not self._fields.get("key")
+
+    async def reply(self, blocks: bool) -> Message:
+        while "event" in (message := await self.request.receive(blocks)):
+            if message["event"] == "raised" and not self._is_withdrawn:
+                raise message["error"]
+            if message["event"] != "attempt":
+                continue
+            if blocks:
+                await self._call(message, blocks)
+            else:
+                # In a task of its own, the function outlives a cancellation of the code that waits for it.
+                task = self._execution.start(self._call_aside(message))
+                self._attempt = self._attempt if "recheck" in message else task
+        return message
+
+    def withdraw(self, blocks: bool) -> None:
+        """The code no longer waits. A function with an effect goes on, so that its end is recorded."""
+        self._is_withdrawn = True
+        self._execution.turns.withdraw(self.request.id, blocks)
+        if self._attempt is not None and self._is_unwanted and self._fields.get("effect") == "pure":
+            self._attempt.cancel()
+        if blocks:
+            threading.Thread(target=finish, args=(self._drain(blocks),), name="holdfast", daemon=True).start()
+        else:
+            self._execution.start(self._drain(blocks))
+
+    async def _drain(self, blocks: bool) -> None:
+        self._answer_interruption()
+        self._execution.turns.skip(await self.reply(blocks))
+
+    def _answer_interruption(self) -> None:
+        number, self._unanswered = self._unanswered, None
+        # A process that leaves its run must leave the attempt as a crash would.
+        if number is not None and not self._execution.is_abandoned:
+            # A blocking function goes on in its thread.
+            self._fail(number, "failed", "the function was interrupted while it ran", may_run_on=True)
+
+    async def _call_aside(self, event: Message) -> None:
+        try:
+            await self._call(event, blocks=False)
+        except BaseException as error:
+            self.request.deliver({"event": "raised", "error": error}, asyncio.get_running_loop())
+
+    async def _call(self, event: Message, blocks: bool) -> None:
+        request, number = self.request, event["call"]
+        step, asked = self._execution.earlier_step(event) or (self._step, self._fields["arguments"])
+        assert step is not None
+        arguments = event.get("arguments", asked)
+        call = Call(
+            step.name, event["key"], event["attempt"], event["run"], event["token"], arguments, event.get("result"),
+            event.get("context") or {},
+        )  # fmt: skip
+        is_own = step is self._step and not event.get("look_up")
+        if is_own:
+            self.call, self.cause = call, None
+        if request.is_aborted(number):
+            return
+        if is_own and self._is_unwanted and call.attempt == 1:
+            self._fail(number, "refused", "the code has cancelled the step")
+            return
+        scope = None if blocks else CancelScope()
+        if scope is not None:
+            request.watch(number, scope.cancel)
+        outer, outer_turns = calls.current.set(call), turns.current.set(None)
+        output = emitter.current.set((call, emitter.Emitter(request.connection.send, call=number)))
+        failure: BaseException | None = None
+        try:
+            if event.get("look_up"):
+                answer = await step._look_up(call, blocks)
+            else:
+                run_hooks("before", call)
+                edited = step._edited(asked, arguments) if "arguments" in event else step
+                with tracing.attempt(call, event.get("trace")):
+                    value = await Attempt(edited, request, number).call(blocks)
+                run_hooks("after", call)
+                answer = step._answer(value)
+            request.connection.send({"op": "answer", "call": number, **answer})
+        except BaseException as error:
+            failure = error
+        calls.current.reset(outer)
+        turns.current.reset(outer_turns)
+        emitter.current.reset(output)
+        request.unwatch(number)
+        if scope is not None and scope.close(failure) or failure is None:
+            return
+        if not isinstance(failure, Exception):
+            self._unanswered = number
+            if not self._is_withdrawn:
+                raise failure
+            if not self._execution.leaves_as_crash(failure):
+                self._answer_interruption()
+            return
+        if is_own:
+            self.cause = failure
+        request.connection.send({"op": "answer", "call": number, **step._failure(failure)})
+
+    def _fail(self, number: int, code: str, message: str, may_run_on: bool = False) -> None:
+        error = {"code": code, "message": message, "may_run_on": may_run_on}
+        self.request.connection.send({"op": "answer", "call": number, "error": error})
+
+
+def run_hooks(point: Any, call: Call) -> None:
+    for hook in calls.hooks.copy():
+        hook(point, call)

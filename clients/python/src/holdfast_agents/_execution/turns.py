@@ -1,0 +1,194 @@
+"""Gives a run's code its results one at a time, in the order of the engine's replies.
+
+After each result the code runs until all its tasks wait again. Only then does the engine hear what it has asked for,
+and only then does it get the next result. So a race has the same winner in every execution, however fast the replies
+come.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import threading
+from collections.abc import Callable
+from contextvars import Context, ContextVar
+from typing import Any
+
+from .._bridge.connection import LONGEST_MESSAGE, Connection, Message, encode
+
+# A task that polls with `sleep(0)` never comes to rest.
+_MOST_ROUNDS: int = 200
+# An event loop that does not show its queue gets so many rounds. Each level of nested tasks needs two or three.
+_BLIND_ROUNDS: int = 32
+
+current: ContextVar[Turns | None] = ContextVar("holdfast_turns", default=None)
+"""Is set in the tasks of a run's code, and not in the functions of its steps."""
+
+
+class Turns:
+    """Other threads and event loops may ask for steps too. They get their results without waiting for a turn."""
+
+    def __init__(self, connection: Connection, execution: int, width: int | None) -> None:
+        self._connection, self._execution = connection, execution
+        self.loop: asyncio.AbstractEventLoop | None = None
+        self.entry = 0
+        """The place in the run's history of the last result that the code got. It is the same in every execution."""
+        self._lock = threading.RLock()
+        self._outside = Context()
+        # Replies by their turns, each with the function that lets the code go on, if it waits here.
+        self._arrived: dict[int, list[tuple[Message, Callable[[], bool] | None]]] = {}
+        self._passed = self._seen = self._told = 0
+        self._unordered = 0
+        """The last turn whose result a caller has got without waiting for it."""
+        self._is_running = False
+        self._is_closed = False
+        self._open = 0
+        self._steps: list[bytes] = []
+        self._fields: dict[str, Any] = {} if width is None else {"width": width}
+
+    @property
+    def is_at_home(self) -> bool:
+        """Whether the caller runs in the event loop of the run's code."""
+        return self.loop is not None and asyncio._get_running_loop() is self.loop
+
+    def ask(self, steps: list[bytes], blocks: bool) -> None:
+        with self._lock:
+            self._steps += steps
+            self._open += len(steps)
+        self._announce(blocks)
+
+    def withdraw(self, step: int, blocks: bool) -> None:
+        with self._lock:
+            self._fields.setdefault("withdrawn", []).append(step)
+        self._announce(blocks)
+
+    def start_timer(self, name: str, seconds: float) -> None:
+        with self._lock:
+            self._fields.setdefault("timers", {})[name] = seconds
+            self._open += 1
+        self._settle_soon()
+
+    def stop_timer(self, name: str) -> None:
+        """Also one that has fired: in a replay, the engine may have sent that event before it heard of the timer."""
+        with self._lock:
+            self._open -= 1
+            if self._fields.get("timers", {}).pop(name, None) is None:
+                self._fields.setdefault("stopped_timers", []).append(name)
+        self._settle_soon()
+
+    async def take(self, reply: Message, blocks: bool) -> None:
+        """Return when it is the turn of this reply to a step."""
+        if blocks or "turn" not in reply or not self.is_at_home or self._is_closed:
+            self._unordered = max(self._unordered, reply.get("turn", 0))
+            self.skip(reply)
+            return
+        waiter: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+
+        def wake() -> bool:
+            if waiter.done():
+                return False
+            waiter.set_result(None)
+            return True
+
+        with self._lock:
+            self._open -= 1
+        self.arrive(reply, wake)
+        if waiter.done() and "together" in reply:
+            await asyncio.sleep(0)  # The others were asked for first.
+        await waiter
+
+    def skip(self, reply: Message) -> None:
+        """Take note of a reply to a step that waits for no turn."""
+        with self._lock:
+            self._open -= 1
+        if "turn" in reply:
+            self.arrive(reply, None)
+
+    def arrive(self, reply: Message, wake: Callable[[], bool] | None) -> None:
+        """`wake` is called in the reply's turn, and returns whether any code runs because of it."""
+        if self.loop is not None and not self.is_at_home:
+            with contextlib.suppress(RuntimeError):  # The loop is closed.
+                self.loop.call_soon_threadsafe(self.arrive, reply, wake, context=self._outside)
+            return
+        with self._lock:
+            self._arrived.setdefault(reply["turn"], []).append((reply, wake))
+            self._advance()
+
+    def flush(self, blocks_loop: bool = False) -> None:
+        """Send what the code has asked for."""
+        with self._lock:
+            is_news = self._steps or self._fields or self._open > 0 and self._told != self._seen
+            if self._is_closed or not is_news:
+                return
+            steps, fields, self._steps, self._fields, self._told = self._steps, self._fields, [], {}, self._seen
+            size, first = 0, 0
+            for index, step in enumerate(steps):
+                size += len(step) + 1
+                if index > first and size > LONGEST_MESSAGE:
+                    # More follows, so the engine must not take the code for idle.
+                    self._send(steps[first:index], {"seen": -1})
+                    size, first = len(step) + 1, index
+            if fields and size > LONGEST_MESSAGE // 2:
+                self._send(steps[first:], {"seen": -1})
+                first = len(steps)
+            # While its loop is blocked, the code can take no other result.
+            self._send(steps[first:], fields if blocks_loop else fields | {"seen": max(self._seen, self._unordered)})
+
+    def close(self) -> None:
+        """Send nothing more, and let all tasks go on that wait for their turns."""
+        with self._lock:
+            self._is_closed = True
+            arrived, self._arrived = self._arrived, {}
+        if self.is_at_home:
+            for replies in arrived.values():
+                for reply, wake in replies:
+                    if wake is not None and "timer" not in reply:
+                        wake()
+
+    def _send(self, steps: list[bytes], fields: Message) -> None:
+        head = encode({"op": "steps", "execution": self._execution, **fields}, end=b"")[:-1]
+        self._connection.write(b'%b,"steps":[%b]}\n' % (head, b",".join(steps)))
+
+    def _announce(self, blocks: bool) -> None:
+        if blocks:
+            self.flush(blocks_loop=self.is_at_home)
+        elif self.is_at_home:
+            self._settle_soon()
+        else:
+            asyncio.get_running_loop().call_soon(self.flush)
+
+    def _advance(self) -> None:
+        while not self._is_running and (replies := self._arrived.get(self._passed + 1)):
+            if len(replies) < replies[0][0].get("together", 1):
+                break
+            self._passed += 1
+            del self._arrived[self._passed]
+            woken = [wake() for _, wake in replies if wake is not None]
+            if any(woken):
+                self.entry = replies[0][0].get("entry", self.entry)
+                self._settle_soon()
+        if not self._is_running:
+            self._seen = self._passed
+            self.flush()
+
+    def _settle_soon(self) -> None:
+        if not self._is_running and self.loop is not None and not self.loop.is_closed():
+            self._is_running = True
+            self.loop.call_soon(self._settle, 1, context=self._outside)
+
+    def _settle(self, rounds: int) -> None:
+        assert self.loop is not None
+        if self._has_ready_task(rounds):
+            self.loop.call_soon(self._settle, rounds + 1, context=self._outside)
+            return
+        with self._lock:
+            self._is_running, self._seen = False, self._passed
+            self.flush()
+            self._advance()
+
+    def _has_ready_task(self, rounds: int) -> bool:
+        # asyncio has no public way to ask this.
+        ready = getattr(self.loop, "_ready", None)
+        if ready is None:
+            return rounds < _BLIND_ROUNDS
+        return rounds < _MOST_ROUNDS and any(handle._context.get(current) is self for handle in tuple(ready))

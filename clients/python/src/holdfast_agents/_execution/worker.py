@@ -1,0 +1,120 @@
+"""A worker: it executes the code of the runs that the engine takes, and logs what becomes of them."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import signal
+import time
+from collections.abc import Callable, Sequence
+
+from .._adapters.served import workflow_of
+from .._blocking import finish
+from .._bridge import tracing
+from .._bridge.connection import Message, Request, result
+from .._process import close_old_async_connections, worker_signals
+from ..client import Client, default_client
+from ..durable import execute, finish_leaving
+from ..errors import Invalid
+from ..runs import Run
+from .execution import Execution
+from .threads import in_thread
+
+log: logging.Logger = logging.getLogger("holdfast_agents")
+
+_LEVELS: dict[str, int] = {"failed": logging.ERROR, "stopped": logging.WARNING, "cancelled": logging.WARNING}
+# While the store is away, the engine reports the same trouble several times a second.
+_TROUBLE_PAUSE: float = 10.0
+
+
+class Worker:
+    def __init__(
+        self, things: Sequence[object], concurrency: int, lease: float, grace: float, client: Client | None
+    ) -> None:
+        self._workflows = {workflow.name: workflow for workflow in map(workflow_of, things)}
+        if not things or len(self._workflows) < len(things):
+            raise Invalid("serve needs at least one workflow, and their names must differ")
+        self._client = client
+        self._fields: Message = {
+            "workflows": list(self._workflows),
+            "checkpoints": [name for name, one in self._workflows.items() if one.checkpoints],
+            "limits": {name: one.limits._fields() for name, one in self._workflows.items() if one.limits},
+            "concurrency": concurrency,
+            "lease": lease,
+            "grace": grace,
+        }
+        self._troubles: dict[str, float] = {}
+
+    async def run(self, stop: asyncio.Event, started: Callable[[], None] = lambda: None) -> None:
+        client = self._client or default_client()
+        with worker_signals(signal.SIGINT, signal.SIGTERM):
+            while not stop.is_set():
+                request = client._child.connection().request("serve", independent=True, reports=True, **self._fields)
+                reply = await self._serve(request, client, stop, started)
+                if reply.get("error", {}).get("code") == "lease_lost":
+                    log.warning("this process was paused for longer than its lease, and has lost its runs")
+                else:
+                    result(reply)
+        await finish_leaving(self._fields["grace"])
+        log.info("the worker has stopped")
+
+    async def _serve(
+        self, request: Request, client: Client, stop: asyncio.Event, started: Callable[[], None]
+    ) -> Message:
+        tasks: set[asyncio.Task[None]] = set()
+        stopping = asyncio.ensure_future(stop.wait())
+        stopping.add_done_callback(lambda _: request.stop())
+        try:
+            while "event" in (message := await request.receive(False)):
+                if message["event"] == "execute":
+                    tasks.add(task := asyncio.create_task(self._execute(request, client, message)))
+                    task.add_done_callback(tasks.discard)
+                elif message["event"] == "ended":
+                    _log_end(message)
+                elif message["event"] == "trouble":
+                    self._log_trouble(message["message"])
+                elif message["event"] == "serving":
+                    log.info("the worker %s serves %s", message["worker"], ", ".join(self._workflows))
+                    started()
+            return message
+        finally:
+            request.cancel()
+            stopping.cancel()
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(stopping, *tasks, return_exceptions=True)
+
+    async def _execute(self, request: Request, client: Client, event: Message) -> None:
+        workflow = self._workflows[event["name"]]
+        run = Run(Execution(request, event, False, workflow.width), client, workflow.checkpoints)
+        log.info("run %r of %r: executing", run.id, workflow.name, extra=_extra(event))
+        with tracing.continued(event.get("trace")):
+            if workflow._blocks:
+                await in_thread(lambda: finish(execute(run, workflow._code, blocks=True)))
+            else:
+                await close_old_async_connections()
+                await execute(run, workflow._code, blocks=False)
+
+    def _log_trouble(self, message: str) -> None:
+        now = time.monotonic()
+        self._troubles = {text: at for text, at in self._troubles.items() if at > now - _TROUBLE_PAUSE}
+        if message not in self._troubles:
+            self._troubles[message] = now
+            log.warning("%s", _indented(message))
+
+
+def _log_end(event: Message) -> None:
+    """The reason has the traceback of a failure. Unlike the exception itself, it has no secrets."""
+    status = event["status"]
+    reason = "" if event["reason"] == status else _indented("\n" + event["reason"])
+    level = _LEVELS.get(status, logging.INFO)
+    log.log(level, "run %r of %r: %s%s", event["run"], event["name"], status, reason, extra=_extra(event))
+
+
+def _indented(text: str) -> str:
+    """A user's text in an error must not look like a line of the log."""
+    return "\n    ".join(text.splitlines())
+
+
+def _extra(event: Message) -> dict[str, str]:
+    return {"run_id": event["run"], "workflow": event["name"]}

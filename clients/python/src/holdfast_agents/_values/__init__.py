@@ -1,0 +1,1 @@
+"""Turns values into JSON and back: encoding, hints, shapes and schemas."""

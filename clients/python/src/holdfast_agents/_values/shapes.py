@@ -1,0 +1,194 @@
+"""Writes down what the JSON form of a value leaves out, and builds the value again from both.
+
+A shape is None if the JSON says everything. Otherwise it is an object with some of these members:
+
+    float   the number is a whole float, which the program reads as an integer; the member is its sign
+    class   "module:name" of a value that is not plain
+    items   the shapes of a list's items, or of an object's members in the order of their names; `each` if all are equal
+    order   the places of an object's members among their sorted names, because the program sorts them
+    keys    the JSON and the shape of each key, in the order of the names, if not all keys are texts
+    fields  the shapes of a dataclass's fields, by name
+    value   the shape of an enum's value, or of a model's JSON
+    zone, fold   of a time
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import enum
+import functools
+import math
+import zoneinfo
+from collections import Counter, OrderedDict
+from collections.abc import Mapping
+from typing import Any
+
+from .encoding import COLLECTIONS, TEXTUAL, Mismatch, from_json, is_model, is_named_tuple, to_json
+from .hints import Classes, allows, class_name, classes_in, find_class
+from .round_trip import readably_dumped
+
+Shape = dict[str, Any] | None
+_SHAPELESS: frozenset[type] = frozenset({type(None), bool, int, str})
+_TEXT: frozenset[type] = frozenset({str})
+_CONTAINERS: tuple[type, ...] = (tuple, set, frozenset, OrderedDict, Counter)
+
+
+class ShapeWriter:
+    """Writes the classes that `classes` allow. Other values keep their JSON form."""
+
+    def __init__(self) -> None:
+        self.is_plain: bool = True
+        """Whether all values so far were JSON themselves."""
+
+    def shape(self, value: Any, data: Any, classes: Classes) -> Shape:
+        kind = type(value)
+        if kind in _SHAPELESS:
+            return None
+        if kind is float:
+            return {"float": int(math.copysign(1, value))} if value.is_integer() else None
+        if kind is list:
+            return self._items(value, data, classes) or None
+        if kind is dict:
+            return self._members(value, data, classes) or None
+        self.is_plain = False
+        if isinstance(value, (*COLLECTIONS, Mapping)) and not isinstance(value, enum.Enum):
+            return self._container(value, data, classes) or None
+        if allows(classes, kind) and (details := self._instance(value, data, classes)) is not None:
+            return {"class": class_name(kind), **details}
+        return (
+            self.shape(float(data) if isinstance(data, float) else data, data, classes) if data is not value else None
+        )
+
+    def _container(self, value: Any, data: Any, classes: Classes) -> dict[str, Any]:
+        kind = type(value)
+        if isinstance(value, (set, frozenset)):
+            value = sorted(value, key=lambda item: repr(to_json(item, "", dump=readably_dumped)))
+        if is_named_tuple(kind) and allows(classes, kind):
+            return {"class": class_name(kind), **self._items(value, data, classes | classes_in(kind))}
+        parts = self._members(value, data, classes) if isinstance(value, Mapping) else self._items(value, data, classes)
+        base = next((base for base in kind.__mro__ if base in _CONTAINERS and allows(classes, base)), None)
+        return parts if base is None else {"class": class_name(base), **parts}
+
+    def _instance(self, value: Any, data: Any, classes: Classes) -> Shape:
+        if isinstance(value, enum.Enum):
+            return _present(value=self.shape(value.value, data, classes_in(object)))
+        if is_model(type(value)):
+            return _present(value=self.shape(data, data, classes))
+        if dataclasses.is_dataclass(value):
+            classes |= classes_in(type(value))
+            fields = {name: self.shape(getattr(value, name), item, classes) for name, item in data.items()}
+            return _present(fields=_present(**fields))
+        if isinstance(value, TEXTUAL):
+            zone = getattr(value, "tzinfo", None)
+            return _present(zone=isinstance(zone, zoneinfo.ZoneInfo) and zone.key, fold=getattr(value, "fold", 0))
+        return None
+
+    def _items(self, values: Any, data: Any, classes: Classes) -> dict[str, Any]:
+        if _SHAPELESS.issuperset(map(type, values)):
+            return {}
+        shapes = [self.shape(value, item, classes) for value, item in zip(values, data, strict=True)]
+        return _present(each=shapes[0]) if shapes.count(shapes[0]) == len(shapes) else {"items": shapes}
+
+    def _members(self, value: Mapping[Any, Any], data: dict[str, Any], classes: Classes) -> dict[str, Any]:
+        parts: dict[str, Any] = {}
+        by_name, order = _sorting(tuple(data))
+        if order:
+            parts["order"] = order
+        if not _TEXT.issuperset(map(type, value)):
+            self.is_plain = False
+            if all(type(key) is str or allows(classes, type(key)) for key in value):
+                keys = list(value)
+                written = [(keys[index], to_json(keys[index], "a key")) for index in by_name]
+                parts["keys"] = [[one, self.shape(key, one, classes)] for key, one in written]
+        if _SHAPELESS.issuperset(map(type, value.values())):
+            return parts
+        values, items = list(value.values()), list(data.values())
+        return parts | self._items([values[index] for index in by_name], [items[index] for index in by_name], classes)
+
+
+@functools.lru_cache(64)
+def _sorting(names: tuple[str, ...]) -> tuple[list[int], list[int]]:
+    """The places of the names in their sorted order, and the way back unless they are sorted. Rows share this."""
+    places = list(range(len(names)))
+    by_name = sorted(places, key=names.__getitem__)
+    return by_name, [] if by_name == places else sorted(places, key=by_name.__getitem__)
+
+
+def _present(**members: Any) -> dict[str, Any]:
+    return {name: member for name, member in members.items() if member}
+
+
+def rebuilt(data: Any, shape: Shape, classes: Classes) -> Any:
+    """Build the value that had this shape. Raises `Mismatch` if today's classes cannot hold it."""
+    if not shape:
+        return data
+    if "float" in shape:
+        return math.copysign(data, shape["float"])
+    if "class" not in shape:
+        return _parts(data, shape, classes)
+    name = shape["class"]
+    if (kind := find_class(name, classes)) is None:
+        raise Mismatch(f"it has a {name.replace(':', '.')}, which is not imported or which the type hint does not name")
+    try:
+        return _instance(kind, data, shape, classes)
+    except Mismatch:
+        raise
+    except Exception as error:  # The class may run any code.
+        raise Mismatch(f"{kind.__qualname__} does not accept it: {error!r}") from None
+
+
+def _instance(kind: Any, data: Any, shape: dict[str, Any], classes: Classes) -> Any:
+    if issubclass(kind, enum.Enum):
+        return kind(rebuilt(data, shape.get("value"), classes_in(object)))
+    if is_model(kind):
+        model = from_json(kind, rebuilt(data, shape.get("value"), classes), kind.__qualname__)
+        if isinstance(data, dict) and (unset := kind.model_fields.keys() - model.model_fields_set):
+            known = {*kind.model_fields, *model.model_dump(by_alias=True)}
+            _refuse_renaming(kind, data.keys() - known, unset)
+        return model
+    if dataclasses.is_dataclass(kind):
+        shapes, classes = shape.get("fields", {}), classes | classes_in(kind)
+        return _dataclass(kind, data, shapes, classes)
+    if issubclass(kind, TEXTUAL):
+        value = from_json(kind, data, kind.__qualname__)
+        if "zone" in shape:
+            value = value.replace(tzinfo=zoneinfo.ZoneInfo(shape["zone"]))
+        return value.replace(fold=1) if "fold" in shape else value
+    if is_named_tuple(kind):
+        return kind(*_parts(data, shape, classes | classes_in(kind)))
+    if kind in _CONTAINERS:
+        return kind(_parts(data, shape, classes))
+    raise Mismatch(f"{kind.__qualname__} is no longer a class that can be stored")
+
+
+def _dataclass(kind: Any, data: dict[str, Any], shapes: dict[str, Shape], classes: Classes) -> Any:
+    fields = {field.name: field for field in dataclasses.fields(kind)}
+    _refuse_renaming(kind, data.keys() - fields.keys(), fields.keys() - data.keys())
+    values = {name: rebuilt(item, shapes.get(name), classes) for name, item in data.items() if name in fields}
+    instance = kind(**{name: item for name, item in values.items() if fields[name].init})
+    # `__post_init__` has changed these values once already.
+    for name, item in values.items():
+        object.__setattr__(instance, name, item)
+    return instance
+
+
+def _refuse_renaming(kind: type, gone: set[str], new: set[str]) -> None:
+    """A class may gain fields with defaults, or lose fields. If it does both, a value may silently become a default."""
+    if gone and new:
+        raise Mismatch(f"{kind.__qualname__} has lost the field {min(gone)} and gained {min(new)}")
+
+
+def _parts(data: Any, shape: dict[str, Any], classes: Classes) -> Any:
+    names = sorted(data) if isinstance(data, dict) else None
+    if names is not None and len(shape) == 1 and "order" in shape:
+        return {names[index]: data[names[index]] for index in shape["order"]}
+    items = data if names is None else [data[name] for name in names]
+    if "each" in shape:
+        items = [rebuilt(item, shape["each"], classes) for item in items]
+    elif "items" in shape:
+        items = [rebuilt(item, part, classes) for item, part in zip(items, shape["items"], strict=True)]
+    if names is None:
+        return items
+    if "keys" in shape:
+        names = [rebuilt(key, part, classes) for key, part in shape["keys"]]
+    return {names[index]: items[index] for index in shape.get("order", range(len(names)))}
