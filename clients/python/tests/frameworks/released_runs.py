@@ -16,11 +16,12 @@ from agents import SQLiteSession
 from framework_agents import BUILDERS
 from langgraph.graph import START, StateGraph
 from langgraph.types import Command, interrupt
+from released_support import scripted
 from support import Ledger
 
 import holdfast_agents as hf
 from holdfast_agents.langgraph import durable
-from holdfast_agents.testing import ScriptedModel, crash_at
+from holdfast_agents.testing import crash_at
 
 
 def effect(name, kind="unprotected", **rules):
@@ -186,9 +187,7 @@ class Agent:
 
         calls = [("reserve", {"order": 7}), ("refund", {"order": 7, "cents": 900}), ("mail", {"order": 7})]
         script = [{"calls": [{"tool": tool, "arguments": arguments}]} for tool, arguments in calls]
-        with ScriptedModel([*script, {"say": "Refunded."}]) as model, pytest.MonkeyPatch.context() as patch:
-            for variable, value in model.environment.items():
-                patch.setenv(variable, value)
+        with scripted([*script, {"say": "Refunded."}]) as model:
             rules = {"refund": {"approve": {"cents": {"minimum": 100}}, "lock": "order/{order}"}}
             return self.send([reserve, refund, mail], rules, id), model.requests
 

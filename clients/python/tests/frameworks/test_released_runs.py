@@ -1,4 +1,4 @@
-"""The build continues the Python runs that each release has stored, on one store and on one with partitions."""
+"""The build continues the Python runs that each release has stored: on one store, with partitions, and embedded."""
 
 import json
 import random
@@ -6,32 +6,62 @@ import socket
 from contextlib import contextmanager, suppress
 
 import pytest
+import released_agents
+import released_calls
+import released_runs
+import released_waits
 import releases
-from released_runs import CASES, effects_of
+from released_runs import effects_of
 from releases import holdfast, output
 from support import Ledger
 
 import holdfast_agents as hf
 from holdfast_agents.langgraph import HoldfastSaver
 
+CASES = released_runs.CASES | released_calls.CASES | released_agents.CASES | released_waits.CASES
 STORES = {"python.tar.gz": [], "python-partitions.tar.gz": ["--shards", "1", "--partitions", "4"]}
+EMBEDDED = "python-embedded.tar.gz"
+EMBEDDED_CASES = ["booked", "thread", "values", "read", "events", "streamed"]
 
 
 @contextmanager
-def servers(sample, *options):
-    directory = sample / "cluster"
+def application(sample, **servers):
+    """Gives the cases their ledger and their client."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("LEDGER", str(sample / "ledger"))
-        holdfast("cluster", "up", "--dir", directory, "--nodes", "3", *options)
         # A sample is opened years after it was made, and none of its runs may have expired by then.
-        outer, client = hf.default_client(), hf.Client(directory=directory, keep_for=10**9)
+        outer, client = hf.default_client(), hf.Client(**servers, keep_for=10**9)
         hf.set_default_client(client)
         try:
             yield
         finally:
             hf.set_default_client(outer)
             client.close()
-            holdfast("cluster", "down", "--dir", directory)
+
+
+@contextmanager
+def servers(sample, *options):
+    directory = sample / "cluster"
+    holdfast("cluster", "up", "--dir", directory, "--nodes", "3", *options)
+    try:
+        with application(sample, directory=directory):
+            yield
+    finally:
+        holdfast("cluster", "down", "--dir", directory)
+
+
+@contextmanager
+def embedded(sample):
+    """Nothing names servers, so the first request starts those in the folder `.holdfast`."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.chdir(sample)
+        for variable in "HOLDFAST_NODES", "HOLDFAST_STORE", "HOLDFAST_DIR", "HOLDFAST_EMBEDDED":
+            patch.delenv(variable, raising=False)
+        try:
+            with application(sample):
+                yield
+        finally:
+            holdfast("cluster", "down", "--dir", sample / ".holdfast")
 
 
 def free_port():
@@ -49,12 +79,14 @@ def opened(archive, directory):
     """Starts the servers of an archive, and gives the names of its cases."""
     directory.mkdir()
     output("tar", "-xzf", archive, "-C", directory)
-    # A Redis Cluster insists on its recorded port, which may be in use here.
-    file = directory / "cluster/cluster.json"
-    state = json.loads(file.read_text())
-    state["members"][-1]["port"] = free_port()
-    file.write_text(json.dumps(state))
-    with servers(directory):
+    is_embedded = archive.name == EMBEDDED
+    if not is_embedded:
+        # A Redis Cluster insists on its recorded port, which may be in use here.
+        file = directory / "cluster/cluster.json"
+        state = json.loads(file.read_text())
+        state["members"][-1]["port"] = free_port()
+        file.write_text(json.dumps(state))
+    with embedded(directory) if is_embedded else servers(directory):
         yield (directory / "cases").read_text().split()
 
 
@@ -70,19 +102,20 @@ def finish_all(archive, directory):
         assert ids and hf.default_client().questions() == []
 
 
-@pytest.mark.parametrize("archive", [archive for name in STORES for archive in releases.files(name)])
+@pytest.mark.parametrize("archive", [archive for name in [*STORES, EMBEDDED] for archive in releases.files(name)])
 def test_released_runs_reach_their_ends(archive, tmp_path):
     finish_all(archive, tmp_path / "sample")
 
 
-@pytest.mark.parametrize("name", STORES if releases.RECORDING else list(STORES)[:1])
+@pytest.mark.parametrize("name", [*STORES, EMBEDDED] if releases.RECORDING else list(STORES)[:1])
 def test_a_release_of_today_could_be_continued(name, tmp_path):
     sample = tmp_path / "made"
     sample.mkdir()
-    (sample / "cases").write_text("\n".join(CASES))
-    with servers(sample, *STORES[name]):
-        for id, case in CASES.items():
-            case.store(id)
+    ids = EMBEDDED_CASES if name == EMBEDDED else CASES
+    (sample / "cases").write_text("\n".join(ids))
+    with embedded(sample) if name == EMBEDDED else servers(sample, *STORES[name]):
+        for id in ids:
+            CASES[id].store(id)
     archive = releases.file_to_record(name, otherwise=tmp_path)
     neutral = ["--sort=name", "--owner=0", "--group=0", "--mtime=2026-01-01", "--exclude=redis.*", "--exclude=lock"]
     output("tar", "-czf", archive, "-C", sample, *neutral, ".")
