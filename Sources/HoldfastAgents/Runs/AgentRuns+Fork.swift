@@ -13,13 +13,13 @@ extension AgentRuns {
     /// - Parameters:
     ///   - step: How many turns of the model, or steps of a workflow, to copy.
     ///   - text: A message for the model after these turns. Nil lets it continue without one.
-    /// - Throws: ``RunError``: `notFound`; `invalid` when the run has fewer turns.
+    /// - Throws: ``RunError``: `notFound`; `invalid` when the run has fewer turns, or continues from checkpoints.
     public func fork(_ run: String, at step: Int, saying text: String? = nil) async throws(RunError) -> Fork {
         let entries = try await entries(of: run)
         guard case .created(var request)? = entries.first?.event else {
             throw .damaged("the journal does not begin with a request")
         }
-        if entries.areOfWorkflow {
+        if entries.runKind?.isCode == true {
             guard text == nil else { throw .invalid("the run \(run) is a workflow, which reads no messages") }
             return try await fork(run, at: step, adding: [])
         }
@@ -42,7 +42,7 @@ extension AgentRuns {
         }
         request.context.secrets = try await secrets(of: run)
         request.reads = try await store.reads(ofCopy: state.calls, in: request.thread)
-        request.detach()
+        request.detach(from: run, of: nil)
         // Nobody has begun the run, so it has no messages yet. The copy begins as the run would.
         if state.loop.messages.isEmpty {
             request.input = [request.input, text ?? ""].filter { !$0.isEmpty }.joined(separator: "\n\n")

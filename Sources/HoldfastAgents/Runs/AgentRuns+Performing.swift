@@ -69,6 +69,11 @@ extension AgentRuns {
         }
     }
 
+    /// The run that the call with this idempotency key has started, for this process to execute.
+    package func child(ofCall key: String) -> Begun {
+        Begun(id: ToolContext.childID(ofCall: key), isNew: false, execution: newExecution())
+    }
+
     package func perform(
         _ begun: Begun, observe: @escaping @Sendable (AgentEvent) -> Void = { _ in }, agent: @escaping Directory
     ) async throws -> RunInfo {

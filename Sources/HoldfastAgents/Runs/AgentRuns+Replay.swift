@@ -8,9 +8,10 @@ extension AgentRuns {
     package func replay(_ run: String, _ entries: [RunEntry], with program: RunProgram) async throws(RunError)
         -> String?
     {
-        guard case .created(let request)? = entries.first?.event else {
+        guard case .created(var request)? = entries.first?.event else {
             throw .damaged("the journal of \(run) does not begin with a request")
         }
+        request.kind = JournalKind(entries).executed(as: program.kind, request)
         let activation: RunJournal.Activation = RunJournal.Activation(queue: "", job: "", execution: "") {
             Instant(nanoseconds: .max)
         }

@@ -8,6 +8,9 @@ extension AgentRuns.Service {
     /// After this many crashes of its workers a run fails, because it would probably crash the next worker too.
     private static let mostCrashes = 4
 
+    /// A caller has asked for a run that belongs to other code of the same name.
+    private struct OtherCode: Error { let refusal: String }
+
     /// - Parameter opening: The run, if the caller has just read it.
     /// - Throws: `HandBack` if the owner stops, and `RetryLater`.
     func execute(
@@ -91,10 +94,16 @@ extension AgentRuns.Service {
         do {
             if let known = try await directory(request) {
                 router?.learn(request.agent)
-                return (known, nil)
+                guard let reason = JournalKind(entries).stated.flatMap(known.mismatch) else { return (known, nil) }
+                let refusal: String = "the run \(record.run) of \(request.agent) is left alone: \(reason)"
+                guard let job = owner.job else { throw OtherCode(refusal: refusal) }
+                if let warn { warn(refusal) } else { job.logger.warning("\(refusal)") }
+                throw RetryLater(after: .seconds(2), maximum: .max, refusal)
             }
             isUnknown = true
             throw RetryLater(after: .seconds(5), maximum: .max, "this worker does not know the agent \(request.agent)")
+        } catch let error as OtherCode {
+            throw RunError.invalid(error.refusal)
         } catch {
             if Task.isCancelled { throw CancellationError() }
             // Any worker can end a cancelled run, also if none can serve its agent any more.
@@ -143,13 +152,18 @@ extension AgentRuns.Service {
         journal.retention = journal.retention.completed(by: runs.workerRetention)
         journal.deadline = admission.deadline
         journal.ended = { [ended] in ended(run, request.agent, $0) }
+        let known: JournalKind = JournalKind(entries)
+        let kind: RunKind = known.executed(as: performer.kind, request)
+        var newKind: RunKind?
+        // A worker that only ends the run may not have its code.
+        if case .open = known, mistake == nil { newKind = kind }
         func host(_ runtime: any Runtime) -> RunHost {
             RunHost(
                 name: owner.name, runtime: runtime, observe: { observe(run, $0) }, isStopping: owner.isStopping,
                 marks: marks(of: run, in: store, owner.job),
                 workWitness: runs.witness?.work(of: record, in: store, workersLocks: owner.job?.locks),
                 nodes: runs.locks ?? runs.witness?.locks ?? owner.job?.locks, locks: locks, context: request.context,
-                processes: runs.processes, stream: StreamWriter.Settings(journal.retention, record))
+                processes: runs.processes, stream: StreamWriter.Settings(journal.retention, record), newKind: newKind)
         }
         switch performer {
         case .agent(let agent):
@@ -167,44 +181,17 @@ extension AgentRuns.Service {
         case .program(let program):
             journal.movesLargeResults = true
             let whole: [RunEntry] = try await store.completed(entries, of: run)
-            var executor = CallExecutor(StepState(), whole, journal, on: host(runs.client.runtime))
+            let state: StepState = StepState(
+                budget: program.budget.completed(by: request.budget), framework: kind.framework)
+            var executor = CallExecutor(state, whole, journal, on: host(runs.client.runtime))
             guard try await executor.admit(admission) else { return .waiting }
             let driver = StepDriver(StepRunner(executor))
-            let exit: RunExit = try await driver.drive(program, mistake: mistake, trace: record.trace)
+            let exit: RunExit = try await driver.drive(program, as: kind, mistake: mistake, trace: record.trace)
             // The run has ended in any case. After a failure here, its checkpoints stay until the thread's next end.
-            if case .over = exit, program.keepsCheckpoints { try? await store.expireCheckpoints(of: run) }
+            if case .over = exit, kind.form == .checkpointed { try? await store.expireCheckpoints(of: run) }
             if exit == .interrupted, pauses, try await driver.pause() { return .waiting }
             return exit
         }
-    }
-}
-
-extension RunPerformer {
-    fileprivate var limits: RunLimits {
-        switch self {
-        case .agent(let agent): RunLimits(concurrency: agent.concurrency)
-        case .program(let program): program.limits
-        }
-    }
-
-    /// Stands in for an agent or a workflow that this worker cannot make. It can only end the run.
-    fileprivate static func placeholder(for entries: [RunEntry]) -> RunPerformer {
-        if entries.areOfWorkflow {
-            var program: RunProgram = RunProgram { _, _ in RunEnd(.failed, reason: "") }
-            // Only the store knows whether it has any.
-            program.keepsCheckpoints = true
-            return .program(program)
-        }
-        var agent = Agent(model: ScriptedModel(turns: []), tools: .empty)
-        // The thread keeps all of the conversation but the instructions.
-        (agent.memory.tokens, agent.limits.turns, agent.limits.toolCalls, agent.limits.corrections) = (
-            .max, .max, .max, .max
-        )
-        for case .begun(_, let opening?) in entries.lazy.map(\.event) {
-            guard case .system(let text)? = opening.first, !text.hasPrefix(RunMemory.summaryPrefix) else { break }
-            agent.instructions = text
-        }
-        return .agent(agent)
     }
 }
 
@@ -220,16 +207,6 @@ extension [RunEntry] {
             default: break scan
             }
         }
-        return count >= 8 && areOfWorkflow ? count : 0
-    }
-
-    /// Whether these are the entries of a workflow that has begun.
-    var areOfWorkflow: Bool {
-        for entry in self {
-            if case .created(let request) = entry.event, request.steps != nil { return true }
-            // The first worker of an agent records its opening messages.
-            if case .begun(_, let opening) = entry.event { return opening == nil }
-        }
-        return false
+        return count >= 8 && runKind?.isCode == true ? count : 0
     }
 }

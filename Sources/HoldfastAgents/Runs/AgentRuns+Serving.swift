@@ -28,13 +28,16 @@ extension AgentRuns {
     ///   - names: Names that `performer` knows.
     ///   - isComplete: Whether it knows no others.
     ///   - ended: Gets the id, the name and the end of each run that these workers end.
+    ///   - warn: Gets the reason why a run is left to other workers, in place of the worker's log.
     package func serve(
         in handlers: inout HandlerRegistry, names: Set<String>, isComplete: Bool = false,
         observe: @escaping @Sendable (String, AgentEvent) -> Void = { _, _ in },
-        ended: @escaping @Sendable (String, String, RunEnd) -> Void = { _, _, _ in }, performer: @escaping Performers
+        ended: @escaping @Sendable (String, String, RunEnd) -> Void = { _, _, _ in },
+        warn: (@Sendable (String) -> Void)? = nil, performer: @escaping Performers
     ) {
         let router: RunRouter = RunRouter(self, names: names, isComplete: isComplete)
-        let service: Service = Service(runs: self, directory: performer, observe: observe, router: router, ended: ended)
+        let service: Service = Service(
+            runs: self, directory: performer, observe: observe, router: router, ended: ended, warn: warn)
         handlers.subqueues = router
         handlers.register(RunScripts.function) { (call: RunCall, context: JobContext) in
             _ = try await service.execute(call.run, in: store.part(of: context), LeaseHolder(context))
@@ -120,6 +123,7 @@ extension AgentRuns {
         /// Nil in a process that executes only its own run.
         var router: RunRouter?
         var ended: @Sendable (_ run: String, _ name: String, RunEnd) -> Void = { _, _, _ in }
+        var warn: (@Sendable (String) -> Void)?
         let journals: JournalCache = JournalCache()
         let unwitnessed: OnceFlag = OnceFlag()
     }

@@ -21,6 +21,9 @@ extension AgentRuns {
         guard (0...ended.count).contains(step) else {
             throw .invalid("the run \(run) has \(ended.count) ended steps: it cannot be forked after step \(step)")
         }
+        if let reason = entries.runKind?.obstacleToFork(at: step, of: original) {
+            throw .invalid("the run \(run) cannot be forked: \(reason)")
+        }
         var copied = ended.prefix(step).map { position in
             position.map { call in
                 // Only the run that took a step may undo it.
@@ -42,7 +45,19 @@ extension AgentRuns {
         (request.steps, request.history) = (copied, state.history.prefix(positions: step))
         let table: CallTable = CallTable(entries, positions: step)
         request.reads = try await store.holding(run).reads(ofCopy: table, in: request.thread)
-        request.detach()
+        request.detach(from: run, of: JournalKind(entries).stated)
         return Fork(request: request, calls: copied.flatMap { $0.map(\.wanted) })
+    }
+}
+
+extension RunKind {
+    fileprivate func obstacleToFork(at step: Int, of request: RunRequest) -> String? {
+        let readsThread: Bool = framework != nil && (request.thread != nil || request.originalThread != nil)
+        if form == .checkpointed, step > 0 || readsThread {
+            return "a copy would lack its checkpoints, and so make the kept calls again. Start a new run, or go on "
+                + "from an earlier checkpoint of its thread"
+        }
+        guard readsThread, step == 0 else { return nil }
+        return "a copy without steps would read its thread as it is now. Keep at least one step"
     }
 }

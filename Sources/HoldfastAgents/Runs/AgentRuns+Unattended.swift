@@ -27,7 +27,7 @@ extension AgentRuns {
     /// The cancellation is recorded already. So after a failure here, a worker or the thread's next run ends it.
     package func endIfUnattended(_ run: String) async {
         guard let store = try? await store.holding(run), let state = try? await store.attendance(of: run),
-            state.isCancelled, state.isUnattended, (try? await store.entries(of: run))?.areOfWorkflow == true
+            state.isCancelled, state.isUnattended, (try? await store.entries(of: run))?.runKind?.isCode == true
         else { return }
         await endCancelled(run, in: store)
     }

@@ -12,6 +12,8 @@ public struct RunEntry: Sendable, Hashable {
     public let details: CallDetails?
     /// Set if the event has only the beginning of a step's result, because that has more than 1 MiB: its size.
     public let omittedBytes: Int?
+    /// Set for the entry with which the first worker begins the run.
+    let runKind: RunKind?
 
     public init(number: Int, at: WallTime, event: RunEvent) {
         self.init(number: number, at: at, event: event, stored: .null)
@@ -21,11 +23,12 @@ public struct RunEntry: Sendable, Hashable {
         (self.number, self.at, self.event) = (number, at, event)
         details = if case .ended(_, let outcome, _) = event { CallDetails(of: outcome, stored: json) } else { nil }
         omittedBytes = json["omitted"]?.integer.map { Int($0) }
+        runKind = if case .begun = event { RunKind(stored: json["runKind"]) } else { nil }
     }
 
     /// The event with its details, as a JSON object.
     public var data: JSONValue {
-        let json: JSONValue = JournalEvent(event, details: details).json
+        let json: JSONValue = JournalEvent(event, details: details, runKind: runKind).json
         guard let omittedBytes, let members = json.object else { return json }
         return .object(members.merging(["omitted": .integer(Int64(omittedBytes))]) { own, _ in own })
     }

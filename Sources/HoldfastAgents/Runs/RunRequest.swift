@@ -23,9 +23,15 @@ public struct RunRequest: Sendable, Hashable {
     public var limits: RunLimits = RunLimits()
     /// The run begins so long after its start. It has its thread meanwhile.
     public var delay: Duration?
-    /// The budget of a workflow's models; see ``RunProgram/mostTokens``.
-    package var mostTokens: Double?
-    package var mostCost: Double?
+    /// The tokens and the cost that the models of the run and of the runs below it may use. An agent's own limits
+    /// hold too.
+    package var budget: RunBudget = RunBudget()
+    /// Set if the starter knows more than the name of the code. Workers with other code leave the run alone.
+    package var kind: RunKind?
+    /// The runs of which this one is a copy, the nearest last.
+    var originals: [String] = []
+    /// The thread whose conversation a copy reads.
+    package var originalThread: String?
     /// The span in another process that starts the run. The journal does not have it.
     package var trace: TraceCarrier?
     /// Limits for this run that come before those of its agent.
@@ -67,7 +73,10 @@ public struct RunRequest: Sendable, Hashable {
     }
 
     /// Makes the request independent of the thread, the parent and the person of its run, for a copy.
-    mutating func detach() {
+    mutating func detach(from original: String, of kind: RunKind?) {
+        originals.append(original)
+        originalThread = thread ?? originalThread
+        self.kind = kind
         (thread, parent, tokens, inherited, startedBy) = (nil, nil, nil, nil, nil)
         (isOfEarlierRelease, delay) = (false, nil)
     }

@@ -72,24 +72,44 @@ extension AnyTool {
         onUnknown: ToolEffect.UnknownPolicy, timeLimit: Duration? = nil, settings: JSONValue = .null
     ) -> AnyTool {
         let question = JSONSchema.string(length: 1...100_000, description: "All that the other agent needs to know")
-        var tool: AnyTool = .delegating(
-            name: name, description: description, parameters: .object([.required("input", question)]),
-            effect: .unprotected(onUnknown: onUnknown)
+        var tool: AnyTool = .child(
+            name: name, description: description, input: question,
+            like: RunRequest(agent: agent, input: "", settings: settings),
+            runs: runs, onUnknown: onUnknown, timeLimit: timeLimit)
+        tool.endsRun = takesOver
+        return tool
+    }
+
+    /// A tool that starts a run below the caller's, and waits for its result.
+    /// - Parameters:
+    ///   - template: The request without its input. Its context and its labels add to those of the caller.
+    ///   - execute: Is called when the run exists, to execute it in place of a worker.
+    package static func child(
+        name: String, description: String, input: JSONSchema, like template: RunRequest, runs: AgentRuns,
+        onUnknown: ToolEffect.UnknownPolicy = .askHuman, timeLimit: Duration? = nil,
+        execute: (limit: Duration, body: @Sendable (JSONValue, ToolContext) async throws -> Void)? = nil
+    ) -> AnyTool {
+        var tool: AnyTool = AnyTool(
+            name: name, description: description, parameters: .object([.required("input", input)]),
+            effect: .unprotected(onUnknown: onUnknown), timeLimit: execute?.limit ?? .seconds(60)
         ) { call, context in
-            var request = RunRequest(
-                agent: agent, input: call["input"]?.string ?? "", settings: settings, parent: context.runID)
-            request.context = context.values
+            var request: RunRequest = template
+            request.input = call["input"]?.string ?? ""
+            request.parent = context.runID
+            request.context.values.merge(context.values.values) { own, _ in own }
+            request.context.secrets.merge(context.values.secrets) { own, _ in own }
             if let parent = context.parent {
-                (request.labels, request.startedBy, request.inherited) = (
-                    parent.labels, parent.startedBy, parent.bequest
-                )
+                request.labels.merge(parent.labels) { own, _ in own }
+                request.startedBy = parent.startedBy
+                request.inherited = parent.bequest
                 request.inherited?.timeLimit = timeLimit
             }
             let id: String = context.childID
             try await runs.startChild(request, id: id, generation: context.generation)
+            try await execute?.body(call, context)
             throw ToolWait.run(id)
         }
-        tool.endsRun = takesOver
+        tool.isDelegating = true
         return tool
     }
 

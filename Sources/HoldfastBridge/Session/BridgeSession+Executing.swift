@@ -9,8 +9,14 @@ extension BridgeSession {
         let (fields, runs): (Fields, AgentRuns) = (request.fields, try await servers.witnessedRuns())
         let wanted: RunRequest = try fields.runRequest()
         let patience: Duration? = try fields.span("patience")
-        var begun: AgentRuns.Begun = try await runs.begin(
-            wanted, id: try fields.optionalText("run"), policy: try fields.threadPolicy(), by: person)
+        let remote: RemoteCode = try RemoteCode(fields["kind"], keepsCheckpoints: fields.flag("checkpoints"))
+        var begun: AgentRuns.Begun
+        if let call = try fields.optionalText("child") {
+            begun = runs.child(ofCall: call)
+        } else {
+            begun = try await runs.begin(
+                wanted, id: try fields.optionalText("run"), policy: try fields.threadPolicy(), by: person)
+        }
         let end: Mutex<RunEnd?> = Mutex(nil)
         (begun.patience, begun.busyPatience, begun.pauses) = (patience, patience ?? .zero, false)
         begun.isStopping = { request.isStopped }
@@ -20,8 +26,9 @@ extension BridgeSession {
         }
         let performer: AgentRuns.Performers = { [self] _ in
             request.hold(for: AgentRuns.attachedLease)
-            var code: RunProgram = program(for: request, keepsCheckpoints: fields.flag("checkpoints"), runs)
-            (code.limits, code.mostTokens, code.mostCost) = (wanted.limits, wanted.mostTokens, wanted.mostCost)
+            var code: RunProgram = program(for: request, remote, runs)
+            code.limits = wanted.limits
+            code.budget = wanted.budget
             return .program(code)
         }
         do { try await runs.execute(begun, observe: { _ in }, performer: performer) } catch RunError.wrongState(
@@ -40,13 +47,13 @@ extension BridgeSession {
         let run: String = try fields.text("run")
         let exported: [RunEntry]? = try fields["entries"]?.array?.map(RunEntry.init(exported:))
         let entries: [RunEntry] = if let exported { exported } else { try await runs.wholeEntries(of: run) }
-        let code: RunProgram = program(for: request, keepsCheckpoints: false, runs)
+        let code: RunProgram = program(for: request, try RemoteCode(fields["kind"], keepsCheckpoints: false), runs)
         return .text(try await runs.replay(run, entries, with: code))
     }
 
-    func program(for request: OpenRequest, keepsCheckpoints: Bool, _ runs: AgentRuns) -> RunProgram {
+    func program(for request: OpenRequest, _ code: RemoteCode, _ runs: AgentRuns) -> RunProgram {
         let mode: RemoteExecution.Mode = RemoteExecution.Mode(
-            keepsCheckpoints: keepsCheckpoints, isIndependent: request.fields.flag("independent"))
+            keepsCheckpoints: code.kind.form == .checkpointed, isIndependent: request.fields.flag("independent"))
         let execution: RemoteExecution = RemoteExecution(for: request.id, mode, StepContext(peer: peer, runs: runs))
         var program: RunProgram = RunProgram { [executions, executor] driver, wanted in
             // A worker calls its handlers on the global pool, from where each message would need another thread.
@@ -54,7 +61,8 @@ extension BridgeSession {
                 await execution.run(driver, wanted, number: executions.add(execution))
             }
         }
-        program.keepsCheckpoints = keepsCheckpoints
+        program.kind = code.kind
+        program.formerModules = code.formerModules
         program.left = { [executions] in executions.remove(execution) }
         return program
     }

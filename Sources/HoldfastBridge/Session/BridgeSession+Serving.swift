@@ -41,8 +41,11 @@ extension BridgeSession {
     private func handlers(for request: OpenRequest, _ runs: AgentRuns) throws -> HandlerRegistry {
         let fields: Fields = request.fields
         let skipping: Set<String> = Set(try fields.texts("checkpoints"))
-        var limits: [String: RunLimits] = [:]
-        for name in try fields.texts("workflows") { limits[name] = try Fields(fields["limits"]?[name] ?? [:]).limits() }
+        var served: [String: (code: RemoteCode, limits: RunLimits)] = [:]
+        for name in try fields.texts("workflows") {
+            let code: RemoteCode = try RemoteCode(fields["kinds"]?[name], keepsCheckpoints: skipping.contains(name))
+            served[name] = (code, try Fields(fields["limits"]?[name] ?? [:]).limits())
+        }
         let ended: @Sendable (String, String, RunEnd) -> Void = { [self] run, name, end in
             let facts: [String: JSONValue] = [
                 "run": .string(run), "name": .string(name), "status": .string(end.status.rawValue),
@@ -50,14 +53,17 @@ extension BridgeSession {
             ]
             report("ended", facts, to: request)
         }
-        let performer: AgentRuns.Performers = { [self, limits] wanted in
-            guard let own = limits[wanted.agent] else { return nil }
-            var code: RunProgram = program(for: request, keepsCheckpoints: skipping.contains(wanted.agent), runs)
-            code.limits = own
+        let warn: @Sendable (String) -> Void = { [self] in report("trouble", ["message": .string($0)], to: request) }
+        let performer: AgentRuns.Performers = { [self, served] wanted in
+            guard let own = served[wanted.agent] else { return nil }
+            var code: RunProgram = program(for: request, own.code, runs)
+            code.limits = own.limits
             return .program(code)
         }
         var handlers: HandlerRegistry = HandlerRegistry()
-        runs.serve(in: &handlers, names: Set(limits.keys), isComplete: true, ended: ended, performer: performer)
+        runs.serve(
+            in: &handlers, names: Set(served.keys), isComplete: true, ended: ended,
+            warn: fields.flag("reports") ? warn : nil, performer: performer)
         return handlers
     }
 

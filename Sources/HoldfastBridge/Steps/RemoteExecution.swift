@@ -40,9 +40,10 @@ final class RemoteExecution: Sendable {
     /// If the lease has just run out, this waits until the worker has renewed it or has left the run. So code that is
     /// told no cannot fail the run any more.
     func isOwner(unlessCancelled: Bool) async throws -> Bool {
-        while let driver = state.withLock({ $0.open?.driver }) {
+        while let (driver, channel) = state.withLock({ $0.open }) {
             // The code must not fail because the store is away. Its next step learns of a cancellation too.
             if unlessCancelled, (try? await context.runs.isCancelled(driver.run)) == true { return false }
+            if unlessCancelled, try await !driver.checkBudget(channel) { return false }
             if driver.hasLease { return true }
             try await driver.runtime.sleep(for: .milliseconds(10))
         }
@@ -116,6 +117,8 @@ final class RemoteExecution: Sendable {
                 "execution": .integer(number), "run": .string(driver.run), "name": .string(wanted.agent),
                 "input": .string(wanted.input), "thread": .text(wanted.thread), "token": .integer(token),
                 "settings": wanted.settings["client"] ?? .null, "trace": .object(trace.mapValues { .string($0) }),
+                "revision": .integer(Int64(wanted.kind?.revision ?? 0)),
+                "original_thread": .text(wanted.originalThread),
                 "context": .object(wanted.context.all.mapValues { .string($0) }),
                 "masks": .array(
                     driver.mask.forms.map { [.string($0.text), .string($0.mask)] }),

@@ -43,15 +43,16 @@ struct StepContext: Sendable {
             (order.key, order.identity) = (StepOrder.anyArguments, step["timeout"]?.text)
         case "job": order = StepOrder(try job(name, step), arguments)
         case "run":
-            let child: AnyTool = .agent(name: name, description: name, agent: try step.text("agent"), runs: runs)
-            var rules: ToolRules = child.rules
-            rules.names = try step.rules(effect: child.effect).names
-            order = StepOrder(child.with(rules: rules), try child.parameters.checked(arguments))
+            let child: AnyTool = try child(name, step, for: request)
+            order = StepOrder(child, try child.parameters.checked(arguments))
+            order.executesChild = step.flag("executes")
         default: throw BridgeError(.invalid, "kind must be code, question, sleep, receive, job or run")
         }
         if let key = try step.optionalText("key"), !key.isEmpty { (order.key, order.keepsFirstArguments) = (key, true) }
         order.identity = try step.optionalText("identity") ?? order.identity
         order.answer = try step.optionalText("answer")
+        order.role = try step.optionalText("role").flatMap(StepRole.init(rawValue:))
+        order.heldLocks = Set(try step.texts("held"))
         if let undo = step["undo"].map(Fields.init) {
             // Mistakes must show now, and not when the run has failed.
             let undone: ToolRules = order.tool.rules
@@ -95,6 +96,30 @@ struct StepContext: Sendable {
         return StepOrder(tool.with(rules: rules), arguments)
     }
 
+    /// A step that starts a run. With `executes`, its attempts let the client execute that run.
+    private func child(_ name: String, _ step: Fields, for request: Int64) throws -> AnyTool {
+        let template: RunRequest =
+            try step["request"].map { try Fields($0).runRequest() }
+            ?? RunRequest(agent: try step.text("agent"), input: "")
+        guard template.thread == nil else { throw BridgeError(.invalid, "a child cannot have a thread") }
+        let execute: @Sendable (JSONValue, ToolContext) async throws -> Void = { arguments, context in
+            let call: Peer.Call = Peer.Call(context: context, arguments: arguments, effect: .idempotent)
+            do { _ = try await peer.attempt(for: request, context.fields(token: token), call) } catch let error
+                as ToolError
+            {
+                // Only the child's own end says how it went. After an outage, the client should try again.
+                if error.cause == .outage { throw BridgeError(.unavailable, error.description) }
+            }
+        }
+        let limit: Duration = try step.span("timeout") ?? .seconds(60)
+        let child: AnyTool = .child(
+            name: name, description: name, input: .string(), like: template, runs: runs,
+            execute: step.flag("executes") ? (limit, execute) : nil)
+        var rules: ToolRules = child.rules
+        rules.names = try step.rules(effect: child.effect).names
+        return child.with(rules: rules)
+    }
+
     private func job(_ name: String, _ step: Fields) throws -> AnyTool {
         var options: JobOptions = JobOptions()
         options.timeout = try step.span("timeout") ?? options.timeout
@@ -115,7 +140,8 @@ extension ToolContext {
     /// What the function of a step or a tool is told about its call.
     func fields(token: Int64?) -> [String: JSONValue] {
         [
-            "run": .string(runID), "key": .string(idempotencyKey), "attempt": .integer(Int64(attempt)),
+            "locks": .array(lease?.names.map { .string($0.text) } ?? []), "run": .string(runID),
+            "key": .string(idempotencyKey), "attempt": .integer(Int64(attempt)),
             "token": token.map { .integer($0) } ?? .null, "context": .object(values.all.mapValues { .string($0) }),
         ]
     }

@@ -11,10 +11,20 @@ extension Fields {
         do { try RunLabels.check(request.labels) } catch { throw BridgeError(error) }
         request.limits = try Fields(self["limits"] ?? [:]).limits()
         request.delay = try span("delay")
-        (request.mostTokens, request.mostCost) = (try budget("tokens"), try budget("cost"))
+        request.budget = RunBudget(tokens: try budget("tokens"), cost: try budget("cost"))
+        request.kind = try self["kind"].map { kind throws(BridgeError) in
+            try Fields(kind).kind(keepsCheckpoints: flag("checkpoints"))
+        }
         if self["trace"] != nil { request.trace = TraceCarrier(headers: try textsByName("trace")) }
         if let settings = try optionalText("settings") { request.settings = ["client": .string(settings)] }
         return request
+    }
+
+    /// Reads the object `kind`. A client that sends none has the revision 0.
+    func kind(keepsCheckpoints: Bool) throws(BridgeError) -> RunKind {
+        RunKind(
+            keepsCheckpoints ? .checkpointed : .replayed, framework: try optionalText("framework"),
+            module: try optionalText("module"), revision: Int(try optionalInteger("revision") ?? 0))
     }
 
     func limits() throws(BridgeError) -> RunLimits {

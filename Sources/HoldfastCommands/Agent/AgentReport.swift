@@ -26,6 +26,7 @@ struct AgentReport: Sendable {
     mutating func lines(_ entry: RunEntry) -> [String] {
         guard entry.number > last else { return [] }
         last = entry.number
+        turns.apply(entry)
         let events = replay.events(entry.event)
         if case .finished(let end) = entry.event { self.end = end }
         switch form {
@@ -60,9 +61,7 @@ struct AgentReport: Sendable {
         case .reported(let report): return turns.turn(reported: report.response).map { lines($0) } ?? []
         case .marked(.patched(let name)) where FrameworkTurns.isOwnPatch(name): return []
         case .called(let place, attempt: 1):
-            return replay.call(place).flatMap {
-                FrameworkTurns.isBookkeeping($0) || FrameworkTurns.isRequest($0) ? [] : nil
-            }
+            return replay.call(place).flatMap(turns.role) == nil ? nil : []
         case .ended(let place, let outcome, _):
             return replay.call(place).flatMap { lines($0, "\(place.step).\(place.index)", outcome, entry) }
         default: return nil
@@ -75,7 +74,7 @@ struct AgentReport: Sendable {
         switch outcome {
         case .succeeded(let value):
             if let response = turns.turn(of: call, result: value) { return lines(response) }
-            if FrameworkTurns.isBookkeeping(call) { return [] }
+            if turns.role(of: call) == .bookkeeping { return [] }
             return FrameworkValues.toolResult(value).map {
                 ["\(place) ok       \(call.tool) \(Self.cut($0.string ?? $0.text))"]
             }

@@ -38,6 +38,20 @@ struct RecordedSteps: Sendable {
         count += 1
     }
 
+    /// Takes a kept step of a fork. Its identity is a digest that covers the original's id, so the arguments decide.
+    mutating func take(copyOf wanted: ToolCall) -> Step? {
+        let isSame: (Step) -> Bool = { step in
+            let recorded: ToolCall = step.call.wanted
+            return recorded.tool == wanted.tool && recorded.id == wanted.id
+                && (Identity(wanted).isKey || recorded.arguments == wanted.arguments)
+        }
+        guard let step = steps.values.compactMap(\.first).filter(isSame).min(by: { $0.place < $1.place }) else {
+            return nil
+        }
+        count -= 1
+        return steps[Identity(step.call.wanted)]?.popFirst()
+    }
+
     mutating func take(_ wanted: ToolCall) -> Step? {
         var identity: Identity = Identity(wanted)
         if case .identity = identity {

@@ -17,14 +17,15 @@ package final class StepChannel: Sendable {
 
     /// - Parameter send: Is called under a lock, which keeps the replies in order. It must not block.
     init(
-        _ state: StepState, isIndependent: Bool, keepsCheckpoints: Bool, stallLimit: Duration, runtime: any Runtime,
-        send: @escaping @Sendable (CodeReply) -> Void
+        _ state: StepState, of run: String, isIndependent: Bool, keepsCheckpoints: Bool, stallLimit: Duration,
+        runtime: any Runtime, send: @escaping @Sendable (CodeReply) -> Void
     ) {
         (self.isIndependent, self.keepsCheckpoints) = (isIndependent, keepsCheckpoints)
         (self.runtime, self.send) = (runtime, send)
         sequencer = Mutex(
             StepSequencer(
-                state, isIndependent: isIndependent, keepsCheckpoints: keepsCheckpoints, stallLimit: stallLimit,
+                state, of: run, isIndependent: isIndependent, keepsCheckpoints: keepsCheckpoints,
+                stallLimit: stallLimit,
                 now: runtime.wallTime))
     }
 
@@ -56,6 +57,7 @@ package final class StepChannel: Sendable {
     package func close() -> [Int64] { change { $0.removeAll() } }
 
     var timers: [String: WallTime] { sequencer.withLock { $0.timers } }
+    var hasOpenSteps: Bool { sequencer.withLock { $0.hasOpenSteps } }
     var hasNewSteps: Bool { sequencer.withLock { $0.hasNewSteps } }
     var unreached: (number: Int, names: String)? { sequencer.withLock { $0.unreached } }
 

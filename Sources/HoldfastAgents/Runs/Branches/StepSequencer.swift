@@ -49,6 +49,7 @@ struct StepSequencer: Sendable {
     private var recorded: RecordedSteps = RecordedSteps()
     /// The ended steps that code with checkpoints may ask for, or skip.
     private var optional: RecordedSteps = RecordedSteps()
+    private let copies: CopyNames
     private var backlog: ArraySlice<Item> = []
     private var hasBegun: Bool = false
     private var isLive: Bool = false
@@ -72,7 +73,11 @@ struct StepSequencer: Sendable {
     /// - Parameters:
     ///   - keepsCheckpoints: Whether the code continues from a checkpoint of its own, and so has no order to keep.
     ///   - stallLimit: The code has changed if it does not reach the next recorded step for so long.
-    init(_ state: StepState, isIndependent: Bool, keepsCheckpoints: Bool, stallLimit: Duration, now: WallTime) {
+    init(
+        _ state: StepState, of run: String, isIndependent: Bool, keepsCheckpoints: Bool, stallLimit: Duration,
+        now: WallTime
+    ) {
+        copies = CopyNames(run, state.request)
         (self.isIndependent, self.stallLimit, lastProgress) = (isIndependent, stallLimit, now)
         earlierTimers = state.history.timers
         patches = Dictionary(uniqueKeysWithValues: state.history.patches.map { ($0, true) })
@@ -97,6 +102,7 @@ struct StepSequencer: Sendable {
     /// Whether the code can do nothing before it gets another reply.
     var isIdle: Bool { end != nil || seen.map { $0 >= turns.count - 1 } ?? true }
     var hasNewSteps: Bool { !held.isEmpty }
+    var hasOpenSteps: Bool { !held.isEmpty || !placed.isEmpty }
     /// Whether ``take(_:mayAsk:)`` has work for the executor.
     var hasNews: Bool { !held.isEmpty || !withdrawals.isEmpty }
     var unreached: (number: Int, names: String)? { recorded.first.map { ($0.place.step, $0.call.wanted.tool) } }
@@ -237,7 +243,11 @@ struct StepSequencer: Sendable {
             return reply([(asked.id, result)], isRecorded: false)
         }
         if asked.identity.isKey { followers[asked.identity] = [] }
-        if let step = recorded.take(asked.call) { put(asked, at: step.place) } else { held.append(asked) }
+        var step: RecordedSteps.Step? = recorded.take(asked.call)
+        for earlier in recorded.count > 0 ? copies.earlierForms(of: asked.call) : [] where step == nil {
+            step = recorded.take(copyOf: earlier)
+        }
+        if let step { put(asked, at: step.place) } else { held.append(asked) }
     }
 
     private mutating func put(_ asked: Asked, at place: CallPlace) {

@@ -42,13 +42,21 @@ struct JournalEvent: Sendable {
     let event: RunEvent
     /// Set for the end of a call.
     var details: CallDetails?
+    /// See ``RunEntry/runKind``.
+    let runKind: RunKind?
 
-    init(_ event: RunEvent, details: CallDetails? = nil) { (self.event, self.details) = (event, details) }
+    init(_ event: RunEvent, details: CallDetails? = nil, runKind: RunKind? = nil) {
+        self.event = event
+        self.details = details
+        self.runKind = runKind
+    }
 
     var json: JSONValue {
-        guard let details, case .ended(_, let outcome, _) = event, case .object(let members) = event.json else {
-            return event.json
-        }
-        return .object(members.merging(details.members(for: outcome)) { own, _ in own })
+        let json: JSONValue = event.json
+        var further: [String: JSONValue] = [:]
+        if let details, case .ended(_, let outcome, _) = event { further = details.members(for: outcome) }
+        further["runKind"] = runKind?.json
+        guard !further.isEmpty, case .object(let members) = json else { return json }
+        return .object(members.merging(further) { own, _ in own })
     }
 }

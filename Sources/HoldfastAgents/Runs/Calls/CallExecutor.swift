@@ -48,6 +48,8 @@ struct RunHost: Sendable {
     var context: RunContext = RunContext()
     var processes: ProcessWatch = .live
     var stream: StreamWriter.Settings = StreamWriter.Settings()
+    /// The kind to record, if the journal has none yet.
+    var newKind: RunKind?
 }
 
 /// Executes the calls of a run in a worker, and writes what happens to the journal. Nothing else starts an effect.
@@ -111,7 +113,7 @@ struct CallExecutor<State: RunProjection>: Sendable {
         }
         // Output that rests on lost results must be void before new results take their place.
         await stream.flush()
-        record(.begun(worker: host.name, opening: opening))
+        record(JournalEvent(.begun(worker: host.name, opening: opening), runKind: host.newKind))
         apply(try await journal.commit(.init(status: .running), summary: state.summary))
         // A person may have settled a call, or the last worker was lost before it closed the claims.
         try await closeClaims(of: state.calls.current.indices.filter { state.calls[$0].outcome != nil })

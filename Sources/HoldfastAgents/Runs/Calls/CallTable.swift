@@ -119,7 +119,7 @@ package struct CallTable: Sendable {
     /// The calls of any run, for a reader that does not execute it.
     /// - Parameter positions: Later positions are left out.
     init(_ entries: [RunEntry], positions: Int = .max) {
-        caller = entries.areOfWorkflow ? .program : .model
+        caller = entries.runKind?.isCode == true ? .program : .model
         for entry in entries {
             apply(entry.event, at: entry.at, details: entry.details)
             let wanted: [ToolCall]

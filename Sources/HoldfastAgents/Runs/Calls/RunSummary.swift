@@ -1,35 +1,5 @@
 import HoldfastRuntime
 
-/// Amounts that a run and all runs below it share. Nil stands for no limit, or for nothing used.
-struct RunBudget: Sendable, Hashable {
-    var tokens: Double?
-    var cost: Double?
-    var calls: Double?
-    /// The runs that it starts, and that those start.
-    var runs: Double?
-
-    static func - (limit: RunBudget, used: RunBudget) -> RunBudget {
-        RunBudget(
-            tokens: limit.tokens.map { $0 - (used.tokens ?? 0) }, cost: limit.cost.map { $0 - (used.cost ?? 0) },
-            calls: limit.calls.map { $0 - (used.calls ?? 0) }, runs: limit.runs.map { $0 - (used.runs ?? 0) })
-    }
-
-    var json: JSONValue {
-        let amounts: [String: Double?] = ["tokens": tokens, "cost": cost, "calls": calls, "runs": runs]
-        return .object(amounts.compactMapValues { $0.map(JSONValue.number) })
-    }
-}
-
-extension RunBudget {
-    /// Nil for an empty text.
-    init?(text: String?) {
-        guard let text, !text.isEmpty, let json = try? JSONValue(text: text) else { return nil }
-        self.init(
-            tokens: json["tokens"]?.double, cost: json["cost"]?.double, calls: json["calls"]?.double,
-            runs: json["runs"]?.double)
-    }
-}
-
 /// The numbers that the store keeps beside a run's journal: for lists, and for the limits of the runs above and below.
 struct RunSummary: Sendable {
     var turns: Int = 0
@@ -45,6 +15,8 @@ struct RunSummary: Sendable {
     var left: RunBudget = RunBudget()
     /// How many levels of runs may stand below the run.
     var depth: Int = AgentLimits().depth
+    /// See ``RunKind/framework``.
+    var framework: String?
 
     var json: JSONValue {
         var usage: TokenUsage = own
@@ -58,6 +30,7 @@ struct RunSummary: Sendable {
                 "input": .integer(Int64(delegated.input)), "output": .integer(Int64(delegated.output)),
             ]
         }
+        members["framework"] = framework.map(JSONValue.string)
         // The summary is written with every step, and a workflow without a model has no more to say.
         if left == RunBudget(), own == TokenUsage() { return .object(members) }
         let used: RunBudget = RunBudget(

@@ -10,7 +10,8 @@ extension AgentRuns {
     ///   - data: At most 1 MiB of JSON.
     ///   - key: An idempotency key. Only the first event with this name and key counts, as long as the run is stored.
     /// - Returns: false if the run already has the event with this key, also after the run's end.
-    /// - Throws: ``RunError``: `notFound`, `wrongState` when the run is over, `invalid`, `store`.
+    /// - Throws: ``RunError``: `notFound`, `wrongState` when the run is over, `store`; `invalid` also for a
+    ///   framework's agent that does not wait for this event.
     @discardableResult
     public func send(
         _ name: String, _ data: JSONValue = .null, to run: String, key: String? = nil, by: String = ""
@@ -25,12 +26,20 @@ extension AgentRuns {
         }
         let digest: String = key.map { String(RunNames.digest(JSONValue.texts([name, $0]).text).prefix(32)) } ?? ""
         let store: RunStore = try await store.holding(run)
-        let arguments: [String] = [store.keys.prefix, run, event.kind, event.json.text, digest]
-        let reply: RedisReply
-        do {
-            reply = try await store.client.run(
-                Self.sendScript, keys: [], arguments: arguments.map { RedisArgument($0) }, idempotent: key != nil)
-        } catch { throw .store(error) }
+        func attempt(isChecked: Bool) async throws(RunError) -> RedisReply {
+            let arguments: [String] = [
+                store.keys.prefix, run, event.kind, event.json.text, digest, isChecked ? "1" : "",
+            ]
+            do {
+                return try await store.client.run(
+                    Self.sendScript, keys: [], arguments: arguments.map { RedisArgument($0) }, idempotent: key != nil)
+            } catch { throw .store(error) }
+        }
+        var reply: RedisReply = try await attempt(isChecked: false)
+        if reply.text == "check" {
+            try Self.check(thatRun: run, receives: name, try await store.entries(of: run))
+            reply = try await attempt(isChecked: true)
+        }
         switch reply.text {
         case "none": throw Self.notFound(run)
         case "over": throw .wrongState("the run \(run) is over: start another one in its thread")
@@ -46,21 +55,35 @@ extension AgentRuns {
         try await send(EventRules.message, .string(text), to: run, by: by)
     }
 
+    /// No adapter passes events to its model. Only a tool or a node that waits for one can receive it.
+    private static func check(thatRun run: String, receives name: String, _ entries: [RunEntry]) throws(RunError) {
+        guard let framework = JournalKind(entries).stated?.framework else { return }
+        if CallTable(entries).current.contains(where: { $0.wanted.awaitedEvent == name && $0.outcome == nil }) {
+            return
+        }
+        throw .invalid(
+            "the run \(run) is an agent of \(framework), which would never read \(name.excerpt): start another run in "
+                + "its thread, with the policy queue or interrupt")
+    }
+
     /// Adds an event or a message to a run that has not ended.
     ///
     /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; kind and data of the entry; the digest of its name and key, or ''.
-    /// - Returns: `ok`; `known` the run has this key; `none` the run does not exist; `over` it has ended; `full`.
+    /// - ARGV: prefix; id; kind and data of the entry; the digest of its name and key, or ''; 1 if the caller knows
+    ///   that the run can receive it, or ''.
+    /// - Returns: `ok`; `known` the run has this key; `none` the run does not exist; `over` it has ended; `full`;
+    ///   `check` it is, or may turn out to be, an agent of a framework.
     /// Atomic: either the run gets the event once, or the caller learns that it was too late.
     static let sendScript: RedisScript = RedisScript(
         name: "agent.send",
         RunLua.prelude + """
             local id, key = ARGV[2], 'sent:' .. ARGV[5]
-            local known = call('HMGET', run(id), 'status', 'entries', key)
+            local known = call('HMGET', run(id), 'status', 'entries', key, 'summary')
             if not known[1] then return 'none' end
             if known[3] then return 'known' end
             if over[known[1]] then return 'over' end
             if tonumber(known[2]) >= \(RunJournal.longest) then return 'full' end
+            if ARGV[6] == '' and (not known[4] or decode(known[4]).framework) then return 'check' end
             if ARGV[5] ~= '' then call('HSET', run(id), key, '1') end
             write(id, ARGV[3], ARGV[4])
             wake(id)

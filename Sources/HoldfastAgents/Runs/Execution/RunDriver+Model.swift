@@ -176,17 +176,7 @@ extension RunDriver {
         let journal: RunJournal = executor.journal
         if journal.isFull { return RunJournal.fullReason }
         if runtime.now >= executor.deadline { return executor.timeLimitReason }
-        let (limits, left): (RunBudget, RunBudget) = (
-            state.budget, state.summary.left - (journal.below ?? state.delegatedUse)
-        )
-        if left.tokens ?? 1 <= 0 { return "the limit of \(Int(exactly: limits.tokens ?? 0) ?? .max) tokens is reached" }
-        if left.cost ?? 1 <= 0 { return "the cost limit of \(limits.cost ?? 0) is reached" }
-        if left.calls ?? 0 < 0 { return "the limit of \(agent.limits.totalToolCalls) tool calls in all is reached" }
-        let above: RunBudget = journal.leftAbove ?? RunBudget()
-        let name: String? =
-            above.tokens ?? 1 <= 0
-            ? "tokens" : above.cost ?? 1 <= 0 ? "cost" : above.calls ?? 0 < 0 ? "tool calls" : nil
-        return name.map { "a run above it has reached its limit of \($0)" }
+        return state.account.exhaustion(below: journal.below, above: journal.leftAbove)
     }
 
     private static func pause(after outages: Int) -> Duration {

@@ -34,13 +34,16 @@ struct RunState: RunProjection {
     private(set) var isUnread: Bool = false
     /// How often the run has waited for the model since its last answer.
     private(set) var outages = 0
-    /// What the run had used when somebody last resumed it from a limit.
-    private var resumption: RunSummary = RunSummary()
+    private(set) var account: BudgetAccount
     private let ownPrice: ModelPrice?
 
     init(runID: String, limits: AgentLimits, output: JSONSchema? = nil, price: ModelPrice? = nil) {
         (self.runID, ownPrice) = (runID, price)
         loop = AgentLoop(runID: runID, messages: [], tools: .empty, limits: limits, output: output)
+        account = BudgetAccount(
+            limits: RunBudget(
+                tokens: limits.tokens.map(Double.init), cost: limits.cost, calls: Double(limits.totalToolCalls),
+                runs: Double(limits.children)))
     }
 
     /// The number of the current turn, or of the last one.
@@ -52,33 +55,13 @@ struct RunState: RunProjection {
     /// The messages for the next request.
     var conversation: [Message] { inbox.isEmpty ? loop.messages : loop.messages + inbox.map { .user($0) } }
 
-    /// The limits that the run shares with the runs below it. Earlier releases gave a child a share of tokens.
-    var budget: RunBudget {
-        let limits: AgentLimits = loop.limits
-        return RunBudget(
-            tokens: [request?.tokens, limits.tokens].compactMap(\.self).min().map(Double.init), cost: limits.cost,
-            calls: Double(limits.totalToolCalls), runs: Double(limits.children))
-    }
-
     var summary: RunSummary {
-        var used: RunBudget = amounts(loop.usage, since: resumption.own)
-        used.calls = Double(loop.callCount - resumption.calls)
-        return RunSummary(
+        RunSummary(
             turns: step, own: loop.usage, delegated: calls.delegated, calls: loop.callCount, price: price,
-            left: budget - used, depth: loop.limits.depth)
+            left: account.left, depth: loop.limits.depth)
     }
-
-    /// What the ended runs below have used, by this run's journal. Those of earlier releases tell the store nothing.
-    var delegatedUse: RunBudget { amounts(calls.delegated, since: resumption.delegated) }
 
     private var price: ModelPrice? { ownPrice ?? request?.inherited?.price }
-
-    private func amounts(_ usage: TokenUsage, since start: TokenUsage) -> RunBudget {
-        let more: TokenUsage = TokenUsage(
-            input: usage.input - start.input, output: usage.output - start.output,
-            cacheRead: usage.cacheRead - start.cacheRead, cacheWrite: usage.cacheWrite - start.cacheWrite)
-        return RunBudget(tokens: Double(more.input) + Double(more.output), cost: price?.cost(of: more))
-    }
 
     /// Set if a call of this turn has an unknown outcome that must end the run.
     var fatalDoubt: StopReason? {
@@ -88,8 +71,13 @@ struct RunState: RunProjection {
 
     mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails?) {
         calls.apply(event, at: time, details: details)
+        account.apply(event, price: price)
+        defer { if price == nil, request?.budget.cost != nil { account.noteMissingPrice(of: "its agent") } }
         switch event {
-        case .created(let request): self.request = request
+        case .created(let request):
+            self.request = request
+            // Earlier releases gave a child a share of tokens.
+            account.cap(by: request.budget.capped(by: RunBudget(tokens: request.tokens.map(Double.init))))
         case .begun(_, let opening):
             guard phase == .new, let opening else { return }
             older = request?.opening == nil ? opening.count - 1 : 0
@@ -153,7 +141,10 @@ struct RunState: RunProjection {
         self.heard += count
         (outages, unabridged) = (0, nil)
         loop.resume()
-        switch loop.take(response) {
+        let earlierCalls: Int = loop.callCount
+        let taken: AgentLoop.Taken = loop.take(response)
+        account.charge(response.usage, cost: price?.cost(of: response.usage), calls: loop.callCount - earlierCalls)
+        switch taken {
         case .calls:
             phase = .calling
             calls.append(response.calls.map { CallTable.Call(wanted: $0) })
@@ -165,7 +156,6 @@ struct RunState: RunProjection {
 
     /// An unfinished turn goes on, with its approvals and its questions.
     private mutating func reopen(turns: Int) {
-        if case .over(let end) = phase, end.status == .stopped { resumption = summary }
         // A run that was cancelled before it began has no messages yet.
         guard !loop.messages.isEmpty else {
             phase = .new

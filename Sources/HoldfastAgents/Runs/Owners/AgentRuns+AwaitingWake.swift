@@ -38,7 +38,11 @@ extension AgentRuns {
         while let record = try? await store.record(of: run), record.status == .waiting {
             if condition() { return true }
             polls += 1
-            if polls % 10 == 0, (try? await waitsForPerson(run)) == true { break }
+            if polls % 10 == 0 {
+                if (try? await waitsForPerson(run)) == true { break }
+                // A child that this caller has executed has no worker that would end it after a cancellation.
+                for child in (try? await store.tree(of: run)) ?? [] where child != run { await endIfUnattended(child) }
+            }
             try await client.runtime.sleep(for: pause)
             // Most jobs are short, so the first polls are close together.
             pause = min(pause + pause / 16, .milliseconds(200))

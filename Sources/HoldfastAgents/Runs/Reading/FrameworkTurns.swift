@@ -1,9 +1,10 @@
 /// Finds the turns of a framework's model in the journal of a workflow, each of them once.
 ///
-/// An adapter may record a request as a step `model`, and then reports its answer. Earlier releases have only the step.
+/// An adapter may record a request as a step, and then reports its answer. Earlier releases have only the step.
 package struct FrameworkTurns: Sendable {
     /// The turns that were found in steps, and whose reports have not come yet.
     private var unreported: Int = 0
+    private var hasRoles: Bool = false
 
     package private(set) var count: Int = 0
     package private(set) var calls: Int = 0
@@ -11,20 +12,19 @@ package struct FrameworkTurns: Sendable {
 
     package init() {}
 
-    /// Whether a step may be an adapter's request to its model. Only its result tells for certain.
-    package static func isRequest(_ call: ToolCall) -> Bool { call.tool == "model" && call.arguments == "{}" }
-
-    /// Whether a step only reads or writes a framework's own memory, which interests nobody unless it fails.
-    package static func isBookkeeping(_ call: ToolCall) -> Bool {
-        call.arguments == "{}" && (call.tool.hasPrefix("session.") || call.tool.contains("_toolset__"))
+    /// Takes each entry of the journal, before any question about it.
+    package mutating func apply(_ entry: RunEntry) {
+        if let kind = entry.runKind { hasRoles = kind.revision > 0 }
     }
+
+    package func role(of step: ToolCall) -> StepRole? { hasRoles ? step.role : EarlierKind.role(of: step) }
 
     /// Whether a patch marks a change of an adapter. Every new run has these, and the user knows nothing of them.
     package static func isOwnPatch(_ name: String) -> Bool { name.hasPrefix("holdfast: ") }
 
     /// - Returns: nil if the step is no request to a model.
     package mutating func turn(of call: ToolCall, result: JSONValue) -> ModelResponse? {
-        guard Self.isRequest(call), let response = FrameworkValues.response(result) else { return nil }
+        guard role(of: call) == .request, let response = FrameworkValues.response(result) else { return nil }
         unreported += 1
         return counted(response)
     }

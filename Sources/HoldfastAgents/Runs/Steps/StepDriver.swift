@@ -92,13 +92,32 @@ package actor StepDriver {
     ) -> StepChannel {
         guard let runner else { preconditionFailure("the code has not asked for a step yet") }
         return StepChannel(
-            runner.executor.state, isIndependent: isIndependent, keepsCheckpoints: keepsCheckpoints,
+            runner.executor.state, of: run, isIndependent: isIndependent, keepsCheckpoints: keepsCheckpoints,
             stallLimit: runner.isCheck ? Self.stallLimitOfCheck : Self.stallLimit, runtime: runtime, send: send)
     }
 
     /// Executes the steps that the code has asked for through its channel, until none is open.
     package func advance(_ channel: StepChannel) async throws(Halt) {
         _ = try await withRunner { runner throws(Halt) in try await runner.advance(channel) }
+    }
+
+    /// Stops the run if the turns that the code has reported have used its budget. Code with checkpoints may ask its
+    /// model again and again without a step.
+    /// - Returns: whether the code may go on.
+    package func checkBudget(_ channel: StepChannel) async throws -> Bool {
+        while runner == nil {
+            // The check before the next step covers this turn too.
+            if channel.hasOpenSteps { return true }
+            try await runtime.sleep(for: .milliseconds(1))
+        }
+        guard halt == nil, var runner = self.runner.take() else { return true }
+        defer { self.runner = runner }
+        runner.source.channel = channel
+        runner.source.takeTurns(&runner.executor)
+        guard let reason = runner.exhaustion, !channel.hasOpenSteps else { return true }
+        halt = .stopped(reason)
+        channel.news.signal()
+        return false
     }
 
     /// - Returns: nil while another caller has the runner.
@@ -135,12 +154,13 @@ package actor StepDriver {
     }
 
     /// Executes the code of the workflow until the run is over or waits.
-    func drive(_ program: RunProgram, mistake: String?, trace: TraceCarrier?) async throws(RunError) -> RunExit {
+    func drive(
+        _ program: RunProgram, as kind: RunKind, mistake: String?, trace: TraceCarrier?
+    ) async throws(RunError) -> RunExit {
         defer { program.left() }
         guard var runner, var request = runner.executor.state.request else { return .interrupted }
         self.runner = nil
-        runner.executor.state.models.budget = RunBudget(
-            tokens: program.mostTokens ?? request.mostTokens, cost: program.mostCost ?? request.mostCost)
+        request.kind = kind
         (request.context, request.trace) = (runner.executor.host.context, trace)
         try await runner.executor.begin()
         self.runner = runner
@@ -252,28 +272,4 @@ extension RunEnd {
         (end.reason, end.text) = (mask.masked(reason), text.map { mask.masked($0) })
         return end
     }
-}
-
-/// A program that asks for steps, instead of a model that asks for calls.
-package struct RunProgram: Sendable {
-    /// Returns how the run ends. The end is ignored if the run waits, or another worker continues it.
-    package var body: @Sendable (StepDriver, RunRequest) async -> RunEnd
-    /// Called when the worker leaves the run, after the steps that undo others.
-    package var left: @Sendable () -> Void = {}
-    /// No step begins once the turns that the code has reported have used so much.
-    package var mostTokens: Double?
-    package var mostCost: Double?
-    /// Whether the code keeps checkpoints of its own, which must expire with the run.
-    package var keepsCheckpoints: Bool = false
-    package var limits: RunLimits
-
-    package init(limits: RunLimits = RunLimits(), body: @escaping @Sendable (StepDriver, RunRequest) async -> RunEnd) {
-        (self.limits, self.body) = (limits, body)
-    }
-}
-
-/// Executes a run: an agent, or the code of a workflow.
-package enum RunPerformer: Sendable {
-    case agent(Agent)
-    case program(RunProgram)
 }

@@ -1,3 +1,4 @@
+import HoldfastLocks
 import HoldfastRuntime
 
 /// The end of a step.
@@ -42,6 +43,11 @@ package struct StepOrder: Sendable {
     package var answer: String?
     /// Makes the step that undoes this one, from its result.
     package var undo: (@Sendable (JSONValue) -> StepOrder)?
+    package var role: StepRole?
+    /// The names of the locks that the code holds while it asks for the step.
+    package var heldLocks: Set<String> = []
+    /// Whether the step starts a run, and its attempts execute that run.
+    package var executesChild: Bool = false
 
     package init(
         _ tool: AnyTool, _ arguments: JSONValue = .object([:]), retry: RetryPolicy = .steps,
@@ -59,6 +65,7 @@ package struct StepOrder: Sendable {
         var call: ToolCall = ToolCall(id: key ?? "", tool: tool.name, arguments: given.text)
         (call.isUndoable, call.identity, call.isIndependent) = (undo != nil, identity, isIndependent)
         if let awaitedEvent { call.awaitedEvent = awaitedEvent }
+        if let role { call.role = role }
         return call
     }
 
@@ -84,10 +91,21 @@ package struct StepOrder: Sendable {
         }
     }
 
+    /// The refusal for a step that would wait for a lock of its own code.
+    func deadlock(_ context: RunContext) -> String? {
+        guard !heldLocks.isEmpty, let names = try? CallNames(tool.rules, arguments, context),
+            let name = names.locked.map(\.text).filter(heldLocks.contains).min()
+        else { return nil }
+        return "it takes the lock \(name) itself, which the code around it holds: remove that lock from the code"
+    }
+
     /// Whether the journal's step is this one.
-    func matches(_ recorded: ToolCall) -> Bool {
-        recorded.tool == tool.name && recorded.id == key ?? ""
-            && (keepsFirstArguments || recorded.arguments == arguments.text)
+    func matches(_ recorded: ToolCall, _ copies: CopyNames) -> Bool {
+        let wanted: ToolCall = ToolCall(id: key ?? "", tool: tool.name, arguments: arguments.text)
+        return ([wanted] + copies.earlierForms(of: wanted)).contains {
+            recorded.tool == $0.tool && recorded.id == $0.id
+                && (keepsFirstArguments || recorded.arguments == $0.arguments)
+        }
     }
 }
 

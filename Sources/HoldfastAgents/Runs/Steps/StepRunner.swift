@@ -130,16 +130,18 @@ struct StepRunner: Sendable {
         }
     }
 
+    /// The limit that forbids another step. Code that asks no model uses nothing of the budgets above it.
+    var exhaustion: String? {
+        let above: RunBudget? = executor.state.turns.isEmpty ? nil : executor.journal.leftAbove
+        return executor.state.account.exhaustion(below: executor.journal.below, above: above)
+    }
+
     private func checkThatStepsMayBegin() throws(StepDriver.Halt) {
         if isCheck { throw .waits }
         if executor.state.undoing != nil { throw .undoing }
         if let reason = executor.state.calls.cancellation { throw .cancelled(reason) }
         if executor.journal.isFull { throw .stopped(RunJournal.fullReason) }
-        if let reason = executor.state.models.exhaustion(
-            below: executor.journal.below, above: executor.journal.leftAbove)
-        {
-            throw .stopped(reason)
-        }
+        if let exhaustion { throw .stopped(exhaustion) }
     }
 
     private mutating func executeOpenSteps() async throws(StepDriver.Halt) {
@@ -155,7 +157,8 @@ struct StepRunner: Sendable {
     }
 
     private func check(_ wanted: [StepOrder], against recorded: [ToolCall]) throws(StepDriver.Halt) {
-        if recorded.count == wanted.count, zip(wanted, recorded).allSatisfy({ $0.matches($1) }) { return }
+        let copies: CopyNames = CopyNames(executor.run, executor.state.request)
+        if recorded.count == wanted.count, zip(wanted, recorded).allSatisfy({ $0.matches($1, copies) }) { return }
         let (old, new) = (recorded.map(\.tool), wanted.map(\.tool.name))
         let names = (old == new ? new.map { "\($0) with other arguments" } : new).joined(separator: ", ")
         throw .changed(

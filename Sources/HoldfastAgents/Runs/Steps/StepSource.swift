@@ -39,7 +39,13 @@ struct StepSource: CallSource {
         }
         guard place.step == executor.state.calls.steps.count else { return }
         if place.step != position { (orders, pauses, receivers, position) = ([], [], [], place.step) }
-        let own: CallOrder = order.order(for: executor.state.calls[place].wanted)
+        let call: CallTable.Call = executor.state.calls[place]
+        var own: CallOrder = order.order(for: call.wanted)
+        own.mistake = order.deadlock(executor.host.context)
+        // The child may have no other process, so each execution of this code goes on with it.
+        if order.executesChild, case .deferred(.run) = call.stage, !call.isAbandoned {
+            executor.record(.deferred(place, .until(executor.runtime.wallTime), attempt: call.attempt))
+        }
         // Steps come in any order. None is executed before each open one has its own order.
         while orders.count <= place.index { orders.append(own) }
         orders[place.index] = own
@@ -73,7 +79,7 @@ struct StepSource: CallSource {
 
     /// Records the answers that the code has got from its models.
     func takeTurns(_ executor: inout CallExecutor<StepState>) {
-        for turn in channel?.takeTurns() ?? [] where !executor.state.models.keys.contains(turn.key) {
+        for turn in channel?.takeTurns() ?? [] where !executor.state.turns.contains(turn.key) {
             executor.record(.reported(turn.masked(by: executor.mask)), mark: "turn")
             turn.trace()
         }

@@ -5,10 +5,21 @@ struct StepState: RunProjection {
     private(set) var request: RunRequest?
     private(set) var calls: CallTable = CallTable(caller: .program)
     private(set) var history: StepHistory = StepHistory()
-    var models: ModelUse = ModelUse()
+    private(set) var account: BudgetAccount
+    /// The keys of the turns that the code has reported.
+    private(set) var turns: Set<String> = []
+    private var usage: TokenUsage = TokenUsage()
+    /// Nil while no turn had a price.
+    private var cost: Double?
+    private let framework: String?
     private(set) var mailbox: Mailbox = Mailbox()
     /// Set from the first step on that undoes another one. The run never goes forward again.
     private(set) var undoing: (firstPosition: Int, end: RunEnd)?
+
+    init(budget: RunBudget = RunBudget(), framework: String? = nil) {
+        account = BudgetAccount(limits: budget)
+        self.framework = framework
+    }
 
     /// The positions that the workflow's code has asked for.
     var forward: ArraySlice<[CallTable.Call]> { calls.steps.prefix(undoing?.firstPosition ?? .max) }
@@ -18,12 +29,12 @@ struct StepState: RunProjection {
 
     var summary: RunSummary {
         RunSummary(
-            turns: models.keys.isEmpty ? calls.steps.count : models.keys.count, own: models.usage,
-            delegated: calls.delegated, cost: models.cost, left: models.left)
+            turns: turns.isEmpty ? calls.steps.count : turns.count, own: usage, delegated: calls.delegated, cost: cost,
+            left: account.left, framework: framework)
     }
 
     mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails?) {
-        models.apply(event, price: request?.inherited?.price)
+        account.apply(event, price: request?.inherited?.price)
         if case .reopened = event, undoing == nil { return history.reopen(&calls) }
         let open: Int = calls.open
         calls.apply(event, at: time, details: details)
@@ -42,6 +53,7 @@ struct StepState: RunProjection {
             if let name = calls[place].wanted.awaitedEvent, calls[place].details.hasReceived {
                 mailbox.removeFirst(named: name)
             }
+        case .reported(let turn): if turns.insert(turn.key).inserted { count(turn) }
         case .withdrawn(let place): history.withdrew(place)
         case .marked(let mark): history.apply(mark)
         case .said(let text, _): mailbox.add(EventRules.message, .string(text), at: time)
@@ -49,5 +61,13 @@ struct StepState: RunProjection {
         default: break
         }
         if undoing != nil { calls.forgetCancellation() }
+    }
+
+    private mutating func count(_ turn: ReportedTurn) {
+        let charged: Double? = turn.cost ?? request?.inherited?.price?.cost(of: turn.response.usage)
+        usage += turn.response.usage
+        account.charge(turn.response.usage, cost: charged)
+        guard let charged else { return account.noteMissingPrice(of: "the model \(turn.model)") }
+        cost = (cost ?? 0) + charged
     }
 }

@@ -17,6 +17,11 @@ extension ToolCall {
         set { mark("identity", newValue.map(JSONValue.string)) }
     }
 
+    var role: StepRole? {
+        get { echo?["role"]?.string.flatMap(StepRole.init(rawValue:)) }
+        set { mark("role", newValue.map { .string($0.rawValue) }) }
+    }
+
     /// The name of the event that the step waits for.
     var awaitedEvent: String? {
         get { echo?["receives"]?.string }

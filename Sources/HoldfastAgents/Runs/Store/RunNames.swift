@@ -62,7 +62,11 @@ extension ToolContext {
     public var workName: String { RunNames.stem(of: idempotencyKey) }
 
     /// The id of the run that the call starts. The key of a run with a long id is too long to be an id itself.
-    var childID: String { idempotencyKey.utf8.count <= Agent.longestRunID ? idempotencyKey : workName }
+    var childID: String { Self.childID(ofCall: idempotencyKey) }
+
+    static func childID(ofCall key: String) -> String {
+        key.utf8.count <= Agent.longestRunID ? key : RunNames.stem(of: key)
+    }
 
     /// The key as 64 hexadecimal digits.
     package var keyDigest: String { RunNames.digest(idempotencyKey) }

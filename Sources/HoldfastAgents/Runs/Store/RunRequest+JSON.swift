@@ -8,7 +8,8 @@ extension RunRequest {
         var request = self
         (request.tokens, request.inherited, request.labels, request.startedBy) = (nil, nil, [:], nil)
         (request.settings, request.retention) = (.null, RunRetention())
-        (request.limits, request.delay, request.mostTokens, request.mostCost) = (RunLimits(), nil, nil, nil)
+        (request.limits, request.delay, request.budget) = (RunLimits(), nil, RunBudget())
+        (request.kind, request.originals, request.originalThread) = (nil, [], nil)
         // The digest of a request must be the same in every release.
         (request.isOfEarlierRelease, request.history) = (true, nil)
         return request.json
@@ -31,8 +32,11 @@ extension RunRequest {
         members["startedBy"] = startedBy.map { .string($0) }
         if limits != RunLimits() { members["limits"] = limits.json }
         members["delayMilliseconds"] = delay.map { .integer($0.milliseconds) }
-        members["mostTokens"] = mostTokens.map(JSONValue.number)
-        members["mostCost"] = mostCost.map(JSONValue.number)
+        members["mostTokens"] = budget.tokens.map(JSONValue.number)
+        members["mostCost"] = budget.cost.map(JSONValue.number)
+        members["runKind"] = kind?.json
+        if !originals.isEmpty { members["originals"] = .texts(originals) }
+        members["originalThread"] = originalThread.map(JSONValue.string)
         members["keptMilliseconds"] = retention.age.map { .integer($0.milliseconds) }
         members["keptRuns"] = retention.runs.map { .integer(Int64($0)) }
         return .object(members)
@@ -57,7 +61,10 @@ extension RunRequest {
         startedBy = reader.json["startedBy"]?.string
         limits = RunLimits(stored: reader.json["limits"])
         delay = reader.json["delayMilliseconds"]?.integer.map { .milliseconds($0) }
-        (mostTokens, mostCost) = (reader.json["mostTokens"]?.double, reader.json["mostCost"]?.double)
+        budget = RunBudget(tokens: reader.json["mostTokens"]?.double, cost: reader.json["mostCost"]?.double)
+        kind = RunKind(stored: reader.json["runKind"])
+        originals = reader.json.texts("originals")
+        originalThread = reader.json["originalThread"]?.string
         retention.age = reader.json["keptMilliseconds"]?.integer.map { .milliseconds($0) }
         retention.runs = reader.json["keptRuns"]?.integer.map { Int($0) }
     }

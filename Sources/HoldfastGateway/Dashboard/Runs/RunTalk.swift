@@ -14,6 +14,7 @@ struct RunTalk: Sendable {
         var calls: [ToolCall] = []
         var turns: FrameworkTurns = FrameworkTurns()
         for entry in entries {
+            turns.apply(entry)
             switch entry.event {
             case .created(let request): add("Task", FrameworkValues.task(request.input))
             case .answered(let response, _):
@@ -30,7 +31,7 @@ struct RunTalk: Sendable {
                 case .succeeded(let value):
                     if let response = turns.turn(of: call, result: value) {
                         add("Agent", response.text ?? "")
-                    } else if !FrameworkTurns.isBookkeeping(call) {
+                    } else if turns.role(of: call) != .bookkeeping {
                         add("Result of \(call.tool)", (FrameworkValues.toolResult(value) ?? value).plain)
                     }
                 case .failed(let text), .unknown(let text): add("Failure of \(call.tool)", FailureText(text).summary)

@@ -27,6 +27,7 @@ struct RunTimeline: Sendable {
 
     init(_ entries: [RunEntry]) {
         for entry in entries {
+            turns.apply(entry)
             add(entry)
             last = entry.at
         }
@@ -239,7 +240,7 @@ struct RunTimeline: Sendable {
             steps[index].notes += notes
             return true
         }
-        guard FrameworkTurns.isBookkeeping(call), steps[index].notes.isEmpty else { return false }
+        guard turns.role(of: call) == .bookkeeping, steps[index].notes.isEmpty else { return false }
         (steps[index].isHidden, steps[index].ended) = (true, entry.at)
         return true
     }
