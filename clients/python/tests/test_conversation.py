@@ -48,7 +48,7 @@ def test_a_budget_stops_a_run_before_its_next_step_and_resuming_grants_it_again(
             run.step(effects.add, number)
 
     with hf.Client(prices={"*": hf.Price(1, 10)}) as client:
-        with pytest.raises(hf.RunFailed, match="used its budget"):
+        with pytest.raises(hf.RunFailed, match="limit of .* is reached"):
             hf.run_sync(name, code, id=name, client=client, budget=budget)
         assert (client.info(name).status, effects.lines()) == ("stopped", ["0", "1"])
         client.reopen(name)

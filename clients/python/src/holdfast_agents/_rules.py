@@ -1,10 +1,10 @@
-"""Passes the rules of tools and steps on to the program `holdfast`, which alone judges calls by them."""
+"""The rules of a tool or a step. This package passes them on, and the program `holdfast` judges calls by them."""
 
 from __future__ import annotations
 
-import difflib
 import re
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 from ._values.encoding import to_json
@@ -17,62 +17,101 @@ Approve = bool | Mapping[str, Mapping[str, Any]]
 Recheck = bool | Sequence[str]
 
 _NAME_LISTS: tuple[str, ...] = ("lock", "reads", "writes")
-_PLAIN_RULES: tuple[str, ...] = ("effect", "attempts", "must_read", "turn")
+
+
+@dataclass(frozen=True, kw_only=True)
+class CallRules:
+    """Each field has a row in the tests' grid. None stands for a rule that nobody has given."""
+
+    effect: str | None = None
+    lock: Names | None = None
+    approve: Approve | None = None
+    timeout: float | None = None
+    reads: Names | None = None
+    writes: Names | None = None
+    recheck: Recheck | None = None
+    must_read: bool | None = None
+    turn: float | None = None
+    attempts: int | None = None
+    retry: Retry | None = None
+    look_up: LookUp | None = None
+
+    def __post_init__(self) -> None:
+        if not isinstance(self.retry, Retry | None):
+            raise Invalid(f"retry must be an hf.Retry, such as hf.Retry(total_time=300), not {self.retry!r}")
+        if not isinstance(self.look_up, LookUp | None):
+            example = "hf.LookUp(find, lands_within=30)"
+            raise Invalid(f"look_up must be an hf.LookUp, such as {example}, not {self.look_up!r}")
+
+    @classmethod
+    def among(cls, values: Mapping[str, Any]) -> CallRules:
+        """Pick the rules from other values, such as the arguments of a public function."""
+        return cls(**{name: value for name, value in values.items() if name in cls.__dataclass_fields__})
+
+    @classmethod
+    def declared(cls, values: Mapping[str, Any]) -> CallRules:
+        """Like `among`, for signatures whose defaults are False, () and "unprotected" in place of None."""
+        unset: tuple[Any, ...] = ((), [], "unprotected")
+        given: dict[str, Any] = cls.among(values).given
+        return cls(**{name: value for name, value in given.items() if value is not False and value not in unset})
+
+    @property
+    def given(self) -> dict[str, Any]:
+        return {name: value for name, value in vars(self).items() if value is not None}
+
+    @property
+    def is_guarded(self) -> bool:
+        """Whether a call has names or may need an approval, so that only a step can follow its rules."""
+        return self.approve not in (None, False) or bool(self.lock or self.reads or self.writes)
+
+    @property
+    def is_read(self) -> bool:
+        """Whether a call that succeeds counts as a read. It must then fail if the model gets an error and no data."""
+        return self.effect == "pure" and bool(self.reads)
+
+    @property
+    def name_arguments(self) -> list[str]:
+        """The arguments that names such as "order/{order}" need."""
+        names = self.names(*_NAME_LISTS)
+        return [argument for name in names for argument in re.findall(r"\{(?!context\.)([^{}]+)\}", name)]
+
+    def names(self, *rules: str) -> list[str]:
+        return [name for rule in rules for name in listed(getattr(self, rule) or ())]
+
+    def overridden(self, other: CallRules) -> CallRules:
+        return CallRules(**self.given | other.given)
+
+    def extended(self, table: CallRules, name: str) -> CallRules:
+        """Add the rules of a table to those of the function `name`. Raises `Invalid` if they contradict each other."""
+        rules: dict[str, Any] = self.given
+        for rule, value in table.given.items():
+            if rule in _NAME_LISTS:
+                rules[rule] = list(dict.fromkeys(self.names(rule) + table.names(rule)))
+            elif rules.setdefault(rule, value) != value:
+                raise Invalid(
+                    f"@hf.tool gives {name!r} {rule}={rules[rule]!r}, and the table {rule}={value!r}: remove one"
+                )
+        return CallRules(**rules)
+
+    def check_arguments(self, name: str, arguments: Collection[str]) -> None:
+        """Refuse a rule about an argument that the function lacks. The program does not know its signature."""
+        for argument in self.name_arguments + (list(self.approve) if isinstance(self.approve, Mapping) else []):
+            if argument not in arguments:
+                raise Invalid(f"a rule of {name} names '{argument}', but its arguments are: {', '.join(arguments)}")
+
+    def fields(self) -> dict[str, Any]:
+        """The rules in the words of the protocol."""
+        fields: dict[str, Any] = {}
+        for rule, value in self.given.items():
+            if rule in _NAME_LISTS:
+                fields["locks" if rule == "lock" else rule] = listed(value)
+            else:
+                fields[rule] = value._fields() if isinstance(value, Retry | LookUp) else to_json(value, rule)
+        return fields
+
+
+NO_RULES: CallRules = CallRules()
 
 
 def listed(names: Names) -> list[str]:
     return [names] if isinstance(names, str) else list(names)
-
-
-def is_guarded(options: Mapping[str, Any]) -> bool:
-    """Whether a call has names or may need an approval, so that only a step can follow its rules."""
-    return options.get("approve", False) is not False or any(options.get(rule) for rule in _NAME_LISTS)
-
-
-def rule_fields(options: Mapping[str, Any]) -> dict[str, Any]:
-    """The rules among the options, in the words of the protocol."""
-    fields = {rule: options[rule] for rule in _PLAIN_RULES if rule in options}
-    for rule in _NAME_LISTS:
-        if options.get(rule):
-            fields["locks" if rule == "lock" else rule] = listed(options[rule])
-    for rule in ("approve", "recheck"):
-        if options.get(rule, False) is not False:
-            fields[rule] = to_json(options[rule], rule)
-    if (retry := options.get("retry")) is not None:
-        if not isinstance(retry, Retry):
-            raise Invalid(f"retry must be an hf.Retry, such as hf.Retry(total_time=300), not {retry!r}")
-        fields["retry"] = retry._fields()
-    if (look_up := options.get("look_up")) is not None:
-        if not isinstance(look_up, LookUp):
-            raise Invalid(f"look_up must be an hf.LookUp, such as hf.LookUp(find, lands_within=30), not {look_up!r}")
-        fields["look_up"] = look_up._fields()
-    return fields
-
-
-def name_arguments(options: Mapping[str, Any]) -> list[str]:
-    """The arguments that names such as "order/{order}" need."""
-    names = [name for rule in _NAME_LISTS for name in listed(options.get(rule) or ())]
-    return [argument for name in names for argument in re.findall(r"\{(?!context\.)([^{}]+)\}", name)]
-
-
-def check_arguments(name: str, options: Mapping[str, Any], arguments: Collection[str]) -> None:
-    """Refuse a rule about an argument that the function lacks. The program does not know its signature."""
-    approve = options.get("approve", False)
-    for argument in name_arguments(options) + (list(approve) if isinstance(approve, Mapping) else []):
-        if argument not in arguments:
-            raise Invalid(f"a rule of {name} names '{argument}', but its arguments are: {', '.join(arguments)}")
-
-
-def near_misses(table: Collection[Mapping[str, Any]]) -> list[tuple[str, str]]:
-    """Pairs of a name that is only written and one that is only read, which look as if they should be the same."""
-
-    def patterns(*rules: str) -> dict[str, str]:
-        names = (name for options in table for rule in rules for name in listed(options.get(rule) or ()))
-        return {re.sub(r"\{[^{}]+\}", "{}", name): name for name in names}
-
-    written, read = patterns("writes", "lock"), patterns("reads")
-    return [
-        (written[own], read[other])
-        for own in sorted(written.keys() - read)
-        for other in difflib.get_close_matches(own, read.keys() - written, n=1, cutoff=0.85)
-    ]

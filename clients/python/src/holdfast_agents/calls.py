@@ -28,6 +28,25 @@ class Call:
     """In an undo: the result of the step that it undoes."""
     context: dict[str, str] = field(default_factory=dict, repr=False)
     """The values and secrets that the run was started with."""
+    locks: tuple[str, ...] = ()
+    """The names whose locks the call holds."""
+    _skips_rules: bool = field(default=False, repr=False, compare=False)
+    """Whether the call has no approval and no names, so that a tool which it calls would lose its own."""
+
+    @classmethod
+    def _of(cls, name: str, event: dict[str, Any], arguments: Any, skips_rules: bool) -> Call:
+        return cls(
+            name=name,
+            key=event["key"],
+            attempt=event["attempt"],
+            run=event["run"],
+            token=event["token"],
+            arguments=arguments,
+            result=event.get("result"),
+            context=event.get("context") or {},
+            locks=tuple(event.get("locks", ())),
+            _skips_rules=skips_rules,
+        )
 
 
 StepHook = Callable[[Literal["before", "after", "recorded"], Call], None]

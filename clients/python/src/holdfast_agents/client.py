@@ -7,19 +7,18 @@ import os
 import threading
 import weakref
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Generator, Iterator, Mapping, Sequence
-from dataclasses import asdict
 from typing import Any
 
 from ._blocking import blocking, finish
 from ._bridge.connection import Connection
-from ._bridge.tracing import carrier
 from ._client.jobs import _JobRequests
+from ._client.options import Order, RunOptions
 from ._client.records import _RecordRequests
-from ._client.requests import Delay, seconds
+from ._client.requests import Delay
 from ._client.requests import OnBusy as OnBusy
 from ._client.schedules import _ScheduleRequests
 from ._program import find_program
-from ._values.encoding import from_text, to_json, to_text
+from ._values.encoding import from_text, to_json
 from .costs import Budget, Price
 from .errors import Invalid
 from .handles import AsyncRunHandle, RunHandle
@@ -115,27 +114,10 @@ class AsyncClient(_RecordRequests, _ScheduleRequests, _JobRequests):
             limits: How many runs execute at once, how often they begin, and the run's deadline.
             budget: The tokens and the cost that the run's models may use.
         """
-        return await self._start(
-            name, input, id=id, thread=thread, on_busy=on_busy, context=context, secrets=secrets, labels=labels,
-            delay=delay, limits=limits, budget=budget,
-        )  # fmt: skip
+        return await self._start(Order(name, input, RunOptions.among(locals())))
 
-    async def _start(
-        self,
-        name: str,
-        input: Any,
-        *,
-        id: str | None = None,
-        delay: Delay | None = None,
-        limits: Limits | None = None,
-        budget: Budget | None = None,
-        **fields: Any,
-    ) -> AsyncRunHandle[Any]:
-        """Like `start`, with any further fields of the request."""
-        fields |= {one: dict(fields.get(one) or {}) for one in ("context", "secrets", "labels")}
-        fields |= {"delay": seconds(delay), "limits": limits and limits._fields(), "budget": budget and asdict(budget)}
-        text = to_text(input, "the input")
-        return self.handle(await self._call("run.start", name=name, input=text, run=id, trace=carrier(), **fields))
+    async def _start(self, order: Order) -> AsyncRunHandle[Any]:
+        return self.handle(await self._call("run.start", **order.fields()))
 
     async def info(self, id: str) -> RunInfo | None:
         """Return the state of a run, or None if there is no such run.
@@ -338,11 +320,10 @@ class Client:
         budget: Budget | None = None,
     ) -> RunHandle[Any]:
         """The blocking form of `AsyncClient.start`, which starts a run for the workers and returns its handle."""
-        starting = self._twin.start(
-            name, input, id=id, thread=thread, on_busy=on_busy, context=context, secrets=secrets, labels=labels,
-            delay=delay, limits=limits, budget=budget,
-        )  # fmt: skip
-        return self.handle(finish(starting))
+        return finish(self._start(Order(name, input, RunOptions.among(locals())), blocks=True))
+
+    async def _start(self, order: Order, blocks: bool) -> RunHandle[Any]:
+        return self.handle(await (self._twin if blocks else self.aio)._start(order))
 
     def handle(self, id: str) -> RunHandle[Any]:
         """Return the handle of the run `id`, without checking that the run exists. Its result is JSON.

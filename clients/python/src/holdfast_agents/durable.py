@@ -5,16 +5,17 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
-from dataclasses import asdict, dataclass, replace
 from typing import Any, TypeVar
 
 from . import calls, runs
 from ._blocking import finish
-from ._bridge import tracing
 from ._bridge.connection import Message, Request, result
+from ._client.options import Definition, Order, RunOptions
+from ._execution import recording, threads
 from ._execution.causes import record_origin
 from ._execution.execution import Execution
-from ._values.encoding import to_text
+from ._execution.implicit_steps import CheckpointedCode, ReplayedCode
+from ._values.encoding import from_text, to_text
 from .client import Client, OnBusy, default_client
 from .costs import Budget
 from .errors import LeaseLost, RunFailed, RunWaiting, Suspended, describe
@@ -72,11 +73,8 @@ async def run_async(
         budget: The run stops when its models have used this up.
         limits: How many runs execute at once, how often they begin, and how long this one may take.
     """
-    order = Order(
-        name, input, id, thread, on_busy, context, secrets, patience, reopen, checkpoints, client, width, labels,
-        budget, limits,
-    )  # fmt: skip
-    return (await attach(order, function, blocks=False)).result
+    order = Order(name, input, RunOptions.among(locals()), Definition(checkpoints=checkpoints, width=width))
+    return from_text(await attach(order, function, blocks=False))
 
 
 def run_sync(
@@ -119,83 +117,69 @@ def run_sync(
         budget: The run stops when its models have used this up.
         limits: How many runs execute at once, how often they begin, and how long this one may take.
     """
-    order = Order(
-        name, input, id, thread, on_busy, context, secrets, patience, reopen, checkpoints, client, width, labels,
-        budget, limits,
-    )  # fmt: skip
-    return finish(attach(order, function, blocks=True)).result
+    order = Order(name, input, RunOptions.among(locals()), Definition(checkpoints=checkpoints, width=width))
+    return from_text(finish(attach(order, function, blocks=True)))
 
 
-@dataclass(repr=False)
-class Order:
-    name: str
-    input: Any
-    id: str | None
-    thread: str | None
-    on_busy: OnBusy
-    context: Mapping[str, str] | None
-    secrets: Mapping[str, str] | None
-    patience: float
-    reopen: bool
-    checkpoints: bool
-    client: Client | None
-    width: int | None
-    labels: Mapping[str, str] | None = None
-    budget: Budget | None = None
-    limits: Limits | None = None
-    delay: float | None = None
-    settings: str | None = None
-    """Another process needs this to continue the run. It is no part of the run's identity."""
+async def attach(order: Order, function: Callable[[Any], Any], blocks: bool, in_thread: bool = False) -> str:
+    """Execute a run here until it has completed, and return its result as it is stored.
+
+    With `in_thread`, a caller that must not block has a blocking function executed in another thread.
+    """
+    options, parent = order.options, runs.current.get()
+    recorder = recording.active() if options.id is None else None
+    if recorder and parent and (options.thread or (options.client or default_client()) is not parent.client):
+        # A child has neither a thread nor a store of its own.
+        order, recorder = order.with_options(id=await recorder.new_id(order.name, blocks)), None
+    fields, function_blocks = order.fields(), blocks or in_thread
+
+    async def execute_here(more: Message) -> str:
+        info, failure = await _attach(order, fields | more, function, function_blocks)
+        # The engine reads a child's end by itself.
+        return "" if recorder else _completed(info, failure).text or ""
+
+    def execute_blocking(more: Message) -> str:
+        return finish(execute_here(more))
+
+    if recorder:
+        return await recorder.child(fields, execute_blocking if function_blocks else execute_here, blocks)
+    # Runs that wait for a slot would fill the event loop's own pool.
+    return await (threads.in_thread(lambda: execute_blocking({})) if in_thread else execute_here({}))
 
 
-async def attach(order: Order, function: Callable[[Any], Any], blocks: bool) -> RunInfo:
-    """Execute a run here until it has completed. The engine may ask for several executions, with waits between them."""
-    client = order.client or default_client()
-    request = client._child.connection().request(
-        "run.execute",
-        name=order.name,
-        input=to_text(order.input, "the input"),
-        run=order.id,
-        thread=order.thread,
-        on_busy=order.on_busy,
-        context=dict(order.context or {}),
-        secrets=dict(order.secrets or {}),
-        labels=dict(order.labels or {}),
-        budget=order.budget and asdict(order.budget),
-        limits=order.limits and order.limits._fields(),
-        delay=order.delay,
-        settings=order.settings,
-        trace=tracing.carrier(),
-        patience=order.patience,
-        reopen=order.reopen,
-        checkpoints=order.checkpoints,
-        independent=True,
-    )
-    attachment = _Attachment(request, order, client, function)
+async def _attach(
+    order: Order, fields: Message, function: Callable[[Any], Any], blocks: bool
+) -> tuple[RunInfo, Exception | None]:
+    """The engine may ask for several executions, with waits between them."""
+    client = order.options.client or default_client()
+    request = client._child.connection().request("run.execute", independent=True, **fields)
+    attachment = _Attachment(request, order.definition or Definition(), client, function)
     reply = await (attachment.execute(blocks) if blocks else attachment.execute_in_task())
     info = RunInfo._read(result(reply))
-    if blocks and info.questions and not client.questions(info.id):
+    if blocks and info.questions and not await client._twin._call_unrecorded("run.questions", run=info.id):
         # A step has held this thread beyond its time limit, and its late result has answered the question about it.
-        return await attach(replace(order, id=info.id), function, blocks)
-    return _completed(info, attachment.failure)
+        return await _attach(order, fields | {"run": info.id}, function, blocks)
+    return info, attachment.failure
 
 
 class _Attachment:
     """The executions of one run in the caller's process."""
 
-    def __init__(self, request: Request, order: Order, client: Client, function: Callable[[Any], Any]) -> None:
-        self._request, self._order, self._client, self._function = request, order, client, function
+    def __init__(
+        self, request: Request, definition: Definition, client: Client, function: Callable[[Any], Any]
+    ) -> None:
+        self._request, self._definition, self._client, self._function = request, definition, client, function
         self._execution: Execution | None = None
         self.failure: Exception | None = None
 
     async def execute(self, blocks: bool) -> Message:
-        request, order = self._request, self._order
+        request, definition = self._request, self._definition
         is_lost = False
         try:
             while not is_lost and "event" in (message := await request.receive(blocks)):
                 if message["event"] == "execute":
-                    self._execution = Execution(request, message, is_attached=True, width=order.width)
-                    run = Run(self._execution, self._client, order.checkpoints)
+                    self._execution = Execution(request, message, is_attached=True, width=definition.width)
+                    run = Run(self._execution, self._client, definition.checkpoints)
                     self.failure = await execute(run, self._function, blocks)
                     is_lost = request.has_aborted(self._execution.number)
         except BaseException as error:
@@ -208,8 +192,8 @@ class _Attachment:
             request.cancel()
         reply = await request.reply(blocks)
         if reply.get("error", {}).get("code") == "cancelled":
-            id = message.get("run", order.id)
-            raise LeaseLost(f"this process has lost the run {id}: call it again to take it up")
+            what = "its run" if self._execution is None else f"the run {self._execution.event['run']}"
+            raise LeaseLost(f"this process has lost {what}: call it again to take it up")
         return reply
 
     async def execute_in_task(self) -> Message:
@@ -285,8 +269,8 @@ async def execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Exc
         return None
     try:
         failure = await _execute(run, function, blocks)
-        if execution.crash is not None:  # In a step that has outlasted the code.
-            raise execution.crash
+        if execution.state.interrupt is not None:  # In a step that has outlasted the code.
+            raise execution.state.interrupt
         return failure
     except BaseException:
         if execution.is_attached:
@@ -302,6 +286,8 @@ async def _code(run: Run, function: Callable[[Any], Any], blocks: bool) -> str |
     execution = run._execution
     execution.enter(blocks, has_order=not run.checkpoints)
     outer_run, outer_call = runs.current.set(run), calls.current.set(None)
+    recorder = CheckpointedCode() if run.checkpoints else ReplayedCode(run)
+    outer_recorder = recording.current.set(recorder if execution.revision > 0 else None)
     try:
         return to_text(function(run.sync) if blocks else await function(run), "the result of the run")
     except BaseException as error:
@@ -312,6 +298,7 @@ async def _code(run: Run, function: Callable[[Any], Any], blocks: bool) -> str |
         with contextlib.suppress(ValueError):  # The garbage collector closes a task in another context.
             runs.current.reset(outer_run)
             calls.current.reset(outer_call)
+            recording.current.reset(outer_recorder)
 
 
 async def _code_in_task(run: Run, function: Callable[[Any], Any]) -> str | BaseException:
@@ -348,10 +335,10 @@ async def _execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Ex
     execution = run._execution
     outcome = await (_code(run, function, blocks) if blocks else _code_in_task(run, function))
     failure = outcome if isinstance(outcome, BaseException) else None
-    if execution.crash is not None:
-        raise execution.crash
+    if execution.state.interrupt is not None:
+        raise execution.state.interrupt
     if execution.is_suspended and (failure is None or _is_harmless(failure)):
-        reason = execution.divergence
+        reason = execution.state.divergence
         await execution.end({"failure": reason or "the code has left the run", "changed": reason is not None}, blocks)
         return None
     if failure is None:

@@ -6,8 +6,10 @@ from contextvars import ContextVar
 from types import TracebackType
 from typing import Any
 
+from . import calls
 from ._blocking import CancelScope, finish
 from ._bridge.connection import Request, result
+from ._execution import recording
 from ._values.encoding import from_text, to_text
 from .client import Client, default_client
 from .errors import Invalid, LeaseLost
@@ -18,6 +20,16 @@ _current: ContextVar[Lease | None] = ContextVar("holdfast_lease", default=None)
 def current_lease() -> Lease | None:
     """Return the lease of the innermost `with hf.lock(…)`, or None."""
     return _current.get()
+
+
+def held_locks() -> list[str]:
+    """The names of all locks that the calling code holds."""
+    names: list[str] = []
+    lease = _current.get()
+    while lease is not None:
+        names += () if lease.lost else lease.names
+        lease = lease._outer
+    return names
 
 
 class Lease:
@@ -32,6 +44,7 @@ class Lease:
 
     def __init__(self, request: Request, names: tuple[str, ...], token: int, ttl: float) -> None:
         self._request, self.names, self.name, self.token, self.ttl = request, names, names[0], token, ttl
+        self._outer: Lease | None = _current.get()
 
     @property
     def lost(self) -> bool:
@@ -93,6 +106,11 @@ class Lease:
         return None if text is None else from_text(text)
 
     async def _write(self, blocks: bool, value: Any, name: str | None, key: str | None) -> int:
+        if key is None and recording.active() is not None:
+            raise Invalid(
+                f"{name or self.name} was not written, because each execution of the run's code would write it again: "
+                "put the whole `with hf.lock` block into a step"
+            )
         fields = {"name": name or self.name, "value": to_text(value, "the value"), "token": self.token, "key": key}
         return int(await self._request.connection.call(blocks, "value.write", **fields))
 
@@ -114,7 +132,7 @@ class lock:
             raise Invalid("a lock needs a name")
         self._names, self._ttl, self._wait, self._client = names, ttl, wait, client
         # Threads and tasks may share this object, as they would share a threading.Lock.
-        self._held: dict[Lease, tuple[Lease | None, CancelScope | None]] = {}
+        self._held: dict[Lease, CancelScope | None] = {}
 
     def __enter__(self) -> Lease:
         return finish(self._acquire(True))
@@ -129,6 +147,10 @@ class lock:
         await self._release(False, error)
 
     async def _acquire(self, blocks: bool) -> Lease:
+        if (call := calls.current.get()) is not None and (own := set(call.locks).intersection(self._names)):
+            raise Invalid(
+                f"{call.name} holds the lock {min(own)} already, and would wait for itself: use hf.call().token"
+            )
         connection = (self._client or default_client())._child.connection()
         request = connection.request("lock", names=self._names, ttl=self._ttl, wait=self._wait)
         try:
@@ -141,7 +163,7 @@ class lock:
         scope = None if blocks else CancelScope()
         if scope is not None:
             request.watch(0, scope.cancel)
-        self._held[lease] = (_current.get(), scope)
+        self._held[lease] = scope
         _current.set(lease)
         return lease
 
@@ -149,8 +171,8 @@ class lock:
         current = _current.get()
         # A fixture or a generator may end the block in another context than it began in.
         lease = current if current is not None and current in self._held else next(iter(self._held))
-        outer, scope = self._held.pop(lease)
-        _current.set(outer)
+        scope = self._held.pop(lease)
+        _current.set(lease._outer)
         request = lease._request
         request.unwatch(0)
         is_interrupted = scope is not None and scope.close(error)

@@ -112,7 +112,8 @@ def _read(path: str | os.PathLike[str], known: dict[str, Workflow[..., Any]]) ->
 
 
 async def _check(id: str, workflow: Workflow[..., Any], entries: list[Any] | None, client: Client) -> str | None:
-    request = client._child.connection().request("run.replay", run=id, entries=entries, independent=True)
+    fields = {"run": id, "entries": entries, "kind": workflow._definition.kind()}
+    request = client._child.connection().request("run.replay", independent=True, **fields)
     try:
         while "event" in (message := await request.receive(False)):
             run = Run(Execution(request, message, is_attached=False), client, checkpoints=False)

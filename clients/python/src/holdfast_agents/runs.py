@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 import functools
+import inspect
 from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, overload
+from typing import TYPE_CHECKING, Any, ParamSpec, Protocol, TypeVar, overload
 
 from . import calls
 from ._blocking import blocking, finish
+from ._client.options import Order, RunOptions
 from ._execution.execution import Execution
-from ._rules import Names, rule_fields
-from ._values.encoding import Mismatch, from_json, from_text, to_json, to_text
+from ._rules import CallRules, Names
+from ._values.encoding import Mismatch, from_json, from_text, to_json
 from .client import Client
 from .errors import Diverged, Invalid, ReceiveTimeout
+from .locks import held_locks
 from .reports import Answer
 from .retries import Retry
 from .steps import Step, step_with_options
-from .tools import Effect
+from .tools import Effect, rules_of
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -26,6 +29,13 @@ if TYPE_CHECKING:
 
 P = ParamSpec("P")
 T = TypeVar("T")
+T_co = TypeVar("T_co", covariant=True)
+_NO_INPUT: Any = object()
+_NOT_FOR_JOBS: dict[str, str] = {
+    "lock": "declare the name in `writes`, or take hf.lock inside the function",
+    "recheck": "call it as a step",
+    "look_up": "call it as a step",
+}
 
 current: ContextVar[Run | None] = ContextVar("holdfast_run", default=None)
 
@@ -33,6 +43,13 @@ current: ContextVar[Run | None] = ContextVar("holdfast_run", default=None)
 def current_run() -> Run | None:
     """Return the run whose code this is, or None. Blocking code uses its attribute `sync`."""
     return current.get()
+
+
+class _Child(Protocol[T_co]):
+    """A `Workflow`, whose module imports this one."""
+
+    def _order(self, args: tuple[Any, ...], kwargs: dict[str, Any], options: RunOptions) -> Order: ...
+    def _result(self, text: str | None) -> T_co: ...
 
 
 class _View:
@@ -144,6 +161,8 @@ class Run(_View):
     async def _perform(self, steps: list[Step]) -> list[Any]:
         try:
             if calls.current.get() is None:  # Inside a step, nothing is recorded.
+                if self._execution.revision > 0:
+                    steps = [step._with_hidden_rules() for step in steps]
                 steps = [step._identified(self._execution.identities) for step in steps]
             return await self._execution.perform(steps, self._blocks)
         except Diverged as error:
@@ -219,7 +238,8 @@ class Run(_View):
         """Enqueue a job, and wait for its result without a worker.
 
         Args:
-            function: The function, or its name as the queue's workers know it, such as "shop.tasks.mail".
+            function: The function, or its name as the queue's workers know it, such as "shop.tasks.mail". A tool
+                brings its own rules. It is refused if it has a `lock`, a `recheck` or a `look_up`.
             arguments: The function's keyword arguments, as JSON values.
             queue: The queue that gets the job.
             effect: What a second execution would do, as for a step.
@@ -233,18 +253,26 @@ class Run(_View):
             attempts: The most attempts, if the effect allows more than one.
             retry: The pauses between attempts. It cannot name exceptions, since the job raises in another process.
         """
+        rules = CallRules.declared(locals())
         name = function if isinstance(function, str) else f"{function.__module__}.{function.__qualname__}"
-        keywords = to_json(arguments or {}, f"the arguments of {name}")
-        rules = rule_fields({"reads": reads, "writes": writes, "must_read": must_read, "turn": turn})
-        rules |= rule_fields({"attempts": attempts, "retry": retry})
-        if retry is not None and retry._names_exceptions:
+        if self._execution.revision > 0 and (own := rules_of(function)).given and callable(function):
+            rules = own.overridden(rules)
+            parameters = inspect.signature(function).parameters.values() if own.is_guarded else ()
+            arguments = {one.name: one.default for one in parameters if one.default is not one.empty} | (
+                arguments or {}
+            )
+        for rule, remedy in _NOT_FOR_JOBS.items():
+            if rules.given.get(rule):
+                raise Invalid(f"{name} has a {rule}, which a job cannot follow: {remedy}")
+        if rules.retry is not None and rules.retry._names_exceptions:
             raise Invalid(f"the job {name} raises in another process, so its retry cannot have 'on' or 'never'")
-        if effect != "unprotected":  # The program refuses `reads` without an effect.
-            rules["effect"] = effect
-        return await self._wait(
-            "job", name[-200:], key, function=name, arguments=keywords, queue=queue, timeout=timeout, **rules
-        )
+        keywords = to_json(arguments or {}, f"the arguments of {name}")
+        fields = rules.fields() | {"function": name, "arguments": keywords, "queue": queue, "held": held_locks()}
+        return await self._wait("job", name[-200:], key, **fields)
 
+    @overload
+    async def child(self, name: _Child[T], input: Any = None, *more: Any, **keywords: Any) -> T: ...
+    @overload
     async def child(
         self,
         name: str,
@@ -255,30 +283,56 @@ class Run(_View):
         writes: Names = (),
         must_read: bool = False,
         turn: float | None = None,
+        returns: Any = None,
+    ) -> Any: ...
+    async def child(
+        self,
+        name: str | _Child[Any],
+        input: Any = _NO_INPUT,
+        *more: Any,
+        key: str | None = None,
+        reads: Names = (),
+        writes: Names = (),
+        must_read: bool = False,
+        turn: float | None = None,
+        returns: Any = None,
+        **keywords: Any,
     ) -> Any:
-        """Start a run of an agent or a workflow for the workers, and wait for its result without a worker.
+        """Start a run of a workflow or an agent for the workers, and wait for its result without a worker.
 
         The child's own reads count for this run once the child has completed.
 
         Args:
-            name: The name under which workers serve the agent or the workflow.
-            input: The child's input: a text, or a value that has a JSON form.
+            name: The `Workflow`, whose arguments and result keep their types; or a name that workers serve.
+            input: The workflow's first argument. With a name, the input: a text, or a value that has a JSON form.
+            *more: The workflow's further arguments.
             key: Identifies the child in place of its input. A second child with this key gets the same result.
             reads: The names of shared state that the child reads.
             writes: The names of shared state that the child changes. It does not start if one has changed since the run
                 read it.
             must_read: Whether a write of a name that the run has not read is refused.
             turn: The seconds for which the run keeps the names after a conflict; 60 by default.
+            returns: With a name, the type to build from the result. Without it, the result is JSON.
+            **keywords: The workflow's keyword arguments.
         """
-        arguments = {"input": to_text(input, "the input")}
-        rules = rule_fields({"reads": reads, "writes": writes, "must_read": must_read, "turn": turn})
-        return from_text(await self._wait("run", name, key, agent=name, arguments=arguments, **rules))
+        rules = CallRules.declared(locals())
+        args = more if input is _NO_INPUT else (input, *more)
+        if isinstance(name, str) and not more and not keywords:
+            order = Order(name, args[0] if args else None, RunOptions())
+        elif not isinstance(name, str) and hasattr(name, "_order"):
+            order = name._order(args, keywords, RunOptions())
+        else:
+            raise Invalid("run.child takes a function with @hf.workflow and its arguments, or a name and one input")
+        request = order.fields()
+        fields = rules.fields() | {"agent": order.name, "arguments": {"input": request["input"]}, "request": request}
+        text = await self._wait("run", order.name, key, **fields, held=held_locks())
+        return from_text(text, returns or Any) if isinstance(name, str) else name._result(text)
 
     async def check(self) -> None:
         """Raise `Suspended` unless this process still owns the run."""
         await self._execution.check(self._blocks)
 
-    async def _wait(self, kind: str, name: str, key: str | None, **fields: Any) -> Any:
+    async def _wait(self, kind: str, name: str, key: str | None, /, **fields: Any) -> Any:
         return await self._execution.wait({"kind": kind, "name": name, "key": key, **fields}, self._blocks)
 
 
@@ -337,9 +391,27 @@ class SyncRun(_View):
         """The blocking form of `Run.receive`."""
         return finish(self._twin.receive(name, timeout=timeout, returns=returns, key=key))
 
+    @overload
+    def child(self, name: _Child[T], input: Any = None, *more: Any, **keywords: Any) -> T: ...
+    @overload
+    def child(
+        self,
+        name: str,
+        input: Any = None,
+        *,
+        key: str | None = None,
+        reads: Names = (),
+        writes: Names = (),
+        must_read: bool = False,
+        turn: float | None = None,
+        returns: Any = None,
+    ) -> Any: ...
+    def child(self, *more: Any, **keywords: Any) -> Any:
+        """The blocking form of `Run.child`."""
+        return finish(self._twin.child(*more, **keywords))
+
     all = blocking(Run.all)
     ask = blocking(Run.ask)
     sleep = blocking(Run.sleep)
     job = blocking(Run.job)
-    child = blocking(Run.child)
     check = blocking(Run.check)

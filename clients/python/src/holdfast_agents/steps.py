@@ -6,7 +6,7 @@ import asyncio
 import copy
 import functools
 import inspect
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Mapping
 from typing import Any, Generic, ParamSpec, overload
 
 from ._blocking import awaited
@@ -14,20 +14,21 @@ from ._collisions import warn
 from ._execution.causes import record_cause
 from ._execution.identity import Identities, Identity
 from ._execution.threads import in_thread
-from ._rules import Approve, Names, Recheck, check_arguments, is_guarded, rule_fields
+from ._rules import NO_RULES, Approve, CallRules, Names, Recheck
 from ._typing import T
 from ._values.encoding import PLAIN, Mismatch, hints, parameter_names, restored, signature_of, to_json
 from ._values.results import record, replay
 from .calls import Call
 from .errors import Diverged, Invalid
+from .locks import held_locks
 from .look_ups import LookUp, look_up_answer
 from .retries import Retry, failure_answer
-from .tools import Effect, Tool
+from .tools import Effect, Tool, rules_of
 
 P = ParamSpec("P")
 
 _TIMEOUT = 600
-_OPTIONS = ("name", "key", "effect", "arguments", "approve", "lock", "timeout", "attempts", "undo", "returns")
+_OWN_OPTIONS = ("name", "key", "arguments", "undo", "returns")
 # Earlier releases passed these keywords of `run.step` to the function, so a function that takes one still gets it.
 _LATER_OPTIONS = ("reads", "writes", "recheck", "must_read", "turn", "retry", "look_up")
 # A function that takes any keyword probably means these in its own sense, as `requests.get` means `timeout`.
@@ -45,6 +46,11 @@ class Step(Generic[T]):
 
     _identity: Identity | None = None
     _is_undo: bool = False
+    _rules: CallRules = NO_RULES
+    _fields: Mapping[str, Any] = {}
+    """Further fields for the protocol."""
+    _wrap_found: Callable[[Any], Any] | None = None
+    """Lets an adapter tell the result of a look-up from that of its own function."""
 
     @overload
     def __init__(self, function: Callable[P, Awaitable[T]], /, *args: P.args, **kwargs: P.kwargs) -> None: ...
@@ -55,7 +61,8 @@ class Step(Generic[T]):
         self._options: dict[str, Any] = {"name": getattr(function, "__name__", type(function).__name__)}
         self._function = function
         if isinstance(function, Tool):
-            self._function, self._options = function.function, function._options()
+            self._function, self._rules = function.function, function._rules
+            self._options["name"] = function.name
 
     def options(
         self,
@@ -115,22 +122,30 @@ class Step(Generic[T]):
             retry: The pauses between attempts, their total time, and the exceptions that they follow.
             look_up: Asks the other side about an unknown outcome, before a person is asked.
         """
-        given = (name, key, effect, arguments, approve, lock, timeout, attempts, undo, returns)
-        later = (reads, writes, recheck, must_read, turn, retry, look_up)
-        return copy.copy(self)._set(zip(_OPTIONS + _LATER_OPTIONS, given + later, strict=True))
+        return copy.copy(self)._set(locals())
 
     @property
     def name(self) -> str:
         """The name in the journal."""
         return str(self._options["name"])
 
-    @property
-    def _is_guarded(self) -> bool:
-        return is_guarded(self._options)
-
-    def _set(self, options: Iterable[tuple[str, Any]]) -> Step[T]:
-        self._options = self._options | {option: value for option, value in options if value is not None}
+    def _set(self, options: Mapping[str, Any]) -> Step[T]:
+        self._options = self._options | {name: options[name] for name in _OWN_OPTIONS if options.get(name) is not None}
+        self._rules = self._rules.overridden(CallRules.among(options))
         return self
+
+    def _with_fields(self, **fields: Any) -> Step[T]:
+        step = copy.copy(self)
+        step._fields = {**self._fields, **fields}
+        return step
+
+    def _with_hidden_rules(self) -> Step[T]:
+        """The step with the rules of a tool that its function wraps."""
+        if (hidden := rules_of(self._function)) is NO_RULES:
+            return self
+        step = copy.copy(self)
+        step._rules = hidden.overridden(self._rules)
+        return step
 
     def _undo(self) -> Step:
         """The step that undoes this one. It gets the same arguments."""
@@ -154,17 +169,18 @@ class Step(Generic[T]):
         return step
 
     def _describe(self) -> dict[str, Any]:
-        options, name, has_rules = self._options, self.name, self._is_guarded
+        options, name, has_rules = self._options, self.name, self._rules.is_guarded
         # A new parameter with a default must not change the steps of runs that wait, unless a rule may need it.
         named = self._named(with_defaults=has_rules)
         arguments = to_json(options.get("arguments", named), f"the arguments of {name}", lenient=True)
         if has_rules and "arguments" not in options:
-            check_arguments(name, options, arguments)
-        fields = {"name": name, "arguments": arguments, "timeout": options.get("timeout") or _TIMEOUT}
-        fields |= rule_fields(options)
-        for option in ("key", "answer"):
-            if option in options:
-                fields[option] = options[option]
+            self._rules.check_arguments(name, arguments)
+        fields = {"name": name, "arguments": arguments, **self._rules.fields(), **self._fields}
+        fields["timeout"] = self._rules.timeout or _TIMEOUT
+        if has_rules:
+            fields["held"] = held_locks()
+        if "key" in options:
+            fields["key"] = options["key"]
         if self._identity is not None and self._identity.text is not None:
             fields["identity"] = self._identity.text
         if "undo" in options:
@@ -221,9 +237,9 @@ class Step(Generic[T]):
 
     async def _look_up(self, call: Call, blocks: bool) -> dict[str, Any]:
         """The fields of the answer to a look-up."""
-        answer = await Step(self._options["look_up"].function, call)._call(blocks)
-        # An adapter must tell the result of a look-up from that of its own function.
-        wrap = self._options.get("wrap_found", lambda result: result)
+        assert self._rules.look_up is not None
+        answer = await Step(self._rules.look_up.function, call)._call(blocks)
+        wrap = self._wrap_found or (lambda result: result)
         return look_up_answer(answer, lambda result: self._answer(wrap(result)))
 
     @property
@@ -238,7 +254,7 @@ class Step(Generic[T]):
         return self._with_type({"ok": data}, {} if shape is None else {"shape": shape})
 
     def _failure(self, error: Exception) -> dict[str, Any]:
-        answer = failure_answer(error, self._options.get("retry"))
+        answer = failure_answer(error, self._rules.retry)
         return self._with_type({"error": answer}, {"cause": record_cause(error)})
 
     def _with_type(self, answer: dict[str, Any], notes: dict[str, Any]) -> dict[str, Any]:
@@ -263,13 +279,14 @@ class Step(Generic[T]):
 
 def step_with_options(function: Callable[..., Any], args: tuple[Any, ...], keywords: dict[str, Any]) -> Step:
     """Divide the keywords of `run.step` between the step and its function."""
-    options = [(name, keywords.pop(name)) for name in list(keywords) if _is_option(function, len(args), name)]
-    return Step(function, *args, **keywords)._set(options)
+    options = {name: keywords.pop(name) for name in list(keywords) if _is_option(function, len(args), name)}
+    step = Step(function, *args, **keywords)
+    return step._set(options) if options else step
 
 
 def _is_option(function: Callable[..., Any], positions: int, keyword: str) -> bool:
     """Whether the step keeps a keyword for itself. Warns if the caller may have meant it otherwise."""
-    if keyword not in _OPTIONS and keyword not in _LATER_OPTIONS:
+    if keyword not in _OWN_OPTIONS and keyword not in CallRules.__dataclass_fields__:
         return False
     function = function.function if isinstance(function, Tool) else function
     if (names := parameter_names(function)) is not None and keyword not in names:

@@ -6,9 +6,13 @@ import functools
 import inspect
 import typing
 from collections.abc import Callable
-from typing import Any, Generic, Literal, ParamSpec, TypeVar, overload
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, Generic, Literal, ParamSpec, TypeVar, overload
 
-from ._rules import Approve, Names, Recheck, check_arguments, listed, rule_fields
+from . import calls
+from ._collisions import warn
+from ._execution import recording
+from ._rules import NO_RULES, Approve, CallRules, Names, Recheck, listed
 from ._values.encoding import Mismatch, from_json, to_json
 from ._values.schemas import schema
 from .errors import Invalid, Refused
@@ -19,13 +23,12 @@ P = ParamSpec("P")
 T = TypeVar("T")
 Effect = Literal["pure", "idempotent", "unprotected", "unprotected-fail", "unprotected-repeat"]
 """Tells Holdfast whether it may repeat a call whose outcome is unknown."""
-_RULES: tuple[str, ...] = (
-    "name", "approve", "timeout", "reads", "writes", "recheck", "must_read", "turn", "attempts", "retry", "look_up",
-)  # fmt: skip
+# With these, `inspect` takes a tool for its function, and sees whether that is `async`.
+_FUNCTION_ATTRIBUTES: tuple[str, ...] = ("__code__", "__defaults__", "__kwdefaults__", "__globals__", "__annotations__")
 
 
 class Tool(Generic[P, T]):
-    """A function with its rules, made by `@hf.tool`. Calling it directly follows none of the rules."""
+    """A function with its rules, made by `@hf.tool`. In a run's code, each call of it is a step."""
 
     def __init__(
         self,
@@ -47,6 +50,7 @@ class Tool(Generic[P, T]):
     ) -> None:
         functools.update_wrapper(self, function)
         self.function, self.name = function, name or function.__name__
+        self.__name__ = self.name  # Frameworks show this one to the model.
         self.effect, self.approve, self.timeout = effect, approve, timeout
         self.locks, self.reads, self.writes = listed(lock), listed(reads), listed(writes)
         self.recheck, self.must_read, self.turn = recheck, must_read, turn
@@ -55,20 +59,41 @@ class Tool(Generic[P, T]):
         self._parameters = inspect.signature(function).parameters
         if effect not in typing.get_args(Effect):
             raise Invalid(f"the effect of {self.name} must be one of {', '.join(typing.get_args(Effect))}")
-        check_arguments(self.name, self._options(), self._parameters)
+        self._rules.check_arguments(self.name, self._parameters)
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> T:
+        if (recorder := recording.active()) is not None:
+            return typing.cast(T, recorder.call(self, args, kwargs))
+        if (outer := calls.current.get()) is not None and outer._skips_rules and self._rules.is_guarded:
+            self._report_skipped_rules(outer.name)
         return self.function(*args, **kwargs)
+
+    def __get__(self, instance: object, owner: type | None = None) -> Tool[P, T]:
+        """Frameworks accept only what `inspect.isroutine` accepts, which includes descriptors."""
+        return self
+
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> Any:
+            return getattr(self.function, name) if name in _FUNCTION_ATTRIBUTES else object.__getattribute__(self, name)
+
+    def _report_skipped_rules(self, outer: str) -> None:
+        if outer == self.name:
+            raise Invalid(
+                f"{self.name} was not called, because a wrapper or its toolset hides its approval, lock, reads or "
+                "writes: pass the function with @hf.tool itself, or repeat its rules in the step or the table"
+            )
+        warn(f"{self.name} skips its approval, lock, reads or writes inside the step {outer}: call it between steps")
 
     @functools.cached_property
     def _hints(self) -> dict[str, Any]:
         return typing.get_type_hints(self.function, include_extras=True)
 
-    def _options(self) -> dict[str, Any]:
-        """The tool's rules as the options of a step."""
-        options = {rule: getattr(self, rule) for rule in _RULES} | {"lock": self.locks}
+    @property
+    def _rules(self) -> CallRules:
+        rules = CallRules.declared(vars(self) | {"lock": self.locks})
         # The program refuses `reads` without an effect, whose author has most likely forgotten "pure".
-        return options | {"effect": self.effect} if self._has_named_effect or self.effect != "unprotected" else options
+        return replace(rules, effect=self.effect) if self._has_named_effect else rules
 
     def _describe(self) -> dict[str, Any]:
         if not (description := inspect.getdoc(self.function)):
@@ -77,8 +102,7 @@ class Tool(Generic[P, T]):
             "name": self.name,
             "description": description,
             "parameters": [self._describe_parameter(parameter) for parameter in self._parameters.values()],
-            "timeout": self.timeout,
-            **rule_fields(self._options()),
+            **self._rules.fields(),
         }
 
     def _describe_parameter(self, parameter: inspect.Parameter) -> dict[str, Any]:
@@ -97,6 +121,22 @@ class Tool(Generic[P, T]):
             return {name: from_json(self._hints[name], value, name) for name, value in arguments.items()}
         except Mismatch as error:
             raise Refused(f"the arguments do not fit {self.name}: {error}") from None
+
+
+def tool_behind(function: object) -> Tool[..., Any] | None:
+    """Find the tool behind partials, and behind decorators that use `functools.wraps`."""
+    for _ in range(100):
+        if function is None or isinstance(function, Tool):
+            return function
+        function = function.func if isinstance(function, functools.partial) else getattr(function, "__wrapped__", None)
+    return None
+
+
+def rules_of(function: object, table: CallRules = NO_RULES) -> CallRules:
+    """The rules that `@hf.tool` gives a function, with those that a table adds."""
+    if (declared := tool_behind(function)) is None:
+        return table
+    return declared._rules.extended(table, declared.name)
 
 
 @overload
@@ -121,8 +161,9 @@ def tool(
 def tool(function: Callable[..., Any] | None = None, /, **rules: Any) -> Any:
     """Declare a tool. Its docstring and type hints tell the model what it does and takes.
 
-    In an agent file, each argument needs a type hint, and wrong values are refused before the call. Describe an
-    argument with `Annotated[str, "text"]`. A direct call of the function follows none of these rules.
+    Its rules hold in agent files, in the agents of frameworks, in `run.step` and `run.job`, and when a workflow calls
+    it directly, which is a step too. Inside a step and outside a run, a call is a plain one. In an agent file, each
+    argument needs a type hint. Describe an argument with `Annotated[str, "text"]`.
 
     Args:
         function: A plain or `async` function.

@@ -6,25 +6,30 @@ import asyncio
 import functools
 import importlib
 import inspect
+import itertools
+import sys
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Any, Concatenate, Generic, Protocol, overload
+from dataclasses import replace
+from pathlib import Path
+from typing import Any, Concatenate, Generic, Protocol, cast, overload
 
 from ._blocking import finish, refuse_running_loop
+from ._client.options import Definition, Order, RunOptions
 from ._collisions import warn
-from ._execution.threads import in_thread
+from ._rules import Names, listed
 from ._typing import P, T, runs, runs_async, starts, starts_async
 from ._values.encoding import from_json, from_text, hints, to_json
 from ._values.results import hinted_json
 from .client import Client, OnBusy, default_client
-from .durable import Order, attach
+from .durable import attach
 from .errors import Invalid, NotStorable, OtherRequest
 from .handles import AsyncRunHandle, RunHandle
-from .limits import Limits, combined
+from .limits import Limits
 from .reports import RunInfo
 from .runs import Run, SyncRun
 
 # Released workflows may have parameters with these names, so a parameter comes before the option.
-_YIELDING_OPTIONS: tuple[str, ...] = ("labels", "limits", "budget")
+_YIELDING_OPTIONS: tuple[str, ...] = ("labels", "limits", "budget", "delay")
 
 
 class Workflow(Generic[P, T]):
@@ -39,6 +44,7 @@ class Workflow(Generic[P, T]):
             a `key`, and none can have an `undo`.
         width: The most steps of a run that execute at the same time; eight by default.
         limits: How many runs execute at once, how often they begin, and their deadline.
+        moved_from: The modules that had this function before. Without `name`, a run belongs to its workflow's module.
     """
 
     @overload
@@ -50,6 +56,7 @@ class Workflow(Generic[P, T]):
         checkpoints: bool = False,
         width: int | None = None,
         limits: Limits | None = None,
+        moved_from: Names = (),
     ) -> None: ...
     @overload
     def __init__(
@@ -60,6 +67,7 @@ class Workflow(Generic[P, T]):
         checkpoints: bool = False,
         width: int | None = None,
         limits: Limits | None = None,
+        moved_from: Names = (),
     ) -> None: ...
     def __init__(
         self,
@@ -69,10 +77,12 @@ class Workflow(Generic[P, T]):
         checkpoints: bool = False,
         width: int | None = None,
         limits: Limits | None = None,
+        moved_from: Names = (),
     ) -> None:
         self.__doc__ = function.__doc__
         self.function, self.name, self.checkpoints = function, name or function.__name__, checkpoints
         self.width, self.limits = width, limits
+        self._origin = Definition(module=None if name else _module_of(function), moved_from=tuple(listed(moved_from)))
         self._blocks = not inspect.iscoroutinefunction(function)
         parameters = list(inspect.signature(function).parameters.values())
         if not parameters or any(one.kind not in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY) for one in parameters):
@@ -112,8 +122,7 @@ class Workflow(Generic[P, T]):
             limits: How many runs execute at once, how often they begin, and the run's deadline.
             budget: The tokens and the cost that the run's models may use.
         """
-        options = {"id": id, "thread": thread, "context": context, "secrets": secrets, "client": client}
-        return self.handle(finish(self._start(args, kwargs, options, on_busy, blocks=True)), client=client)
+        return finish(self._start(args, kwargs, RunOptions.among(locals()), blocks=True))
 
     @starts_async
     async def start_async(
@@ -129,8 +138,7 @@ class Workflow(Generic[P, T]):
         **kwargs: Any,
     ) -> AsyncRunHandle[T]:
         """Like `start`, for asyncio."""
-        options = {"id": id, "thread": thread, "context": context, "secrets": secrets, "client": client}
-        return self.handle(await self._start(args, kwargs, options, on_busy, blocks=False), client=client).aio
+        return (await self._start(args, kwargs, RunOptions.among(locals()), blocks=False)).aio
 
     def handle(self, id: str, *, client: Client | None = None) -> RunHandle[T]:
         """Return the handle of a run of this workflow, without checking that the run exists.
@@ -145,52 +153,54 @@ class Workflow(Generic[P, T]):
     def run(self, /, *args: Any, **keywords: Any) -> Any:
         """Execute a run in this process, and return its result. The same call after a crash takes it up.
 
+        In the code of another workflow, a run without an `id` is a child of that one.
+
         Args:
             *args: The workflow's arguments.
-            **keywords: Its keyword arguments; the options of `start` except `delay`; and `patience` and `reopen`, as
+            **keywords: Its keyword arguments; the options of `start`; and `patience` and `reopen`, as
                 `hf.run_sync` has them.
         """
         if not self._blocks:
             refuse_running_loop(f"{self.name}.run", f"{self.name}.run_async")
             return asyncio.run(self.run_async(*args, **keywords))
-        return self._result(finish(attach(self._order(args, keywords), self._code, blocks=True)).text)
+        return self._result(finish(attach(self._order_of_run(args, keywords), self._code, blocks=True)))
 
     @runs_async
     async def run_async(self, /, *args: Any, **keywords: Any) -> Any:
         """Like `run`. A blocking workflow runs in a thread, and goes on there if the caller is cancelled."""
-        if self._blocks:
-            # Runs that wait for a slot would fill the event loop's own pool.
-            return await in_thread(lambda: self.run(*args, **keywords))
-        return self._result((await attach(self._order(args, keywords), self._code, blocks=False)).text)
+        order = self._order_of_run(args, keywords)
+        return self._result(await attach(order, self._code, blocks=False, in_thread=self._blocks))
+
+    @property
+    def _definition(self) -> Definition:
+        return replace(self._origin, checkpoints=self.checkpoints, width=self.width, limits=self.limits)
 
     async def _start(
-        self, args: tuple[Any, ...], kwargs: dict[str, Any], options: dict[str, Any], on_busy: OnBusy, blocks: bool
-    ) -> str:
-        self._warn_of_collisions(args, {name for name, value in options.items() if value is not None})
-        client: Client = options.pop("client") or default_client()
-        options |= self._yielding_options((*_YIELDING_OPTIONS, "delay"), args, kwargs)
-        sender = client._twin if blocks else client.aio
-        return await sender.start(self.name, self._input(args, kwargs), on_busy=on_busy, **options)
+        self, args: tuple[Any, ...], kwargs: dict[str, Any], named: RunOptions, blocks: bool
+    ) -> RunHandle[T]:
+        given = {name: value for name, value in vars(named).items() if value != getattr(RunOptions, name)}
+        options = self._options(args, given) | self._yielding_options(args, kwargs)
+        order = self._order(args, kwargs, RunOptions(**options))
+        return (await (named.client or default_client())._start(order, blocks))._reading(self._result_of)
 
-    def _order(self, args: tuple[Any, ...], keywords: dict[str, Any]) -> Order:
-        usual = dict.fromkeys(("id", "thread", "context", "secrets", "client"))
-        usual |= {"on_busy": "reject", "patience": 30.0, "reopen": False}
-        self._warn_of_collisions(args, keywords.keys() & usual.keys())
-        options = {name: keywords.pop(name, value) for name, value in usual.items()}
-        options |= self._yielding_options(_YIELDING_OPTIONS, args, keywords)
-        return Order(self.name, self._input(args, keywords), checkpoints=self.checkpoints, width=self.width, **options)
+    def _order_of_run(self, args: tuple[Any, ...], keywords: dict[str, Any]) -> Order:
+        names = keywords.keys() & RunOptions.__dataclass_fields__.keys() - set(_YIELDING_OPTIONS)
+        options = self._options(args, {name: keywords.pop(name) for name in names})
+        return self._order(args, keywords, RunOptions(**options, **self._yielding_options(args, keywords)))
 
-    def _yielding_options(
-        self, names: tuple[str, ...], args: tuple[Any, ...], keywords: dict[str, Any]
-    ) -> dict[str, Any]:
+    def _order(self, args: tuple[Any, ...], kwargs: dict[str, Any], options: RunOptions) -> Order:
+        return Order(self.name, self._input(args, kwargs), options, self._definition)
+
+    def _options(self, args: tuple[Any, ...], options: dict[str, Any]) -> dict[str, Any]:
+        """Return the options, and warn of those that the caller may have meant as arguments."""
+        for name in sorted(options.keys() & list(self._signature.parameters)[len(args) :]):
+            warn(f"{name!r} is an option of the run, so {self.name} does not get it: pass its argument by position")
+        return options
+
+    def _yielding_options(self, args: tuple[Any, ...], keywords: dict[str, Any]) -> dict[str, Any]:
         """Take these options out of `keywords`, except those that are arguments of the function."""
         unfilled = list(self._signature.parameters)[len(args) :]
-        options = {name: keywords.pop(name) for name in names if name in keywords and name not in unfilled}
-        return options | {"limits": combined(options.get("limits"), self.limits)}
-
-    def _warn_of_collisions(self, args: tuple[Any, ...], options: set[str]) -> None:
-        for name in sorted(options.intersection(list(self._signature.parameters)[len(args) :])):
-            warn(f"{name!r} is an option of the run, so {self.name} does not get it: pass its argument by position")
+        return {name: keywords.pop(name) for name in _YIELDING_OPTIONS if name in keywords and name not in unfilled}
 
     def _input(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
         bound, known = self._signature.bind(*args, **kwargs), hints(self.function)
@@ -231,8 +241,20 @@ class Workflow(Generic[P, T]):
             )
         return self._result(info.text)
 
-    def _result(self, text: str | None) -> Any:
-        return from_text(text or "", hints(self.function).get("return", Any))
+    def _result(self, text: str | None) -> T:
+        return cast(T, from_text(text or "", hints(self.function).get("return", Any)))
+
+
+def _module_of(function: Callable[..., Any]) -> str:
+    """The name under which other processes import the function's module, also if this one runs it as a script."""
+    module = sys.modules.get(function.__module__)
+    if function.__module__ not in ("__main__", "__mp_main__"):
+        return function.__module__
+    if spec := getattr(module, "__spec__", None):
+        return str(spec.name)
+    path = Path(getattr(module, "__file__", "__main__")).absolute()
+    packages = itertools.takewhile(lambda folder: (folder / "__init__.py").exists(), path.parents)
+    return ".".join([*reversed([folder.name for folder in packages]), path.stem])
 
 
 class _Decorator(Protocol):
@@ -248,7 +270,12 @@ def workflow(function: Callable[Concatenate[Any, P], Awaitable[T]], /) -> Workfl
 def workflow(function: Callable[Concatenate[Any, P], T], /) -> Workflow[P, T]: ...
 @overload
 def workflow(
-    *, name: str | None = None, checkpoints: bool = False, width: int | None = None, limits: Limits | None = None
+    *,
+    name: str | None = None,
+    checkpoints: bool = False,
+    width: int | None = None,
+    limits: Limits | None = None,
+    moved_from: Names = (),
 ) -> _Decorator: ...
 def workflow(function: Callable[..., Any] | None = None, /, **options: Any) -> Any:
     """Declare a workflow. Its code is executed again after a crash or a wait, so only its steps may have effects.
@@ -262,6 +289,7 @@ def workflow(function: Callable[..., Any] | None = None, /, **options: Any) -> A
             a `key`, and none can have an `undo`.
         width: The most steps of a run that execute at the same time; eight by default.
         limits: How many runs execute at once, how often they begin, and their deadline.
+        moved_from: The modules that had this function before. Without `name`, a run belongs to its workflow's module.
     """
     return functools.partial(Workflow, **options) if function is None else Workflow(function, **options)
 

@@ -16,7 +16,7 @@ import pytest
 from framework_agents import BUILDERS
 
 import holdfast_agents as hf
-from holdfast_agents._adapters.tool_steps import tool_options
+from holdfast_agents._adapters.tables import read_table
 from holdfast_agents.testing.plugin import holdfast  # noqa: F401
 
 ROOT = Path(__file__).parents[4]
@@ -66,7 +66,7 @@ def test_the_guides_options_and_its_test(holdfast, guide):  # noqa: F811
     tools = [names["find_order"], names["refund"]]
     names["support"] = lambda prompt, id: BUILDERS["pydantic_ai"](tools, names["effects"])(prompt, id)
     exec(code[4] + code[5], names)
-    assert tool_options(names["effects"])["refund"]["approve"]
+    assert read_table(names["effects"])["refund"].approve
     names["test_a_crash_after_the_payment_does_not_pay_twice"](holdfast)
     with pytest.raises(AssertionError, match="'refnud' was not reached. The steps were: first"):  # noqa: SIM117
         with holdfast.crash_at("refnud"):

@@ -7,9 +7,11 @@ from fnmatch import fnmatchcase
 from typing import Any, Literal
 
 from .._blocking import finish
-from .._values.encoding import to_json
+from .._values.encoding import from_text, to_json
+from ..client import Client
 from ..costs import Price
 from ..errors import storable
+from ..maps import AsyncMap
 from ..runs import Run
 
 Streaming = Literal["off", "as it comes", "tokens"]
@@ -62,13 +64,29 @@ def _price(run: Run, model: str) -> Price | None:
 
 
 def raise_if_ended(run: Run) -> None:
-    """Raise `Suspended` if the run was cancelled or lost. This asks the store."""
+    """Raise `Suspended` if the run was cancelled or lost, or has used its budget. This asks the store."""
     finish(run._execution.check(blocks=True, unless_cancelled=True))
 
 
 async def run_is_live(run: Run) -> None:
     """`raise_if_ended` for code in an event loop."""
     await run._execution.check(blocks=False, unless_cancelled=True)
+
+
+def input_text(run: Run) -> str:
+    """The run's input as a message for a model, also if it looks like JSON."""
+    return str(from_text(run._execution.event["input"], str))
+
+
+def original_thread(run: Run) -> str | None:
+    """For a fork, the thread of its original. The fork reads that conversation, and must not add to it."""
+    thread: str | None = run._execution.event["original_thread"]
+    return thread
+
+
+def own_map(client: Client, name: str, blocks: bool = False) -> AsyncMap:
+    """A map for an adapter's own records. Its requests are no steps, although a run's code makes them."""
+    return AsyncMap((client._twin if blocks else client.aio)._call_unrecorded, name)
 
 
 def own_thread(run: Run, namespace: str, thread: str) -> None:

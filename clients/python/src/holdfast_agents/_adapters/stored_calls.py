@@ -10,32 +10,17 @@ import inspect
 import json
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
-from typing import Any, TypedDict
+from typing import Any
 
 import holdfast_agents as hf
 
-from ..durable import Order
+from .._execution import recording
 
 Factory = Callable[[hf.Run], Any]
 """Makes an argument for each execution of a run on a worker. It may be `async`."""
 
 INPUT: str = "input"
 _LONGEST_VALUE: int = 4 << 20
-
-
-class RunOptions(TypedDict, total=False):
-    """The options of a run, under the names that all adapters give them."""
-
-    id: str | None
-    thread: str | None
-    on_busy: hf.OnBusy
-    client: hf.Client | None
-    run_context: Mapping[str, str] | None
-    secrets: Mapping[str, str] | None
-    labels: Mapping[str, str] | None
-    budget: hf.Budget | None
-    limits: hf.Limits | None
-    delay: float | None
 
 
 @dataclass
@@ -60,7 +45,7 @@ class StoredCall:
         else:
             self.lacking.append(name)
 
-    def order(self, name: str, input: Any, options: RunOptions, checkpoints: bool = False) -> Order:
+    def text(self) -> str:
         """Raises `Invalid` for a run that is meant for the workers, but that none of them could execute."""
         if self.is_started and INPUT in self.lacking:
             raise hf.Invalid("the input cannot be stored for a worker: keep it below 4 MiB, and leave secrets out")
@@ -69,25 +54,7 @@ class StoredCall:
                 f"{self.lacking[0]!r} cannot be stored for a worker: leave it out, and let the worker make it with "
                 f"served({self.lacking[0]}=lambda run: …)"
             )
-        return Order(
-            name=name,
-            input=input,
-            id=options.get("id"),
-            thread=options.get("thread"),
-            on_busy=options.get("on_busy", "reject"),
-            context=options.get("run_context"),
-            secrets=options.get("secrets"),
-            patience=30.0,
-            reopen=True,
-            checkpoints=checkpoints,
-            client=options.get("client"),
-            width=None,
-            labels=options.get("labels"),
-            budget=options.get("budget"),
-            limits=options.get("limits"),
-            delay=options.get("delay"),
-            settings=json.dumps({name: value for name, value in vars(self).items() if value}, separators=(",", ":")),
-        )
+        return json.dumps({name: value for name, value in vars(self).items() if value}, separators=(",", ":"))
 
     @classmethod
     def read(cls, run: hf.Run, framework: str) -> StoredCall | None:
@@ -117,8 +84,10 @@ class StoredCall:
         for name, factory in factories.items():
             # An argument that the caller has not given could change the steps that it has recorded.
             if name in call.lacking or (call.is_started and name not in call.values):
-                value: Any = factory(run)
-                made[name] = await value if inspect.iscoroutine(value) else value
+                # Only workers call factories, so a step in one would be missing from the caller's executions.
+                with recording.setting(recording.current, None):
+                    value: Any = factory(run)
+                    made[name] = await value if inspect.iscoroutine(value) else value
         return call, made
 
 
@@ -144,10 +113,3 @@ def check_factories(factories: Mapping[str, object], known: Collection[str]) -> 
             raise TypeError(f"a run has no argument {name!r}: factories can make {', '.join(sorted(known))}")
         if not callable(factory):
             raise TypeError(f"{name!r} must be a function of the run: write {name}=lambda run: …")
-
-
-async def start(order: Order, blocks: bool) -> hf.RunHandle[Any]:
-    client: hf.Client = order.client or hf.default_client()
-    names: tuple[str, ...] = ("id", "thread", "on_busy", "context", "secrets", "labels", "budget", "limits", "delay")
-    options: dict[str, Any] = {name: getattr(order, name) for name in (*names, "settings")}
-    return client.handle(await (client._twin if blocks else client.aio)._start(order.name, order.input, **options))

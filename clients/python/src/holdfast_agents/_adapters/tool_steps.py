@@ -9,40 +9,19 @@ import os
 import threading
 import warnings
 from collections import Counter
-from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Any, Literal, TypedDict, TypeVar, get_args
+from typing import Any, Literal, TypeVar
 from weakref import WeakKeyDictionary
 
 import holdfast_agents as hf
 
-from .._rules import Names, is_guarded, name_arguments, near_misses
+from .._rules import CallRules
 from .._values.encoding import to_json
 from .conversation import masked
 
-# "unprotected-fail" is left out: a framework would show that failure to the model, which would call the tool again.
-# A tool with "delegate" is no step. It only runs another agent, which records its own steps.
-Effect = Literal["pure", "idempotent", "unprotected", "unprotected-repeat", "delegate"]
-
-
-class ToolOptions(TypedDict, total=False):
-    effect: Effect
-    lock: str
-    approve: bool | dict[str, Any]
-    timeout: float
-    attempts: int
-    retry: hf.Retry
-    look_up: hf.LookUp
-    reads: Names
-    writes: Names
-    must_read: bool
-    turn: float
-
-
-Tools = Mapping[str, Effect | ToolOptions]
-"""The effect or the options of tools, by their names. All other tools are unprotected."""
-
+Role = Literal["request", "bookkeeping"] | None
 _T = TypeVar("_T")
 _LONGEST_SHOWN: int = 16_000
 # The envelope tells a tool's result from one that a person gave. It holds JSON text, because the journal keeps neither
@@ -76,7 +55,7 @@ class ToolStep:
     name: str
     key: str
     arguments: Any
-    options: ToolOptions
+    rules: CallRules
     answer: str
     """Is the same for all calls of one answer. The model had not seen their results when it asked for them."""
     readable: Callable[[Any], Any] | None = None
@@ -108,12 +87,13 @@ class ToolStep:
 
     def _step(self, call: Callable[[], Any]) -> hf.Step:
         # The engine tells only the model, which cannot mend a mistake in the table.
-        for needed in name_arguments(self.options) if isinstance(self.arguments, dict) else ():
+        for needed in self.rules.name_arguments if isinstance(self.arguments, dict) else ():
             if needed not in self.arguments:
                 message = f"a name of {self.name!r} needs the argument {needed!r}, but its call has only"
                 warnings.warn(f"{message} {sorted(self.arguments)}, and is refused", stacklevel=1)
-        options = {"name": self.name, "key": self.key, "arguments": self.arguments, "answer": self.answer}
-        return hf.Step(call)._set({**options, **self.options, "wrap_found": _found}.items())
+        step = hf.Step(call).options(name=self.name, key=self.key, arguments=self.arguments)
+        step._rules, step._wrap_found = self.rules, _found
+        return step._with_fields(answer=self.answer)
 
     def _differs(self, run: hf.Run) -> bool:
         return bool(self._recorded_arguments(run) != self.arguments)
@@ -178,58 +158,15 @@ def _outcome(result: Any) -> Outcome:
     return Outcome("returned", json.loads(result[_ENVELOPE]), note)
 
 
-def tool_options(tools: Tools | None) -> dict[str, ToolOptions]:
-    """Checks what a user has declared, before any run depends on it."""
-    checked: dict[str, ToolOptions] = {}
-    for name, declared in (tools or {}).items():
-        options: ToolOptions = {"effect": declared} if isinstance(declared, str) else declared
-        if "recheck" in options:
-            raise ValueError(
-                f"{name!r} cannot have 'recheck', because only its framework can call it: let the tool that writes "
-                "compare, and raise hf.Conflict"
-            )
-        if unknown := sorted(options.keys() - ToolOptions.__annotations__.keys()):
-            known = ", ".join(ToolOptions.__annotations__)
-            raise ValueError(f"{name!r} has the unknown option {unknown[0]!r}: the options are {known}")
-        if options.get("effect", "unprotected") not in get_args(Effect):
-            known = ", ".join(get_args(Effect))
-            raise ValueError(f"{name!r} has the unknown effect {options['effect']!r}: the effects are {known}")
-        if options.get("effect") == "delegate" and len(options) > 1:
-            raise ValueError(f"{name!r} delegates, so it takes no other option: give them to the other agent's tools")
-        checked[name] = options
-    for written, read in near_misses(checked.values()):
-        message = f"no tool reads {written!r}, so its writes are not checked against reads. Did you mean {read!r}?"
-        warnings.warn(message, stacklevel=3)
-    return checked
-
-
-def check_tool_names(declared: Collection[str], known: Collection[str]) -> None:
-    """Refuses a table of effects with a name that no tool has, because the tool that was meant would skip its rules."""
-    if unknown := sorted(set(declared) - set(known)):
-        raise hf.Invalid(
-            f"the table of effects names {unknown[0]!r}, but no tool has that name. Name each tool as the model sees "
-            f"it: {', '.join(sorted(known)) or 'there are none'}"
-        )
-
-
-def is_read(options: ToolOptions) -> bool:
-    """Whether a step that succeeds counts as a read. It must then fail if the model gets an error and no data."""
-    return options.get("effect") == "pure" and bool(options.get("reads"))
-
-
 def recording_run() -> hf.Run | None:
     """The current run, unless the caller is inside a step, which is recorded as a whole."""
     return hf.current_run() if hf.current_call() is None else None
 
 
-def reject_inside_step(name: str, options: ToolOptions) -> None:
-    """A call inside a step is not a step, so it would silently skip its rules."""
-    outer = hf.current_call()
-    if outer is not None and is_guarded(options):
-        raise hf.Error(
-            f"{name!r} has an approval, a lock, reads or writes, but its agent runs inside the step {outer.name!r}: "
-            f'give {outer.name!r} the effect "delegate"'
-        )
+async def own_step(run: hf.Run, role: Role, function: Callable[[], Any], **options: Any) -> Any:
+    """A step of the adapter itself. Pages show a request as a turn of the model, and hide bookkeeping."""
+    with original_error():
+        return await run.perform(hf.Step(function).options(**options)._with_fields(role=role))
 
 
 def numbered(run: hf.Run, stem: str) -> str:

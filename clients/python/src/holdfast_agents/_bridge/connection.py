@@ -15,7 +15,7 @@ from collections.abc import Callable
 from typing import Any
 
 from .._blocking import finish
-from .._program import GREETING
+from .._program import GREETING, RELEASE
 from ..errors import Disconnected, NotStorable, ProgramNotFound, VersionMismatch, from_reply
 from .reader import Loop, Reader
 
@@ -42,6 +42,10 @@ def result(reply: Message) -> Any:
     if "error" in reply:
         raise from_reply(reply["error"])
     return reply.get("ok")
+
+
+def _minor(release: str) -> list[int]:
+    return [int(part) for part in release.split(".")[:2]]
 
 
 class Request:
@@ -203,13 +207,16 @@ class Connection:
         self._requests.pop(request.id, None)
 
     async def call(self, blocks: bool, op: str, /, **fields: Any) -> Any:
+        return result(await self.exchange(blocks, op, fields))
+
+    async def exchange(self, blocks: bool, op: str, fields: Message) -> Message:
+        """Send a request, and return its reply."""
         request = self.request(op, **fields)
         try:
-            reply = await request.reply(blocks)
+            return await request.reply(blocks)
         except BaseException:
             request.cancel()
             raise
-        return result(reply)
 
     def send(self, message: Message) -> None:
         self.write(encode(message))
@@ -238,7 +245,10 @@ class Connection:
 
     def _greet(self, program: str) -> None:
         try:
-            finish(self.call(True, "hello", **GREETING))
+            release = finish(self.call(True, "hello", **GREETING))["release"]
+            if _minor(release) < _minor(RELEASE):
+                # It would ignore the fields that it does not know, and with them rules.
+                raise VersionMismatch(f"{program} is {release}, and this package {RELEASE}: upgrade the program")
         except Disconnected:
             status = self._process.wait()
             if status == 2:

@@ -10,6 +10,7 @@ from typing import Any
 from .._values.encoding import to_json
 from ..errors import Invalid
 from ..job_handles import AsyncJobHandle
+from ..tools import rules_of
 from .requests import Delay, _Requests, seconds
 
 
@@ -42,6 +43,8 @@ class _JobRequests(_Requests):
             keep_for: For how many seconds the record and the result stay after a success; 500 by default.
         """
         name = function if isinstance(function, str) else _importable_name(function)
+        if rules_of(function).is_guarded:
+            raise Invalid(f"{name} would skip its approval, lock, reads or writes: call it with run.job in a workflow")
         job = await self._call(
             "job.enqueue",
             function=name,

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import functools
 import time
 from collections.abc import Callable
 from datetime import datetime, timedelta
 from typing import Any, Literal, TypeVar
 
-from .._bridge.connection import Connection
+from .._bridge.connection import Connection, result
+from .._execution import recording
 
 OnBusy = Literal["reject", "queue", "interrupt", "replace"]
 Delay = float | timedelta | datetime
@@ -22,6 +24,12 @@ class _Requests:
         self._connect, self._blocks = connect, blocks
 
     async def _call(self, op: str, /, **fields: Any) -> Any:
+        if (recorder := recording.active()) is None:
+            return await self._call_unrecorded(op, **fields)
+        send = functools.partial(self._connect().exchange, self._blocks, op)
+        return result(await recorder.request(op, fields, send, self._blocks))
+
+    async def _call_unrecorded(self, op: str, /, **fields: Any) -> Any:
         return await self._connect().call(self._blocks, op, **fields)
 
 

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import asdict
 from typing import Any, Protocol
 
-from .._values.encoding import to_text
 from ..costs import Budget
 from ..limits import Limits
 from ..reports import Schedule
+from .options import Order, RunOptions
 from .requests import OnBusy, _Requests
 
 
@@ -51,22 +50,12 @@ class _ScheduleRequests(_Requests):
             limits: The limits of the runs; those of the `Workflow` by default.
             budget: The tokens and the cost that each run may use.
         """
-        if not isinstance(workflow, str):
-            limits, workflow = limits or workflow.limits, workflow.name
-        await self._call(
-            "schedule.set",
-            schedule=name,
-            cron=cron,
-            zone=zone,
-            name=workflow,
-            input=to_text(input, "the input"),
-            thread=thread,
-            on_busy=on_busy,
-            context=dict(context or {}),
-            labels=dict(labels or {}),
-            limits=limits and limits._fields(),
-            budget=budget and asdict(budget),
-        )
+        options = RunOptions.among(locals())
+        if isinstance(workflow, str):
+            order = Order(workflow, input, options)
+        else:
+            order = Order(workflow.name, input, options, getattr(workflow, "_definition", None))
+        await self._call("schedule.set", schedule=name, cron=cron, zone=zone, **order.fields() | {"trace": None})
 
     async def schedules(self) -> list[Schedule]:
         """Return all schedules of runs, by name."""

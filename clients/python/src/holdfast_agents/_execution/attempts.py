@@ -28,7 +28,7 @@ class Attempt:
 
     async def call(self, blocks: bool) -> Any:
         try:
-            if self._step._is_guarded:
+            if self._step._rules.is_guarded:
                 self._locks = self._request.connection.request("call.keep", call=self._number)
                 result(await self._locks.receive(blocks))
             value = await self._step._call(blocks, self._in_thread)

@@ -14,6 +14,7 @@ from ..steps import Step
 from . import timers, turns
 from .causes import failure_of
 from .identity import Identities
+from .state import Abandonment, Divergence, Phase, State
 from .step_request import StepRequest, run_hooks
 
 
@@ -21,15 +22,11 @@ class Execution:
     def __init__(self, owner: Request, event: Message, is_attached: bool, width: int | None = None) -> None:
         self.owner, self.event, self.is_attached = owner, event, is_attached
         self.number: int = event["execution"]
-        self.crash: BaseException | None = None
-        self.identities = Identities()
-        self.divergence: str | None = None
+        self.revision: int = event["revision"]
+        """That of this package when the run began. It is 0 for the releases in which only `run` made steps."""
+        self.state: State = State()
+        self.identities = Identities(event["run"] if self.revision else None)
         self.turns = turns.Turns(owner.connection, self.number, width)
-        self.is_abandoned = False
-        """Whether this process has left the run as a crash would: it records nothing more."""
-        self._has_left = False
-        self._has_ended = False
-        self._is_closed = False
         self._timers: timers.Timers | None = None
         self._tasks: set[asyncio.Task[None]] = set()
         self._open_steps = 0
@@ -40,7 +37,11 @@ class Execution:
 
     @property
     def is_suspended(self) -> bool:
-        return self._has_left or self.owner.is_aborted(self.number)
+        return self.state.phase > Phase.RUNNING or self.owner.is_aborted(self.number)
+
+    @property
+    def is_abandoned(self) -> bool:
+        return isinstance(self.state.cause, Abandonment)
 
     @property
     def has_open_steps(self) -> bool:
@@ -48,13 +49,13 @@ class Execution:
         return self._open_steps > 0 or bool(self._tasks)
 
     def suspend(self) -> Suspended:
-        self._has_left = True
+        self.state = self.state.reaching(Phase.LEFT)
         return Suspended(f"the run {self.event['run']} does not continue here now")
 
     def diverge(self, reason: str) -> Suspended:
         """Leave the run unharmed, whatever the code makes of the exception."""
         if not self.is_suspended:
-            self.divergence = reason
+            self.state = self.state.leaving(Divergence(reason))
             self.turns.close()
         return self.suspend()
 
@@ -69,13 +70,13 @@ class Execution:
         receive = self._timers.receive if self._timers is not None else lambda event: self.turns.arrive(event, None)
         self.owner.listen(self.number, receive)
 
-    def abandon(self) -> None:
-        self.is_abandoned = self._has_left = True
+    def abandon(self, interrupt: BaseException | None = None) -> None:
+        self.state = self.state.leaving(Abandonment(interrupt))
         self.turns.close()
 
     async def close(self) -> None:
         """Stop the functions that still run."""
-        self._is_closed = True
+        self.state = self.state.reaching(Phase.CLOSED)
         self.owner.listen(self.number, None)
         self.turns.close()
         if self._timers is not None:
@@ -122,7 +123,7 @@ class Execution:
         if (outer := calls.current.get()) is not None and outer.run == self.event["run"]:
             # The outer step is recorded as a whole.
             for step in steps:
-                if step._is_guarded:
+                if step._rules.is_guarded:
                     raise Invalid(
                         f"{step.name} would skip its approval, lock, reads or writes inside the step {outer.name}: "
                         "call it between steps"
@@ -155,7 +156,7 @@ class Execution:
     async def end(self, fields: Message, blocks: bool) -> None:
         """Tell how the code has ended, and undo steps if the engine asks for that."""
         self.turns.flush()
-        self._has_left = self._has_ended = True
+        self.state = self.state.reaching(Phase.ENDED)
         request = self.owner.connection.request("end", execution=self.number, **fields)
         await StepRequest(self, request, None, {}).reply(blocks)
 
@@ -182,13 +183,13 @@ class Execution:
         try:
             reply = await asked.reply(blocks)
         except BaseException as error:
-            if not self.leaves_as_crash(error) and not self._is_closed:
+            if not self.leaves_as_crash(error) and self.state.phase < Phase.CLOSED:
                 asked.withdraw(blocks)
             raise
         finally:
             self._open_steps -= step is not None
         await self.turns.take(reply, blocks)
-        if self._has_ended and not blocks:
+        if self.state.phase >= Phase.ENDED and not blocks:
             raise asyncio.CancelledError  # The code has left this task behind.
         if step is None:
             return self._outcome(fields["name"], reply, None)
@@ -213,7 +214,6 @@ class Execution:
     def leaves_as_crash(self, error: BaseException) -> bool:
         """An interrupt in the caller's own process leaves the run at once, whatever the code makes of it."""
         if self.is_attached and not isinstance(error, (asyncio.CancelledError, Suspended)):
-            self.crash = error
-            self.abandon()
+            self.abandon(error)
             self.owner.cancel()
         return self.is_abandoned

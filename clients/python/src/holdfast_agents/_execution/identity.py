@@ -74,7 +74,9 @@ class _Sight:
 class Identities:
     """Gives out the identities of one execution."""
 
-    def __init__(self) -> None:
+    def __init__(self, run: str | None) -> None:
+        """The id `run` is left out of identities, because a fork must find its kept steps under another id."""
+        self._run: str | None = run
         self._blocks: bool = True
         self._home: tuple[int, Any] | None = None
         self._twins: dict[tuple[str, ...], Twins] = {}
@@ -112,7 +114,8 @@ class Identities:
             sights = {variable: self._sight(one) for variable, one in captured.items() if type(one) not in SCALARS}
             texts = {name: sights[name].texts if name in sights else digest(one) for name, one in captured.items()}
             if caller != self._home:
-                known |= _without_order(captured, sights, is_bare=len(opaque) >= len(values))
+                unordered = _without_order(captured, sights, is_bare=len(opaque) >= len(values))
+                known |= {variable: value for variable, value in unordered.items() if value != self._run}
             states = {f"the state of {variable}": sight.whole for variable, sight in sights.items()}
             levels = [{"the function": origin(inner)}, texts, states]
             family, differing, leads = self._compare((name, digest([given, known])), levels)

@@ -36,6 +36,11 @@ class StepRequest:
         """Another request with the same key may still wait for the step. Only the engine knows that."""
         return self._is_withdrawn and not self._fields.get("key")
 
+    @property
+    def _may_be_cut_off(self) -> bool:
+        """The function of a child's step only executes that run, which the engine cancels in order."""
+        return self._fields.get("effect") == "pure" or self._fields.get("kind") == "run"
+
     async def reply(self, blocks: bool) -> Message:
         while "event" in (message := await self.request.receive(blocks)):
             if message["event"] == "raised" and not self._is_withdrawn:
@@ -54,7 +59,7 @@ class StepRequest:
         """The code no longer waits. A function with an effect goes on, so that its end is recorded."""
         self._is_withdrawn = True
         self._execution.turns.withdraw(self.request.id, blocks)
-        if self._attempt is not None and self._is_unwanted and self._fields.get("effect") == "pure":
+        if self._attempt is not None and self._is_unwanted and self._may_be_cut_off:
             self._attempt.cancel()
         if blocks:
             threading.Thread(target=finish, args=(self._drain(blocks),), name="holdfast", daemon=True).start()
@@ -83,16 +88,14 @@ class StepRequest:
         step, asked = self._execution.earlier_step(event) or (self._step, self._fields["arguments"])
         assert step is not None
         arguments = event.get("arguments", asked)
-        call = Call(
-            step.name, event["key"], event["attempt"], event["run"], event["token"], arguments, event.get("result"),
-            event.get("context") or {},
-        )  # fmt: skip
+        is_checked = self._execution.revision > 0 and not step._rules.is_guarded
+        call = Call._of(step.name, event, arguments, skips_rules=is_checked)
         is_own = step is self._step and not event.get("look_up")
         if is_own:
             self.call, self.cause = call, None
         if request.is_aborted(number):
             return
-        if is_own and self._is_unwanted and call.attempt == 1:
+        if is_own and self._is_unwanted and (call.attempt == 1 or self._may_be_cut_off):
             self._fail(number, "refused", "the code has cancelled the step")
             return
         scope = None if blocks else CancelScope()

@@ -38,6 +38,7 @@ class Worker:
         self._fields: Message = {
             "workflows": list(self._workflows),
             "checkpoints": [name for name, one in self._workflows.items() if one.checkpoints],
+            "kinds": {name: one._definition.kind() for name, one in self._workflows.items()},
             "limits": {name: one.limits._fields() for name, one in self._workflows.items() if one.limits},
             "concurrency": concurrency,
             "lease": lease,

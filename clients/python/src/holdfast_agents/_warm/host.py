@@ -75,10 +75,7 @@ class Host:
         if event["tool"] not in self._tools:
             return {"error": to_answer(Refused(f"the tool {event['tool']} no longer exists"))}
         tool, arguments = self._tools[event["tool"]], event["arguments"]
-        context = event.get("context") or {}
-        call = calls.Call(
-            tool.name, event["key"], event["attempt"], event["run"], event["token"], arguments, None, context
-        )
+        call = calls.Call._of(tool.name, event, arguments, skips_rules=not tool._rules.is_guarded)
         calls.current.set(call)
         self._call = call
         emitter.current.set((call, emitter.Emitter(lambda message: self._emit(call, message))))

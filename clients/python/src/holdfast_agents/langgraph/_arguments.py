@@ -10,8 +10,9 @@ from langgraph.pregel import Pregel
 
 import holdfast_agents as hf
 
+from .._adapters.conversation import input_text
 from .._adapters.stored_calls import INPUT, StoredCall, refusal
-from .._values.encoding import SCALARS, from_text
+from .._values.encoding import SCALARS
 from ._masking import masked_value
 from ._saver import HoldfastSaver
 
@@ -61,7 +62,7 @@ def restored_arguments(
     if INPUT not in call.values:
         thread, input, config = run.id, run.input, {}
         if "messages" in graph.channels and not isinstance(input, dict):
-            input = {"messages": [{"role": "user", "content": from_text(run._execution.event["input"], str)}]}
+            input = {"messages": [{"role": "user", "content": input_text(run)}]}
     elif run.thread is not None and run.thread.startswith(f"{saver.name}/"):
         thread, (input, config) = run.thread.removeprefix(f"{saver.name}/"), saver.decode(call.values[INPUT])
     else:

@@ -17,9 +17,11 @@ from langgraph.types import interrupt
 import holdfast_agents as hf
 
 from .. import calls
-from .._adapters.tool_steps import Outcome, ToolOptions, ToolStep, digest, is_read
+from .._adapters.tool_steps import Outcome, ToolStep, digest
+from .._execution.recording import setting
+from .._rules import CallRules
 from ._descriptions import readable
-from ._invocation import Invocation, setting
+from ._invocation import Invocation
 from ._keys import CallKey
 from ._records import Record, is_interrupt, step_key
 
@@ -29,18 +31,17 @@ current_call: ContextVar[Call | None] = ContextVar("holdfast_langgraph_call", de
 class Call:
     """Interrupts are results of its step too, because they are not failures."""
 
-    def __init__(self, invocation: Invocation, name: str, key: CallKey, arguments: Any, options: ToolOptions) -> None:
+    def __init__(self, invocation: Invocation, name: str, key: CallKey, arguments: Any, rules: CallRules) -> None:
         id, earlier = invocation.id, invocation.earlier
         step = digest([id, key.released]) if invocation.is_released else step_key(id, key.text)
         self._earlier: Record = earlier.get(key.text) or earlier.get(key.released) or Record(name)
         if self._earlier.idempotency_key is not None:
             # A look-up would ask for this run's key and attempts, and miss the effect under the earlier key.
-            options = options.copy()
-            options.pop("look_up", None)
+            rules = replace(rules, look_up=None)
         self.answered_interrupts: int = 0
         """How many calls of `interrupt` in the function have returned."""
         self._step: ToolStep = ToolStep(
-            name, step, arguments, options, key.answer, readable=lambda _: self._shown, keeps_first_arguments=True
+            name, step, arguments, rules, key.answer, readable=lambda _: self._shown, keeps_first_arguments=True
         )
         self._invocation: Invocation = invocation
         self._key: str = key.text
@@ -70,7 +71,7 @@ class Call:
     @contextmanager
     def _executing(self) -> Iterator[None]:
         attempt, first_key = hf.call(), self._earlier.idempotency_key
-        is_unprotected = self._step.options.get("effect", "unprotected") == "unprotected"
+        is_unprotected = self._step.rules.effect in (None, "unprotected")
         if self._earlier.is_uncertain and is_unprotected and attempt.attempt == 1:
             # The engine now asks a person, and makes the next attempt only with their permission.
             raise hf.Error(f"an earlier run began this call as {first_key}, and ended without its outcome")
@@ -81,7 +82,7 @@ class Call:
             yield
 
     def _encode(self, kind: str, value: Any) -> dict[str, Any]:
-        if is_read(self._step.options) and isinstance(value, ToolMessage) and value.status == "error":
+        if self._step.rules.is_read and isinstance(value, ToolMessage) and value.status == "error":
             raise hf.Refused(value.text)
         is_question = kind == GraphInterrupt.__name__
         self._shown = {"interrupts": readable([each.value for each in value])} if is_question else readable(value)

@@ -17,16 +17,22 @@ from langgraph.pregel import Pregel
 
 import holdfast_agents as hf
 
+from .._adapters import contract
 from .._adapters.conversation import Streaming, streaming
 from .._adapters.served import workflow_of
-from .._adapters.stored_calls import Factory, RunOptions, StoredCall, check_factories, start
-from .._adapters.tool_steps import Tools, recording_run, tool_options
+from .._adapters.stored_calls import Factory, StoredCall
+from .._adapters.tables import (
+    Tools,
+    read_table,
+)
+from .._adapters.tool_steps import recording_run
 from .._blocking import finish
+from .._client.options import Definition, RunOptions
+from .._execution.recording import setting
 from .._execution.threads import in_thread
-from ..limits import combined
 from ._arguments import FRAMEWORK, restored_arguments, stored_call
 from ._endings import Ending
-from ._invocation import Invocation, current_invocation, setting
+from ._invocation import Invocation, current_invocation
 from ._request import Request
 from ._saver import HoldfastSaver
 from ._streams import apull, pull
@@ -36,7 +42,8 @@ _FORWARDED: frozenset[str] = frozenset(
     {"checkpointer", "store", "config", "nodes", "channels", "builder", "context_schema", "clear_cache", "aclear_cache"}
     | {"update_state", "aupdate_state", "bulk_update_state", "abulk_update_state"}
 )
-_RUN_OPTIONS: frozenset[str] = frozenset({"run_context", "secrets", "labels", "budget", "limits", "delay"})
+# The configuration has the thread, and the saver the client.
+_RUN_OPTIONS: frozenset[str] = contract.OPTION_NAMES - {"id", "thread", "on_busy", "client"}
 _DEFAULT_NAME: str = "LangGraph"
 
 
@@ -78,7 +85,7 @@ def durable(
             f"a {type(graph.checkpointer).__name__} cannot refuse a thread's former owner: compile the graph without "
             "it. HoldfastSaver().import_threads(old_checkpointer) copies your threads"
         )
-    table = Table(graph, tool_options(tools), tool_options(nodes))
+    table = Table(graph, read_table(tools), read_table(nodes))
     table.check()
     saver = graph.checkpointer if isinstance(graph.checkpointer, HoldfastSaver) else HoldfastSaver()
     # `graph.copy` would validate the graph again, and forget which types its state may deserialize.
@@ -166,15 +173,15 @@ class DurableGraph(Runnable[Any, Any]):
             hf.Invalid: An argument cannot be stored, such as `context`. A worker can make it, see `served`.
             hf.ThreadBusy: The thread has another active run.
         """
-        self._served_name()
+        self._require_name()
         ours, theirs = self._options(options)
         request: Request = self._new_request(input, config, id, ours, theirs)
         request.call.is_started = True
 
-        def result() -> Any:
-            return request.earlier_ending().result(self._graph, request.thread, theirs)
+        def result(run: str) -> Any:
+            return request.earlier_ending(run).result(self._graph, request.thread, theirs)
 
-        return finish(start(request.order(), blocks=True))._reading(lambda _: asyncio.to_thread(result))
+        return finish(contract.start(request.order(), lambda info: asyncio.to_thread(result, info.id), blocks=True))
 
     async def astart(
         self, input: Any, config: RunnableConfig | None = None, *, id: str | None = None, **options: Any
@@ -190,13 +197,12 @@ class DurableGraph(Runnable[Any, Any]):
             **factories: Each gets the `hf.Run`, and may be `async`. `context` returns LangGraph's context, and
                 `configurable` returns further entries for that part of the configuration.
         """
-        check_factories(factories, ("context", "configurable"))
+        self._require_name()
 
-        async def serve(run: hf.Run, input: Any) -> Any:
-            call, made = await StoredCall.for_worker(run, FRAMEWORK, factories)
+        async def serve(run: hf.Run, call: StoredCall, made: dict[str, Any]) -> Any:
             input, config, options = restored_arguments(run, call, made, self._graph, self._saver)
             mode: Streaming = streaming(self._stream_tokens, call.is_started or call.is_streamed)
-            request: Request = Request(self._graph, self._saver, input, config, {}, call, mode)
+            request: Request = Request(self._agent, self._graph, self._saver, input, config, RunOptions(), call, mode)
             request.adopt(run)
 
             def execute(input: Any, config: RunnableConfig, _: object) -> None:
@@ -210,7 +216,7 @@ class DurableGraph(Runnable[Any, Any]):
                     return await in_thread(lambda: request.perform(execute, run))
                 return await request.aperform(aexecute, run)
 
-        return hf.Workflow(serve, name=self._served_name(), checkpoints=True, limits=self._limits)
+        return self._agent.served(factories, ("context", "configurable"), serve)
 
     def invoke(self, input: Any, config: RunnableConfig | None = None, *, id: str | None = None, **options: Any) -> Any:
         """Like LangGraph's `invoke`, as a durable run in this process.
@@ -349,6 +355,11 @@ class DurableGraph(Runnable[Any, Any]):
 
         return apull(produce)
 
+    @property
+    def _agent(self) -> contract.DurableAgent:
+        definition = Definition(framework=FRAMEWORK, checkpoints=True, limits=self._limits)
+        return contract.DurableAgent(self._graph.name or "graph", definition)
+
     def _with_table(self) -> Any:
         outer = current_tables.get() if current_invocation() is not None else ()
         return setting(current_tables, (*outer, self._table))
@@ -369,15 +380,14 @@ class DurableGraph(Runnable[Any, Any]):
         return request, theirs
 
     def _new_request(
-        self, input: Any, config: RunnableConfig | None, id: str | None, ours: RunOptions, theirs: dict[str, Any]
+        self, input: Any, config: RunnableConfig | None, id: str | None, ours: dict[str, Any], theirs: dict[str, Any]
     ) -> Request:
-        usual: RunOptions = {"id": id, "on_busy": self._on_busy}
-        ours = ours | {"limits": combined(ours.get("limits"), self._limits)}
+        options: RunOptions = contract.run_options(ours, id=id, on_busy=self._on_busy)
         call: StoredCall = stored_call(merge_configs(self._graph.config, config), self._compiled_config, theirs)
         mode: Streaming = streaming(self._stream_tokens, wants_tokens=False)
-        return Request(self._graph, self._saver, input, config or {}, usual | ours, call, mode)
+        return Request(self._agent, self._graph, self._saver, input, config or {}, options, call, mode)
 
-    def _options(self, options: dict[str, Any]) -> tuple[RunOptions, dict[str, Any]]:
+    def _options(self, options: dict[str, Any]) -> tuple[dict[str, Any], dict[str, Any]]:
         """Separates the run's options from those of LangGraph."""
         if unknown := sorted(options.keys() - _GRAPH_OPTIONS - _RUN_OPTIONS):
             known = ", ".join(sorted({"id", *_GRAPH_OPTIONS, *_RUN_OPTIONS}))
@@ -387,15 +397,14 @@ class DurableGraph(Runnable[Any, Any]):
             raise ValueError('a durable graph always has durability="sync": leave the argument out')
         ours = {name: value for name, value in options.items() if name in _RUN_OPTIONS and value}
         theirs = {name: value for name, value in options.items() if name in _GRAPH_OPTIONS} | {"durability": "sync"}
-        return cast(RunOptions, ours), theirs
+        return ours, theirs
 
-    def _served_name(self) -> str:
+    def _require_name(self) -> None:
         if not self._graph.name or self._graph.name == _DEFAULT_NAME:
             raise hf.Invalid(
                 f"workers know a graph by its name, and all graphs without one are called {_DEFAULT_NAME!r}, so they "
                 'would take each other\'s runs: write durable(graph, name="support")'
             )
-        return self._graph.name
 
 
 workflow_of.register(DurableGraph, DurableGraph.served)

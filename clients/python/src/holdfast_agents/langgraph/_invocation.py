@@ -20,7 +20,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import replace
-from typing import Any, TypeVar
+from typing import Any
 
 from langchain_core.runnables import RunnableConfig
 from langgraph.pregel import Pregel
@@ -31,6 +31,7 @@ import holdfast_agents as hf
 
 from .._adapters.conversation import Streaming, masked, own_thread
 from .._adapters.tool_steps import Outcome
+from .._execution.recording import setting
 from ._endings import Ending
 from ._keys import current_task
 from ._masking import masked_value
@@ -40,7 +41,6 @@ from ._tokens import TextForwarder, TokenForwarder, current_forwarder
 from ._turns import TurnRecorder, current_recorder
 from ._unanswered import answer_open_calls
 
-_T = TypeVar("_T")
 LATEST: str = "invocation/latest"
 _CURRENT: str = "invocation/current"
 _CALLS: str = "invocation/call/"
@@ -53,15 +53,6 @@ def current_invocation() -> Invocation | None:
     """The invocation that the caller runs in, unless a tool has begun a run of its own since."""
     invocation, run = _current.get(), hf.current_run()
     return invocation if invocation is not None and run is not None and run.id == invocation.run.id else None
-
-
-@contextmanager
-def setting(variable: ContextVar[_T], value: _T) -> Iterator[None]:
-    token = variable.set(value)
-    try:
-        yield
-    finally:
-        variable.reset(token)
 
 
 class Invocation:

@@ -6,6 +6,7 @@ import asyncio
 import functools
 import uuid
 from collections.abc import Awaitable, Callable
+from dataclasses import replace
 from typing import Any
 
 from langchain_core.runnables import RunnableConfig
@@ -15,11 +16,12 @@ from langgraph.pregel import Pregel
 
 import holdfast_agents as hf
 
+from .._adapters import contract
 from .._adapters.conversation import Streaming
-from .._adapters.stored_calls import RunOptions, StoredCall
+from .._adapters.stored_calls import StoredCall
 from .._adapters.tool_steps import numbered, shown
 from .._blocking import finish
-from ..durable import Order, attach
+from .._client.options import Order, RunOptions
 from ._arguments import pack
 from ._descriptions import described_input
 from ._endings import Ending
@@ -36,6 +38,7 @@ class Request:
 
     def __init__(
         self,
+        agent: contract.DurableAgent,
         graph: Pregel[Any],
         saver: HoldfastSaver,
         input: Any,
@@ -50,6 +53,7 @@ class Request:
         if address.get("thread_id") is None:
             raise ValueError('a durable graph needs a thread: pass {"configurable": {"thread_id": …}} as its config')
         self.thread: str = str(address["thread_id"])
+        self._agent: contract.DurableAgent = agent
         self._graph: Pregel[Any] = graph
         self._saver: HoldfastSaver = saver
         self._input: Any = input
@@ -57,7 +61,7 @@ class Request:
         self._options: RunOptions = options
         self.call: StoredCall = call
         self._streaming: Streaming = streaming
-        self._id: str = options.get("id") or address.get("holdfast_id") or ""
+        self._id: str = options.id or address.get("holdfast_id") or ""
         self._latest: list[Any] | None = None
         """Lets `invoke(None)` find the run."""
         self._ending: Ending | None = None
@@ -80,14 +84,14 @@ class Request:
             self.perform(execute, self._workflow)
         else:
             self.call.details["blocking"] = True
-            finish(attach(self.order(), lambda view: self.perform(execute, view.aio), blocks=True))
+            finish(contract.execute(self.order(), lambda view: self.perform(execute, view.aio), blocks=True))
         return None if self._has_executed else self.earlier_ending()
 
     async def arun(self, execute: AsyncExecute) -> Ending | None:
         if self._workflow is not None:
             await self.aperform(execute, self._workflow)
         else:
-            await attach(await asyncio.to_thread(self.order), functools.partial(self.aperform, execute), blocks=False)
+            await contract.execute(await asyncio.to_thread(self.order), functools.partial(self.aperform, execute))
         return None if self._has_executed else await asyncio.to_thread(self.earlier_ending)
 
     def perform(self, execute: Execute, run: hf.Run) -> dict[str, Any]:
@@ -120,29 +124,31 @@ class Request:
         self._ending = ending
         return {"output": ending.answer(self._graph), "details": ending.checkpoint or ""}
 
-    def earlier_ending(self) -> Ending:
-        if (ending := self._ending or read_ending(self._saver, self.thread, self._id)) is None:
-            raise hf.Error(f"the run {self._id} has completed, but its thread was deleted since: use a new id")
+    def earlier_ending(self, id: str | None = None) -> Ending:
+        id = id or self._id
+        if (ending := self._ending or read_ending(self._saver, self.thread, id)) is None:
+            raise hf.Error(f"the run {id} has completed, but its thread was deleted since: use a new id")
         return ending
 
     def order(self) -> Order:
         described = shown(masked_value(described_input(self._input), self._mask))
-        context = dict(self._options.get("run_context") or {})
+        context = dict(self._options.context or {})
         if self._input is None and (latest := self._unfinished()) is not None:
             # The engine takes a run up only for the same input and context. Earlier releases had no context.
             self._id, self._input, described, *stored = latest
             context = context or dict(*stored)
-        self._id = self._id or uuid.uuid4().hex
+        # A start in a workflow's code gets an id that is the same in every execution.
+        self._id = self._id or ("" if self.call.is_started else uuid.uuid4().hex)
         self._latest = [self._id, self._input, described, context]
         pack(self.call, self._input, self._saver, self._mask)
         self.call.details["context"] = context
         thread: str = f"{self._saver.name}/{self.thread}"
-        own: RunOptions = {"run_context": context, "id": self._id, "thread": thread, "client": self._saver.client}
-        return self.call.order(self._graph.name or "graph", described, self._options | own, checkpoints=True)
+        options = replace(self._options, context=context, id=self._id or None, thread=thread, client=self._saver.client)
+        return self._agent.order(self.call, described, options)
 
     def _mask(self, text: str) -> str:
         """The run's own masks come only with its execution, when its input is already stored."""
-        for name, secret in (self._options.get("secrets") or {}).items():
+        for name, secret in (self._options.secrets or {}).items():
             text = text.replace(secret, f"{{context.{name}}}") if secret else text
         return text
 

@@ -40,6 +40,7 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 
 import holdfast_agents as hf
 
+from .._adapters.conversation import own_map
 from ._masking import masked_value
 from ._parts import COMPRESSED, PartReader, PartWriter, compressed
 
@@ -88,7 +89,7 @@ class HoldfastSaver(BaseCheckpointSaver[str]):
         Args:
             thread: LangGraph's `thread_id`.
         """
-        return self.client.map(f"{self.name}/thread/{thread}")
+        return hf.Map(own_map(self.client, f"{self.name}/thread/{thread}", blocks=True))
 
     def encode(self, value: Any) -> str:
         """Return a value as a text that the store can hold.
@@ -250,7 +251,7 @@ class HoldfastSaver(BaseCheckpointSaver[str]):
         await asyncio.to_thread(self.delete_thread, thread_id)
 
     def _threads(self) -> hf.Map:
-        return self.client.map(f"{self.name}/threads")
+        return hf.Map(own_map(self.client, f"{self.name}/threads", blocks=True))
 
     def _write(self, thread: str, parts: PartWriter, put: dict[str, str], add: dict[str, str]) -> None:
         entries, writer = self.thread_map(thread), _writer_of(thread)

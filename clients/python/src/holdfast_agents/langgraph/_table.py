@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import gc
 import warnings
 from collections import deque
@@ -20,8 +21,14 @@ from langgraph.pregel import Pregel
 
 import holdfast_agents as hf
 
-from .._adapters.tool_steps import ToolOptions, check_tool_names
-from .._rules import name_arguments
+from .._adapters.tables import (
+    DELEGATE,
+    refuse_unknown_names,
+    refuse_unnamed_tools,
+    rules_under,
+)
+from .._rules import NO_RULES, CallRules
+from ..tools import tool_behind
 
 _MOST_OBJECTS: int = 50_000
 _FRAMEWORKS: tuple[str, ...] = ("langchain.", "langchain_core.", "langgraph.")
@@ -32,24 +39,27 @@ current_tables: ContextVar[tuple[Table, ...]] = ContextVar("holdfast_langgraph_t
 
 
 class Table:
-    def __init__(self, graph: Pregel[Any], tools: dict[str, ToolOptions], nodes: dict[str, ToolOptions]) -> None:
-        self.tools: dict[str, ToolOptions] = tools
-        self.nodes: dict[str, ToolOptions] = nodes
+    def __init__(self, graph: Pregel[Any], tools: dict[str, CallRules], nodes: dict[str, CallRules]) -> None:
+        self.tools: dict[str, CallRules] = tools
+        self.nodes: dict[str, CallRules] = nodes
         self._graph: Pregel[Any] = graph
-        self._found: set[str] = set()
+        self._found: dict[str, object] = {}
 
     def check(self) -> None:
         """Refuses what is wrong for certain. Code of the user's own may still make tools during a run."""
         self._found, nodes = _names_in(self._graph)
         if unknown := sorted(self.nodes.keys() - nodes):
             raise ValueError(f"the graph has no node {unknown[0]!r}: its nodes are {', '.join(sorted(nodes))}")
-        if any(name_arguments(options) for options in self.nodes.values()):
+        for name, tool in self._found.items():
+            if isinstance(tool, BaseTool):
+                rules_under(self.tools.get(name, NO_RULES), _function(tool))
+        if any(rules.name_arguments for rules in self.nodes.values()):
             raise ValueError(
                 "a node has no arguments for its lock, reads or writes: use fixed names, or hf.lock inside it"
             )
-        if _has_fixed_tools(self._graph) and all(each.get("effect") != "delegate" for each in self.tools.values()):
-            check_tool_names(self.tools, self._found)
-        elif unknown := sorted(self.tools.keys() - self._found):
+        if _has_fixed_tools(self._graph) and all(each.effect != "delegate" for each in self.tools.values()):
+            refuse_unknown_names(self.tools, self._found)
+        elif unknown := sorted(self.tools.keys() - self._found.keys()):
             message = f"the graph has no tool {unknown[0]!r} yet, so it refuses all tools that the table does not name"
             warnings.warn(message, stacklevel=3)
         elif not (self._found or self.nodes):
@@ -58,35 +68,30 @@ class Table:
 
     def check_unnamed(self, tool: str, siblings: Collection[str]) -> None:
         """Refuses a tool that the table does not name, as long as a name in the table could be meant for it."""
-        if self.tools.keys() - self._found.union(siblings):
+        if self.tools.keys() - {*self._found, *siblings}:
             # A function may use a global that was not defined yet when the graph was made durable.
             self._found = _names_in(self._graph)[0]
-        if unknown := sorted(self.tools.keys() - self._found.union(siblings)):
-            raise hf.Invalid(
-                f"the table of effects names {unknown[0]!r}, but no tool of the graph has that name, so {tool!r} was "
-                f"not called. Correct the name. If that tool is made during the run, name {tool!r} in the table too"
-            )
+        refuse_unnamed_tools(self.tools.keys() - {*self._found, *siblings}, [tool])
 
 
-def tool_rules(name: str, tool: BaseTool, siblings: Collection[str] | None, has_defaults: bool) -> ToolOptions:
-    """The options of a tool. With `has_defaults`, deepagents' tool for subagents delegates unless a table names it.
+def tool_rules(name: str, tool: object, siblings: Collection[str] | None, has_defaults: bool) -> CallRules:
+    """The rules of a tool. With `has_defaults`, deepagents' tool for subagents delegates unless a table names it.
 
     `siblings` are the tools of its ToolNode, or None if the call has already been checked.
     """
     tables = current_tables.get()
-    if any(name in table.tools for table in tables):
-        return _merged(table.tools.get(name, {}) for table in tables)
-    if has_defaults and _runs_subagents(tool):
-        return {"effect": "delegate"}
-    if siblings is not None:
+    entries = [table.tools[name] for table in tables if name in table.tools]
+    if not entries and has_defaults and _runs_subagents(tool):
+        return DELEGATE
+    if not entries and siblings is not None:
         for table in tables:
             table.check_unnamed(name, siblings)
-    return {}
+    return rules_under(_merged(entries), _function(tool))
 
 
 def delegating_tools() -> set[str]:
     tools = (each for table in current_tables.get() for each in table.tools.items())
-    return {name for name, options in tools if options.get("effect") == "delegate"}
+    return {name for name, rules in tools if rules.effect == "delegate"}
 
 
 def recorded_tools(tools: Iterable[BaseTool]) -> set[str]:
@@ -94,21 +99,24 @@ def recorded_tools(tools: Iterable[BaseTool]) -> set[str]:
     return {tool.name for tool in tools if not _runs_subagents(tool)} - delegating_tools()
 
 
-def node_rules(name: str) -> ToolOptions | None:
+def node_rules(name: str) -> CallRules | None:
     """The options of a node or a task, or None if it is no step."""
     declared = [table.nodes[name] for table in current_tables.get() if name in table.nodes]
-    return _merged(declared) if declared and declared[-1].get("effect") != "delegate" else None
+    return _merged(declared) if declared and declared[-1].effect != "delegate" else None
 
 
-def _runs_subagents(tool: BaseTool) -> bool:
+def _runs_subagents(tool: object) -> bool:
     return getattr(getattr(tool, "func", None), "__module__", None) == _SUBAGENTS
 
 
-def _merged(outermost_first: Iterable[ToolOptions]) -> ToolOptions:
-    merged: ToolOptions = {}
-    for options in outermost_first:
-        merged.update(options)
-    return merged
+def _function(tool: object) -> object:
+    """The function of a tool of LangChain, which may have a blocking and an `async` one."""
+    functions = (tool, getattr(tool, "func", None), getattr(tool, "coroutine", None))
+    return next(filter(tool_behind, functions), None)
+
+
+def _merged(outermost_first: Iterable[CallRules]) -> CallRules:
+    return functools.reduce(CallRules.overridden, outermost_first, NO_RULES)
 
 
 def _has_fixed_tools(graph: Pregel[Any]) -> bool:
@@ -124,9 +132,9 @@ def _has_fixed_tools(graph: Pregel[Any]) -> bool:
     return all(is_fixed(node.bound) for name, node in graph.nodes.items() if name != START)
 
 
-def _names_in(graph: Pregel[Any]) -> tuple[set[str], set[str]]:
-    """The names of the tools, and those of the nodes and tasks, that the graph's code refers to."""
-    tools: set[str] = set()
+def _names_in(graph: Pregel[Any]) -> tuple[dict[str, object], set[str]]:
+    """The tools by their names, and the names of the nodes and tasks, that the graph's code refers to."""
+    tools: dict[str, object] = {}
     nodes: set[str] = set()
     seen: dict[int, object] = {id(graph): graph}
     waiting: deque[object] = deque([graph])
@@ -135,7 +143,9 @@ def _names_in(graph: Pregel[Any]) -> tuple[set[str], set[str]]:
         # `isinstance` would wake lazy proxies, which compute their `__class__`.
         kind = type(value)
         if issubclass(kind, BaseTool):
-            tools.add(vars(value)["name"])
+            tools[vars(value)["name"]] = value
+        elif kind is hf.Tool:
+            tools.setdefault(vars(value)["name"], value)
         elif issubclass(kind, Pregel):
             nodes.update(vars(value)["nodes"])
         elif kind is _TaskFunction:

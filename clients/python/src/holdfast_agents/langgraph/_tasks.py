@@ -20,11 +20,18 @@ from langgraph.types import PregelExecutableTask
 import holdfast_agents as hf
 
 from .._adapters.conversation import raise_if_ended, run_is_live
-from .._adapters.tool_steps import Outcome, ToolOptions, reject_inside_step, shown
+from .._adapters.tables import (
+    reject_inside_step,
+)
+from .._adapters.tool_steps import Outcome, shown
+from .._execution import recording
+from .._execution.recording import setting
+from .._rules import NO_RULES, CallRules
 from ..emitting import Part
 from ._calls import Call, current_call
 from ._descriptions import readable
-from ._invocation import Invocation, current_invocation, setting
+from ._direct_calls import NodeCode
+from ._invocation import Invocation, current_invocation
 from ._keys import Task, current_task, is_functional
 from ._saver import HoldfastSaver
 from ._table import node_rules
@@ -70,7 +77,7 @@ def _recording_invocation(task: PregelExecutableTask) -> Invocation | None:
     if (invocation := current_invocation()) is None:
         return None
     if hf.current_call() is not None:
-        reject_inside_step(task.name, node_rules(task.name) or {})
+        reject_inside_step(task.name, node_rules(task.name) or NO_RULES)
         return None
     invocation.raise_failure()
     return invocation
@@ -98,14 +105,15 @@ class _RunningTask:
     def entered(self) -> Iterator[tuple[PregelExecutableTask, dict[str, Any]]]:
         task, invocation = self._task, self._invocation
         invocation.root = invocation.root or self._loop
-        options = node_rules(task.name)
-        code = task.proc if options is None else _with_step(invocation, task, options)
+        rules = node_rules(task.name)
+        code = task.proc if rules is None else _with_step(invocation, task, rules)
         if self.is_recorded:
             code = _Attempts(code, lambda: Task(task, self._loop, self._parent, Part(invocation.run, task.id)))
         # An inner graph without a checkpointer breaks if it inherits "sync". Each task waits for its checkpoint anyway.
         configurable = self._configurable | {CONFIG_KEY_SEND: self._send, CONFIG_KEY_DURABILITY: "async"}
         try:
-            with setting(current_task, self._parent):
+            recorder = recording.current.get() and NodeCode(invocation)
+            with setting(current_task, self._parent), setting(recording.current, recorder):
                 yield replace(task, proc=code), configurable
         except GraphInterrupt:
             invocation.is_interrupted = True
@@ -159,26 +167,26 @@ class _Attempts(Runnable[Any, Any]):
         return task.part
 
 
-def _with_step(invocation: Invocation, task: PregelExecutableTask, options: ToolOptions) -> Runnable[Any, Any]:
+def _with_step(invocation: Invocation, task: PregelExecutableTask, rules: CallRules) -> Runnable[Any, Any]:
     """The task's code is a sequence: the node, and then what writes its update and follows its edges."""
     if not isinstance(task.proc, RunnableSeq):
-        return _NodeStep(invocation, task, task.proc, options)
+        return _NodeStep(invocation, task, task.proc, rules)
     sequence = copy.copy(task.proc)
     end = len(sequence.steps) - (1 if is_functional(task) else len(task.writers))
     node = sequence.steps[0] if end == 1 else RunnableSeq(*sequence.steps[:end])
-    sequence.steps = [_NodeStep(invocation, task, node, options), *sequence.steps[end:]]
+    sequence.steps = [_NodeStep(invocation, task, node, rules), *sequence.steps[end:]]
     return sequence
 
 
 class _NodeStep(Runnable[Any, Any]):
     def __init__(
-        self, invocation: Invocation, task: PregelExecutableTask, node: Runnable[Any, Any], options: ToolOptions
+        self, invocation: Invocation, task: PregelExecutableTask, node: Runnable[Any, Any], rules: CallRules
     ) -> None:
         self.name: str = task.name
         self._invocation: Invocation = invocation
         self._task: PregelExecutableTask = task
         self._node: Runnable[Any, Any] = node
-        self._options: ToolOptions = options
+        self._rules: CallRules = rules
 
     def invoke(self, input: Any, config: RunnableConfig | None = None, **kwargs: Any) -> Any:
         def node(edited: Any) -> Any:
@@ -195,7 +203,7 @@ class _NodeStep(Runnable[Any, Any]):
     def _call(self, input: Any) -> Call:
         task = current_task.get()
         assert task is not None, "the durable graph's own tasks are always recorded"
-        return Call(self._invocation, self.name, task.key_of_node(self._task), self._arguments(input), self._options)
+        return Call(self._invocation, self.name, task.key_of_node(self._task), self._arguments(input), self._rules)
 
     def _arguments(self, input: Any) -> dict[str, Any]:
         """They tell a person which of several tasks of one node a question is about."""

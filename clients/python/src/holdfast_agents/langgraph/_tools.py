@@ -21,7 +21,11 @@ from pydantic import ValidationError
 
 import holdfast_agents as hf
 
-from .._adapters.tool_steps import Outcome, ToolOptions, as_text, reject_inside_step
+from .._adapters.tables import (
+    reject_inside_step,
+)
+from .._adapters.tool_steps import Outcome, as_text
+from .._rules import CallRules
 from .._values.encoding import to_json
 from ._calls import Call
 from ._invocation import Invocation, current_invocation
@@ -98,19 +102,19 @@ class _DirectCall:
     def __init__(self, invocation: Invocation, tool: BaseTool, input: Any, id: str | None) -> None:
         outer = hf.current_call()
         is_recorded = outer is not None and outer.name == tool.name
-        options = _options(invocation, tool.name, tool, None if is_recorded else ())
-        self.tool: BaseTool = tool if options.get("effect") == "pure" else _without_swallowing(tool)
+        rules = _rules(invocation, tool.name, tool, None if is_recorded else ())
+        self.tool: BaseTool = tool if rules.effect == "pure" else _without_swallowing(tool)
         self.step: Call | None = None
         self._invocation: Invocation = invocation
         self._id: str | None = id
         self._input: Any = input
-        self._delegates: bool = outer is None and options.get("effect") == "delegate"
+        self._delegates: bool = outer is None and rules.effect == "delegate"
         if outer is None and not self._delegates:
             given = tool._filter_injected_args(input) if isinstance(input, dict) else self._named(input)
             self._arguments: dict[str, Any] = to_json(given, f"the arguments of {tool.name}", lenient=True)
-            self.step = _step(invocation, tool.name, id, self._arguments, options)
+            self.step = step_of_call(invocation, tool.name, id, self._arguments, rules)
         elif not is_recorded:
-            reject_inside_step(tool.name, options)
+            reject_inside_step(tool.name, rules)
 
     def input(self, edited: Any) -> Any:
         if edited is None:
@@ -138,17 +142,22 @@ class _DirectCall:
     def result(self, outcome: Outcome) -> Any:
         if self._id is not None:
             return _message(self.tool.name, self._id, outcome)
-        if outcome.conflict:
-            raise hf.Conflict(outcome.value, **outcome.conflict)
-        if outcome.kind == "failed" or outcome.is_unknown:
-            raise hf.StepFailed(self.tool.name, outcome.value, may_have_taken_effect=outcome.is_unknown)
-        return outcome.value
+        return result_for_code(self.tool.name, outcome)
 
     def _named(self, input: Any) -> dict[str, Any]:
         return {next(iter(self.tool.args), "input"): input}
 
 
-def _options(invocation: Invocation, name: str, tool: BaseTool, siblings: Collection[str] | None) -> ToolOptions:
+def result_for_code(name: str, outcome: Outcome) -> Any:
+    """No model reads this outcome, so a failure is raised."""
+    if outcome.conflict:
+        raise hf.Conflict(outcome.value, **outcome.conflict)
+    if outcome.kind == "failed" or outcome.is_unknown:
+        raise hf.StepFailed(name, outcome.value, may_have_taken_effect=outcome.is_unknown)
+    return outcome.value
+
+
+def _rules(invocation: Invocation, name: str, tool: BaseTool, siblings: Collection[str] | None) -> CallRules:
     invocation.raise_failure()
     try:
         return tool_rules(name, tool, siblings, has_defaults=not invocation.is_released)
@@ -160,14 +169,16 @@ def _step_in_node(node: ToolNode, request: ToolCallRequest) -> Call | None:
     call = request.tool_call
     if (invocation := current_invocation()) is None or request.tool is None:
         return None
-    options = _options(invocation, call["name"], request.tool, node.tools_by_name)
-    reject_inside_step(call["name"], options)
-    if hf.current_call() is not None or options.get("effect") == "delegate":
+    rules = _rules(invocation, call["name"], request.tool, node.tools_by_name)
+    reject_inside_step(call["name"], rules)
+    if hf.current_call() is not None or rules.effect == "delegate":
         return None
-    return _step(invocation, call["name"], call["id"], to_json(call["args"], "the arguments", lenient=True), options)
+    return step_of_call(
+        invocation, call["name"], call["id"], to_json(call["args"], "the arguments", lenient=True), rules
+    )
 
 
-def _step(invocation: Invocation, name: str, id: str | None, arguments: Any, options: ToolOptions) -> Call:
+def step_of_call(invocation: Invocation, name: str, id: str | None, arguments: Any, rules: CallRules) -> Call:
     """Refuses a call with an effect that a later execution could not recognise."""
 
     def refusal(reason: str) -> Exception:
@@ -176,7 +187,7 @@ def _step(invocation: Invocation, name: str, id: str | None, arguments: Any, opt
     if (task := current_task.get()) is None:
         raise refusal("its caller is no node of the durable graph: call it from a node")
     key, node = task.key_of_call(name, id, arguments, invocation.mask), task.task.name
-    if options.get("effect") != "pure" and task.recorded_call(id) is None:
+    if rules.effect != "pure" and task.recorded_call(id) is None:
         if task.unrecorded_answers:
             raise refusal(
                 f"a model has answered inside {node!r}, and would answer differently after a crash. Ask the model in a "
@@ -189,7 +200,7 @@ def _step(invocation: Invocation, name: str, id: str | None, arguments: Any, opt
                 f"an earlier execution of {node!r} called it with other arguments, so it could take effect twice. "
                 "Compute ids, times and other changing values in an earlier node"
             )
-    return Call(invocation, name, key, arguments, options)
+    return Call(invocation, name, key, arguments, rules)
 
 
 def _for_delegate(request: ToolCallRequest, config: RunnableConfig) -> tuple[ToolCallRequest, RunnableConfig]:

@@ -12,20 +12,20 @@ from agents.mcp._compat import mcp_error_code, result_is_error
 
 import holdfast_agents as hf
 
-from .._adapters.tool_steps import ToolOptions
+from .._rules import CallRules
 
 # With these codes of JSON-RPC the server refuses the request itself.
 _REFUSALS: frozenset[int] = frozenset({-32700, -32600, -32601, -32602})
-_options: ContextVar[ToolOptions | None] = ContextVar("holdfast_openai_agents_mcp", default=None)
+_options: ContextVar[CallRules | None] = ContextVar("holdfast_openai_agents_mcp", default=None)
 
 
 class MCPToolFailed(Exception):
     """The server says that its tool has failed, but not that nothing happened."""
 
 
-def refuse_own_retries(tool: FunctionTool, options: ToolOptions) -> None:
+def refuse_own_retries(tool: FunctionTool, rules: CallRules) -> None:
     server = tool._mcp_server_ref and tool._mcp_server_ref()
-    if getattr(server, "max_retry_attempts", 0) != 0 and options.get("effect", "unprotected") == "unprotected":
+    if getattr(server, "max_retry_attempts", 0) != 0 and rules.effect in (None, "unprotected"):
         raise UserError(
             f"the SDK would call the MCP tool {tool.name!r} again after a failure that may have had its effect: "
             "leave max_retry_attempts out, or give the tool another effect than unprotected"
@@ -33,10 +33,10 @@ def refuse_own_retries(tool: FunctionTool, options: ToolOptions) -> None:
 
 
 @contextmanager
-def judging_answers(tool: FunctionTool, options: ToolOptions) -> Iterator[None]:
+def judging_answers(tool: FunctionTool, rules: CallRules) -> Iterator[None]:
     """Encloses the call of any tool. Only those of MCP servers are judged."""
     is_mcp = tool._mcp_server_ref is not None
-    token = _options.set(options if is_mcp else None)
+    token = _options.set(rules if is_mcp else None)
     try:
         yield
     except Exception as error:
@@ -48,11 +48,11 @@ def judging_answers(tool: FunctionTool, options: ToolOptions) -> Iterator[None]:
 
 
 def check_result(result: Any) -> None:
-    options = _options.get()
-    if options is None or not result_is_error(result):
+    rules = _options.get()
+    if rules is None or not result_is_error(result):
         return
     text = "\n".join(item.text for item in result.content if item.type == "text") or "the tool has failed"
-    if options.get("effect") == "pure" or (result.meta or {}).get("holdfast/refused") is True:
+    if rules.effect == "pure" or (result.meta or {}).get("holdfast/refused") is True:
         raise hf.Refused(text)
     raise MCPToolFailed(text)
 

@@ -16,7 +16,7 @@ from openai.types.responses import ResponseCompletedEvent, ResponseOutputItemDon
 import holdfast_agents as hf
 
 from .._adapters.conversation import AskedCall, ModelTurn, record_turn
-from .._adapters.tool_steps import original_error
+from .._adapters.tool_steps import own_step
 from ._scope import Scope
 from ._tools import parsed_arguments
 
@@ -109,8 +109,8 @@ class RecordedModel(Model):
             key = scope.key("model")
             try:
                 # The SDK and its client repeat requests by themselves.
-                with original_error():
-                    response = _restored(await scope.run.step(ask, name="model", key=key, effect="pure", attempts=1))
+                recorded = await own_step(scope.run, "request", ask, name="model", key=key, effect="pure", attempts=1)
+                response = _restored(recorded)
             except hf.StepFailed:
                 # Unless the model was asked, this failure is from before a crash. The SDK's next try has the next key.
                 if was_asked:

@@ -13,7 +13,7 @@ from typing import Any
 
 import holdfast_agents as hf
 
-from .._adapters.conversation import own_thread
+from .._adapters.conversation import own_map, own_thread
 from .._adapters.tool_steps import digest
 from ._models import qualified
 from ._tools import parsed_arguments
@@ -30,7 +30,7 @@ class _Step:
 
 
 def session_map(run: hf.Run, session_id: str) -> hf.AsyncMap:
-    return run.client.aio.map(f"{_NAMESPACE}/thread/{session_id}")
+    return own_map(run.client, f"{_NAMESPACE}/thread/{session_id}")
 
 
 async def remember_run(run: hf.Run, session_id: str) -> None:

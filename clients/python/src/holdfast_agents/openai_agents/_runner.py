@@ -4,20 +4,25 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Mapping
-from typing import Any, cast
+from typing import Any
 
 from agents import Agent, Runner, Session, StreamEvent, UserError
 from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
-from .._adapters.conversation import streaming
-from .._adapters.stored_calls import INPUT, Factory, RunOptions, StoredCall, check_factories, refusal, start
-from .._adapters.tool_steps import ToolOptions, Tools, recording_run, shown, tool_options, wait_for
+from .._adapters import contract
+from .._adapters.conversation import input_text, original_thread, streaming
+from .._adapters.stored_calls import INPUT, Factory, StoredCall, refusal
+from .._adapters.tables import (
+    Tools,
+    read_table,
+)
+from .._adapters.tool_steps import recording_run, shown, wait_for
 from .._blocking import finish
-from .._values.encoding import from_text
-from ..durable import Order, attach
-from ..limits import combined
+from .._client.options import Definition, Order, RunOptions
+from .._execution import recording
+from .._rules import CallRules
 from ._hooks import refuse_unrecordable_run
 from ._result import Input, Result, SDKResult, live_result, restored_result, summary
 from ._scope import Scope, conversation_name, current_scope
@@ -51,7 +56,7 @@ class DurableRunner:
         limits: hf.Limits | None = None,
         stream_tokens: bool | None = None,
     ):
-        self._tools: dict[str, ToolOptions] = tool_options(tools)
+        self._tools: dict[str, CallRules] = read_table(tools)
         self._on_busy: hf.OnBusy = on_busy
         self._client: hf.Client | None = client
         self._limits: hf.Limits | None = limits
@@ -96,6 +101,7 @@ class DurableRunner:
         Raises:
             hf.RunWaiting: A person must answer first.
         """
+        given: dict[str, Any] = {name: value for name, value in locals().items() if name in contract.OPTION_NAMES}
         options["session"] = session
         _check(input, options)
         live: list[SDKResult] = []
@@ -111,16 +117,14 @@ class DurableRunner:
                     'a run needs an id by which it continues after a crash: pass id="…". '
                     'If a tool runs this agent, give that tool the effect "delegate"'
                 )
-            if run_context or secrets or labels or budget or limits or delay:
+            if any(value for name, value in given.items() if name != "thread"):
                 raise TypeError("without an id the agent is part of the calling run: give that run these options")
             return live_result(await self._converse(joined, None, agent, input, on_event, options), input)
 
-        thread = thread or (session.session_id if session is not None else None)
-        ours: RunOptions = {"id": id, "thread": thread, "run_context": run_context, "secrets": secrets}
-        ours |= {"labels": labels, "budget": budget, "limits": limits, "delay": delay}
+        given["thread"] = thread or (session.session_id if session is not None else None)
         call: StoredCall = StoredCall(_FRAMEWORK, is_streamed=on_event is not None)
-        info: hf.RunInfo = await attach(self._order(call, agent, input, options, ours), execute, blocks=False)
-        return live_result(live[-1], input) if live else restored_result(info.result, agent, input)
+        recorded: Any = await contract.execute(self._order(call, agent, input, options, given), execute)
+        return live_result(live[-1], input) if live else restored_result(recorded, agent, input)
 
     def run_sync(self, agent: Agent[Any], input: Input, **options: Any) -> Result:
         """The blocking form of `run`."""
@@ -154,40 +158,40 @@ class DurableRunner:
             **factories: They make the options of `Runner.run` that a run cannot store, such as
                 `context=lambda run: Shop(run.context["customer"])`. Each gets the `hf.Run`, and may be `async`.
         """
-        check_factories(factories, _SDK_OPTIONS)
 
-        async def serve(run: hf.Run, input: Any) -> Any:
-            call, made = await StoredCall.for_worker(run, _FRAMEWORK, factories)
+        async def serve(run: hf.Run, call: StoredCall, made: dict[str, Any]) -> Any:
             if call.details.get("session") not in (None, getattr(made.get("session"), "session_id", None)):
                 raise refusal(run, f"it began with the session {call.details['session']!r}", "let the factory open it")
             options: dict[str, Any] = call.values | made
-            input = options.pop(INPUT, from_text(run._execution.event["input"], str))
+            input = options.pop(INPUT, input_text(run))
             return summary(await self._converse(run, call, agent, input, None, options), agent)
 
-        return hf.Workflow(serve, name=agent.name, limits=self._limits)
+        return self._durable(agent).served(factories, _SDK_OPTIONS, serve)
 
-    async def _start(self, agent: Agent[Any], input: Input, options: dict[str, Any], blocks: bool) -> hf.RunHandle[Any]:
-        ours = cast(RunOptions, {name: options.pop(name) for name in options.keys() & RunOptions.__annotations__})
+    def _durable(self, agent: Agent[Any]) -> contract.DurableAgent:
+        return contract.DurableAgent(agent.name, Definition(framework=_FRAMEWORK, limits=self._limits))
+
+    async def _start(self, agent: Agent[Any], input: Input, given: dict[str, Any], blocks: bool) -> hf.RunHandle[Any]:
+        options: dict[str, Any] = {name: value for name, value in given.items() if name not in contract.OPTION_NAMES}
         _check(input, options)
-        order: Order = self._order(StoredCall(_FRAMEWORK, is_started=True), agent, input, options, ours)
-        return (await start(order, blocks))._reading(lambda info: restored_result(info.result, agent, input))
+        order: Order = self._order(StoredCall(_FRAMEWORK, is_started=True), agent, input, options, given)
+        return await contract.start(order, lambda info: restored_result(info.result, agent, input), blocks)
 
     def _order(
-        self, call: StoredCall, agent: Agent[Any], input: Input, options: dict[str, Any], ours: RunOptions
+        self, call: StoredCall, agent: Agent[Any], input: Input, options: dict[str, Any], given: dict[str, Any]
     ) -> Order:
+        ours: RunOptions = contract.run_options(given, on_busy=self._on_busy, client=self._client)
         plain: Any = to_jsonable_python(input)
         if not isinstance(described := shown(plain), str):
-            call.keep(INPUT, plain, ours.get("secrets"))
+            call.keep(INPUT, plain, ours.secrets)
         for name, value in options.items():
             if name in ("context", "run_config") and value is not None:  # They often have credentials.
                 call.lacking.append(name)
             elif value is not None or name == "max_turns":
-                call.keep(name, value, ours.get("secrets"))
+                call.keep(name, value, ours.secrets)
         if options.get("session") is not None:
             call.details["session"] = options["session"].session_id
-        usual: RunOptions = {"on_busy": self._on_busy, "client": self._client}
-        limits = combined(ours.get("limits"), self._limits)
-        return call.order(agent.name, described, usual | ours | {"limits": limits})
+        return self._durable(agent).order(call, described, ours)
 
     async def _converse(
         self,
@@ -207,9 +211,10 @@ class DurableRunner:
             scope.streaming = streaming(self._stream_tokens, is_started or (call is not None and call.is_streamed))
         session: Session | None = options.get("session")
         is_remote: bool = bool(options.get("previous_response_id") or options.get("auto_previous_response_id"))
-        if is_started and session is None and run.thread is not None and not is_remote:
-            session = ThreadSession(run, run.thread)
-        options = options | {"session": None if session is None else RecordedSession(session, scope)}
+        original: str | None = None if call is None else original_thread(run)
+        if is_started and session is None and (thread := run.thread or original) and not is_remote:
+            session = ThreadSession(run, thread)
+        options = options | {"session": None if session is None else RecordedSession(session, scope, bool(original))}
         result: SDKResult
         with scope.entered():
             if on_event is None:
@@ -218,8 +223,10 @@ class DurableRunner:
                 result = Runner.run_streamed(agent, input, **options)
                 try:
                     async for event in result.stream_events():
-                        if inspect.isawaitable(handling := on_event(event)):
-                            await handling
+                        # A worker that continues the run has no such function, and would miss its steps.
+                        with recording.setting(recording.current, None):
+                            if inspect.isawaitable(handling := on_event(event)):
+                                await handling
                 finally:
                     result.cancel()
         if result.interruptions:

@@ -12,7 +12,7 @@ from agents.memory.session import _call_session_method, _get_session_wrapper
 
 import holdfast_agents as hf
 
-from .._adapters.tool_steps import digest, original_error
+from .._adapters.tool_steps import digest, own_step
 from ._open_calls import open_calls_of_earlier_run, remember_run
 from ._scope import Scope
 
@@ -24,7 +24,9 @@ _known: WeakKeyDictionary[hf.Run, dict[str, _Items]] = WeakKeyDictionary()
 
 
 class RecordedSession:
-    def __init__(self, session: Session, scope: Scope) -> None:
+    def __init__(self, session: Session, scope: Scope, is_read_only: bool = False) -> None:
+        self._is_read_only: bool = is_read_only
+        """A fork reads the session of its original."""
         self.session_id: str = session.session_id
         self.session_settings: SessionSettings | None = getattr(session, "session_settings", None)
         self._session: Session = session
@@ -85,6 +87,8 @@ class RecordedSession:
         await remember_run(self._scope.run, self.session_id)
 
     async def _call(self, method: str, wrapper: _Wrapper, *arguments: Any) -> Any:
+        if self._is_read_only and method != "get_items":
+            return None
         wrapper = _get_session_wrapper(self._session, wrapper)
         return await _call_session_method(getattr(self._session, method), *arguments, wrapper=wrapper)
 
@@ -93,8 +97,9 @@ class RecordedSession:
             return json.dumps(await function())
 
         name = f"session.{method}"
-        with original_error():
-            result = await self._scope.run.step(call, name=name, key=self._scope.key(name), effect=effect)
+        result = await own_step(
+            self._scope.run, "bookkeeping", call, name=name, key=self._scope.key(name), effect=effect
+        )
         return json.loads(result) if isinstance(result, str) else result  # A person may have given the result.
 
 

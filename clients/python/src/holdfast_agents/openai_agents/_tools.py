@@ -6,6 +6,7 @@ import copy
 import json
 import traceback
 from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import replace
 from typing import Any
 
 from agents import (
@@ -30,7 +31,11 @@ from agents.util._approvals import evaluate_function_tool_approval
 
 import holdfast_agents as hf
 
-from .._adapters.tool_steps import Outcome, ToolOptions, ToolStep, reject_inside_step
+from .._adapters.tables import (
+    reject_inside_step,
+)
+from .._adapters.tool_steps import Outcome, ToolStep
+from .._rules import NO_RULES, CallRules
 from ._mcp import judging_answers, readable_content, refuse_own_retries
 from ._outputs import decoded, encoded, plain_output
 from ._scope import Scope
@@ -60,9 +65,11 @@ def protected(agent: Agent[Any], tools: list[Tool], scope: Scope) -> list[Tool]:
     scope.table.meet({tool.qualified_name for tool in tools if isinstance(tool, FunctionTool)})
     if (outer := hf.current_call()) is not None:
         for tool in tools:
-            name = tool.qualified_name if isinstance(tool, FunctionTool) else tool.name
-            reject_inside_step(name, scope.table.rules.get(name, {}))
-        if scope.table.rules.get(outer.name, {}).get("effect") == "pure":
+            if isinstance(tool, FunctionTool):
+                reject_inside_step(tool.qualified_name, scope.table.rules(tool))
+            else:
+                reject_inside_step(tool.name, scope.table.entries.get(tool.name, NO_RULES))
+        if scope.table.entries.get(outer.name, NO_RULES).effect == "pure":
             return tools
         return [_inside_step(tool, scope) if isinstance(tool, FunctionTool) else tool for tool in tools]
     refuse_unrecordable(agent, tools)
@@ -70,38 +77,45 @@ def protected(agent: Agent[Any], tools: list[Tool], scope: Scope) -> list[Tool]:
 
 
 def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope) -> FunctionTool:
-    name, options = tool.qualified_name, scope.table.options(tool)
-    refuse_own_retries(tool, options)
+    name, rules = tool.qualified_name, scope.table.rules(tool)
+    refuse_own_retries(tool, rules)
 
     async def invoke(context: ToolContext[Any], text: str) -> Any:
-        if not scope.is_recorded and options.get("effect") != "pure":
+        if not scope.is_recorded and rules.effect != "pure":
             raise UserError(
                 f"an earlier release began this run, and did not record the agent that calls {name!r}. So nobody "
                 "knows whether that call was made: look that up, and cancel the run"
             )
         if not scope.is_recorded:
-            return await _execute(tool, options, context, text)
+            return await _execute(tool, rules, context, text)
         arguments = parsed_arguments(text)
         key = scope.key(name, context.tool_call_id, arguments)
         approval = await evaluate_function_tool_approval(tool, context, text, context.tool_call_id)
-        asked: ToolOptions = {"approve": True} if approval.outcome == "require_approval" else {}
+        is_asked: bool = approval.outcome == "require_approval"
 
-        if options.get("effect") == "delegate":
-            if asked:
+        if rules.effect == "delegate":
+            if is_asked:
                 answer = await scope.run.ask(name, {"call": key, "arguments": arguments})
                 if not answer.approved:
                     return f"A person refused the call: {answer.reason}"
             try:
                 with scope.inner(key, reserved_for=tool._agent_instance).entered():
-                    return await _execute(tool, options, context, text)
+                    return await _execute(tool, rules, context, text)
             except hf.Refused as refusal:
                 return decoded(Outcome("failed", str(refusal)))
 
         async def call(edited: Any) -> Any:
             given = text if edited is None else json.dumps(edited)
-            return encoded(agent, tool, await _execute(tool, options, context, given))
+            return encoded(agent, tool, await _execute(tool, rules, context, given))
 
-        recorded = ToolStep(name, key, arguments, options | asked, scope.answer, _readable(agent, tool))
+        recorded = ToolStep(
+            name,
+            key,
+            arguments,
+            replace(rules, approve=is_asked or rules.approve),
+            scope.answer,
+            _readable(agent, tool),
+        )
         return decoded(await recorded.perform(scope.run, call))
 
     step = _calling(tool, invoke)
@@ -117,14 +131,14 @@ def _readable(agent: Agent[Any], tool: FunctionTool) -> Callable[[Any], Any] | N
 
 def _inside_step(tool: FunctionTool, scope: Scope) -> FunctionTool:
     """The agent of this tool is one step as a whole. An exception must end that step, and not reach the inner model."""
-    options = scope.table.rules.get(tool.qualified_name, {})
-    if options.get("effect") == "pure":
+    rules = scope.table.rules(tool)
+    if rules.effect == "pure":
         return tool
-    refuse_own_retries(tool, options)
+    refuse_own_retries(tool, rules)
 
     async def invoke(context: ToolContext[Any], text: str) -> Any:
         try:
-            return await _execute(tool, options, context, text)
+            return await _execute(tool, rules, context, text)
         except hf.Refused as refusal:
             return decoded(Outcome("failed", str(refusal)))
 
@@ -144,8 +158,8 @@ def _calling(tool: FunctionTool, invoke: Callable[[ToolContext[Any], str], Await
     return outer
 
 
-async def _execute(tool: FunctionTool, options: ToolOptions, context: ToolContext[Any], text: str) -> Any:
-    with judging_answers(tool, options):
+async def _execute(tool: FunctionTool, rules: CallRules, context: ToolContext[Any], text: str) -> Any:
+    with judging_answers(tool, rules):
         try:
             return await invoke_function_tool(function_tool=_strict(tool), context=context, arguments=text)
         except (ModelBehaviorError, UserError) as error:

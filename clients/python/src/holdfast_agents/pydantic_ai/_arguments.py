@@ -21,9 +21,10 @@ from pydantic_ai import (
 
 import holdfast_agents as hf
 
-from .._adapters.stored_calls import INPUT, RunOptions, StoredCall, refusal
+from .._adapters.conversation import input_text
+from .._adapters.stored_calls import INPUT, StoredCall, refusal
 from .._adapters.tool_steps import shown
-from .._values.encoding import from_text
+from .._client.options import RunOptions
 from ._history import GivenHistory, dumped, given_history
 from ._tokens import ignore_events
 
@@ -42,7 +43,7 @@ def stored_call(
 ) -> tuple[StoredCall, GivenHistory | None]:
     """Returns the call, and the history that the run's first execution must save."""
     given: dict[str, Any] = {name: value for name, value in options.items() if value is not None}
-    call: StoredCall = StoredCall(FRAMEWORK, is_started, details={"thread": run.get("thread")})
+    call: StoredCall = StoredCall(FRAMEWORK, is_started, details={"thread": run.thread})
     call.is_streamed = not is_started and given.pop("event_stream_handler", None) is not None
     if (whole := given.get("conversation")) is not None:
         # Its messages are stored as any other history.
@@ -52,14 +53,14 @@ def stored_call(
         given[INPUT] = prompt
     history: GivenHistory | None = None
     # A run that must wait for its turn may lose its caller before its first execution.
-    may_wait: bool = is_started or run.get("on_busy") != "reject" or bool(run.get("limits") or run.get("delay"))
+    may_wait: bool = is_started or run.on_busy != "reject" or bool(run.limits or run.delay)
     for name, value in given.items():
         written: Any = _written(name, value)
-        if name == HISTORY and value and isinstance(written, list) and not may_wait and (thread := run.get("thread")):
+        if name == HISTORY and value and isinstance(written, list) and not may_wait and (thread := run.thread):
             history = GivenHistory(thread, written)
             call.details[HISTORY] = history.address
         else:
-            call.keep(name, written, run.get("secrets"))
+            call.keep(name, written, run.secrets)
     return call, history
 
 
@@ -77,7 +78,7 @@ async def restored_arguments(run: hf.Run, call: StoredCall, made: Mapping[str, A
         options["conversation"].messages = options.pop(HISTORY)
     if call.is_streamed:  # The steps of streamed requests have other keys.
         options["event_stream_handler"] = ignore_events
-    return options.pop(INPUT, from_text(run._execution.event["input"], str)), options
+    return options.pop(INPUT, input_text(run)), options
 
 
 def _written(name: str, value: Any) -> Any:

@@ -23,7 +23,8 @@ from pydantic_ai.durable_exec import (
 import holdfast_agents as hf
 
 from .._adapters.conversation import AskedCall, ModelTurn, record_turn
-from .._adapters.tool_steps import ToolOptions, digest, numbered, original_error, recording_run
+from .._adapters.tool_steps import Role, digest, numbered, own_step, recording_run
+from .._rules import CallRules
 from ._calls import Result, call_as_step
 from ._scope import asked_name, called_leaf, scope
 from ._table import Table
@@ -31,7 +32,7 @@ from ._table import Table
 _WORKSPACE_READS: frozenset[str] = frozenset({"ensure", "read_bytes", "stat", "list_dir", "exists", "realpath"})
 
 
-class StepBackend(DurableOperationBackend[ToolOptions]):
+class StepBackend(DurableOperationBackend[CallRules]):
     def __init__(self, agent: str, default_model: str | None, table: Table) -> None:
         self.namer: JournalOperationNamer = JournalOperationNamer(agent, default_model_id=default_model or "default")
         self.table: Table = table
@@ -43,8 +44,8 @@ class StepBackend(DurableOperationBackend[ToolOptions]):
 
     def config_for_tool(
         self, operation: DurableOperation[Any, Any, Any], *, tool: object | None, tool_name: str
-    ) -> ToolOptions:
-        return self.table.options(tool_name)
+    ) -> CallRules:
+        return self.table.rules(tool_name)
 
     def registrations(self) -> Sequence[Callable[..., object]]:
         return ()
@@ -65,10 +66,10 @@ class _BoundOperation:
             return await self.operation.handler(params)
         if not isinstance(self.operation.operation_id, ToolsetCallToolId):
             return await self._perform(run, params)
-        options = self.backend.table.options(asked_name(), params.name)
-        if options.get("effect") == "delegate":
+        rules = self.backend.table.rules(asked_name(), params.name)
+        if rules.effect == "delegate":
             return await self.operation.handler(params)
-        return self.operation.result_codec.load(await self._call_tool(run, params, options))
+        return self.operation.result_codec.load(await self._call_tool(run, params, rules))
 
     async def _execute(self, params: Any) -> Any:
         with durable_unit_scope():
@@ -85,7 +86,7 @@ class _BoundOperation:
             arguments = {"method": call.method, "path": call.path, "command": call.command}
         elif isinstance(operation, CapabilityOperationId):
             # Pydantic AI requires these operations to be safe to repeat.
-            effect = self.backend.table.options(_name_in_table(operation)).get("effect", "pure")
+            effect = self.backend.table.rules(_name_in_table(operation)).effect or "pure"
 
         async def execute() -> Any:
             result = await self._execute(params)
@@ -96,10 +97,13 @@ class _BoundOperation:
         context = getattr(params, "ctx", None) or getattr(params, "run_context", None)
         key = numbered(run, digest([scope().name, getattr(context, "tool_call_id", None), name]))
         name = "model" if is_model else name
+        is_users = isinstance(params, WorkspaceCallParams) or isinstance(operation, CapabilityOperationId)
+        role: Role = "request" if is_model else None if is_users else "bookkeeping"
         try:
             # The clients of models repeat requests by themselves.
-            with original_error():
-                recorded = await run.step(execute, name=name, key=key, effect=effect, arguments=arguments, attempts=1)
+            recorded = await own_step(
+                run, role, execute, name=name, key=key, effect=effect, arguments=arguments, attempts=1
+            )
         except hf.StepFailed as failure:
             if not isinstance(operation, ModelRequestId):
                 raise
@@ -112,7 +116,7 @@ class _BoundOperation:
             record_turn(run, key, _turn(response_of(result)))
         return result
 
-    async def _call_tool(self, run: hf.Run, params: Any, options: ToolOptions) -> Result:
+    async def _call_tool(self, run: hf.Run, params: Any, rules: CallRules) -> Result:
         tool, kind = getattr(params, "tool", None), getattr(self.operation.operation_id, "toolset_kind", None)
         has_declined: bool = False
 
@@ -139,7 +143,7 @@ class _BoundOperation:
                 return await _are_invalid(params.name, arguments, params.ctx)
             return has_declined
 
-        return await call_as_step(run, params.name, params.tool_args, params.ctx, tool, options, execute, had_no_effect)
+        return await call_as_step(run, params.name, params.tool_args, params.ctx, tool, rules, execute, had_no_effect)
 
 
 async def _are_invalid(name: str, arguments: dict[str, Any], context: Any) -> bool:

@@ -15,7 +15,8 @@ from pydantic_core import to_jsonable_python
 import holdfast_agents as hf
 
 from .._adapters.conversation import masked
-from .._adapters.tool_steps import Outcome, ToolOptions, ToolStep, as_text, digest, is_read, numbered
+from .._adapters.tool_steps import Outcome, ToolStep, as_text, digest, numbered
+from .._rules import CallRules
 from .._values.encoding import TEXTUAL
 from ._scope import asked_call, scope
 
@@ -29,7 +30,7 @@ async def call_as_step(
     arguments: dict[str, Any],
     context: RunContext[Any],
     tool: ToolsetTool[Any] | None,
-    options: ToolOptions,
+    rules: CallRules,
     execute: Callable[[dict[str, Any]], Awaitable[Result]],
     had_no_effect: Callable[[Result, dict[str, Any]], Awaitable[bool]] | None = None,
 ) -> Result:
@@ -44,8 +45,8 @@ async def call_as_step(
     async def call(edited: Any) -> Result:
         used = _as_recorded(run, arguments, hf.call().arguments) if edited is None else _validated(tool, edited)
         result = await execute(used)
-        if options.get("effect") == "pure":
-            if is_read(options) and result["kind"] in _ERRORS:
+        if rules.effect == "pure":
+            if rules.is_read and result["kind"] in _ERRORS:
                 raise hf.Refused(as_text(readable(result)))
         elif result["kind"] == "run_cancelled":
             raise TimeoutError(result["message"])
@@ -54,7 +55,7 @@ async def call_as_step(
             raise RuntimeError(f"the tool may have acted before this error: {as_text(readable(result))}")
         return result
 
-    step = ToolStep(name, key, given, options, digest([scope().name, context.run_step]), readable=readable)
+    step = ToolStep(name, key, given, rules, digest([scope().name, context.run_step]), readable=readable)
     return _tool_result(await step.perform(run, call))
 
 

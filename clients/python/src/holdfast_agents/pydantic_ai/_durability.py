@@ -32,12 +32,18 @@ from pydantic_core import to_jsonable_python
 import holdfast_agents as hf
 
 from .._adapters.conversation import streaming
-from .._adapters.tool_steps import ToolOptions, Tools, digest, numbered, recording_run, reject_inside_step, tool_options
-from .._rules import is_guarded
+from .._adapters.tables import (
+    Tools,
+    read_table,
+    reject_inside_step,
+)
+from .._adapters.tool_steps import digest, numbered, recording_run
+from .._execution.recording import setting
+from .._rules import NO_RULES, CallRules
 from ._backend import StepBackend, response_of
 from ._inner_agents import Supplier, supplier
-from ._outputs import function_names, output_as_step
-from ._scope import Scope, asked_call, bound, current_scope, scope, started
+from ._outputs import function_names, output_as_step, output_function
+from ._scope import Scope, asked_call, current_scope, scope, started
 from ._table import Table, is_built_in, leaf_name
 from ._tokens import emitting
 from ._toolsets import AllTools, BackendTools
@@ -78,7 +84,7 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         stream_tokens: bool | None = None,
     ) -> None:
         super().__init__(models=models, event_stream_handler=event_stream_handler, name=name)
-        self._table: Table = Table(tool_options(tools))
+        self._table: Table = Table(read_table(tools))
         self._limits: hf.Limits | None = limits
         self._stream_tokens: bool | None = stream_tokens
 
@@ -105,8 +111,8 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
     async def wrap_run(self, ctx: RunContext[AgentDepsT], *, handler: WrapRunHandler) -> AgentRunResult[Any]:
         run = recording_run()
         if run is None:
-            for name, options in self._table.declared.items():
-                reject_inside_step(name, options)
+            for name, rules in self._table.declared.items():
+                reject_inside_step(name, rules)
             return await super().wrap_run(ctx, handler=handler)
         # A workflow may run agents side by side, and they may start in another order after a crash. Pydantic AI's own
         # run_id cannot tell them apart, because it is random.
@@ -119,7 +125,7 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
             own.streaming = streaming(self._stream_tokens, wants_tokens=False)
         if isinstance(delegation := supplier.get(), _Delegation):
             own.inherited, own.known_names = delegation.unmatched, set(scope().known_names)
-        with bound(current_scope, own), bound(supplier, None):
+        with setting(current_scope, own), setting(supplier, None):
             return await super().wrap_run(ctx, handler=handler)
 
     async def wrap_model_request(
@@ -143,15 +149,15 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
             return await super().wrap_tool_execute(ctx, call=call, tool_def=tool_def, args=args, handler=handler)
         self._table.check(ctx)
         await _save_turn(ctx)
-        options = self._table.options(call.tool_name, leaf_name(tool_def))
-        delegates = options.get("effect") == "delegate" or (tool_def.durable is False and not options)
+        rules = self._table.rules(call.tool_name, leaf_name(tool_def))
+        delegates = rules.effect == "delegate" or (tool_def.durable is False and rules == NO_RULES)
         is_recorded = self._is_recorded(ctx, call, tool_def)
         if not is_recorded and not delegates:
             raise UserError(
                 f"Holdfast cannot record the tool {call.tool_name!r}, because a capability adds it around the agent's "
                 'toolsets: add it in get_toolset, or give it the effect "delegate" if it has no effect of its own'
             )
-        with bound(asked_call, call if is_recorded else None), bound(supplier, self._delegation(delegates)):
+        with setting(asked_call, call if is_recorded else None), setting(supplier, self._delegation(delegates)):
             return await super().wrap_tool_execute(ctx, call=call, tool_def=tool_def, args=args, handler=handler)
 
     async def wrap_output_process(
@@ -166,18 +172,19 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
             return await handler(output)
         await _save_turn(ctx)
         name, call = output_context.function_name or "output", output_context.tool_call
-        options = self._table.options(name, call.tool_name if call else None)
-        delegates = options.get("effect") == "delegate"
-        if delegates or (scope().is_answer_released and not is_guarded(options)):
-            with bound(supplier, self._delegation(delegates)):
+        scope().functions[name] = output_function(ctx.agent and ctx.agent.output_type, name)
+        rules = self._table.rules(name, call.tool_name if call else None)
+        delegates = rules.effect == "delegate"
+        if delegates or (scope().is_answer_released and not rules.is_guarded):
+            with setting(supplier, self._delegation(delegates)):
                 return await handler(output)
         if ctx.partial_output:
-            if options.get("effect") == "pure":
+            if rules.effect == "pure":
                 return await handler(output)
             raise UserError(
                 f'streaming would call the output function {name!r} for each part: declare it "pure", or do not stream'
             )
-        return await output_as_step(run, name, output, ctx, options, lambda: handler(output))
+        return await output_as_step(run, name, output, ctx, rules, lambda: handler(output))
 
     # Pydantic AI has no public hook inside a model's step. `check_hooks` makes sure that these exist.
     async def _model_request_operation(self, params: Any) -> ModelResponse:
@@ -221,12 +228,14 @@ class _Delegation:
     """The capabilities that an inner agent gets from the agent whose tool runs it."""
 
     def __init__(self, table: Table) -> None:
-        self.unmatched: dict[str, ToolOptions] = table.unmatched()
-        self._entries: dict[str, ToolOptions] = table.entries
+        self.unmatched: dict[str, CallRules] = table.unmatched()
+        self._entries: dict[str, CallRules] = table.entries
         # A released run has no steps of such an agent.
         self._is_released: bool = bool(scope().is_answer_released)
 
     def __call__(self, agent: Agent[Any, Any]) -> list[AbstractCapability[Any]]:
         if self._is_released or HoldfastDurability.from_agent(agent) is not None:
             return []
-        return [HoldfastDurability(self._entries, name="inner agent")]
+        inner: HoldfastDurability[Any] = HoldfastDurability(name="inner agent")
+        inner._table.declared = self._entries
+        return [inner]

@@ -15,8 +15,8 @@ from pydantic_ai import ModelMessage, ModelMessagesTypeAdapter, ModelRequest, Mo
 
 import holdfast_agents as hf
 
-from .._adapters.conversation import masked, own_thread
-from .._adapters.tool_steps import digest
+from .._adapters.conversation import masked, own_map, own_thread
+from .._adapters.tool_steps import digest, own_step
 
 _NAMESPACE: str = "pydantic-ai"
 _TURNS: str = "turn/"
@@ -44,7 +44,7 @@ class ThreadTurn:
 
         if run.thread == thread:
             await _take(run, thread, {})
-        key: str = await run.step(place, name="session.turn", key="session.turn", effect="pure")
+        key: str = await own_step(run, "bookkeeping", place, name="session.turn", key="session.turn", effect="pure")
         (text,) = await _map(run.client, thread).read([key])
         return cls(run, thread, key, 0 if text is None else len(json.loads(text)["messages"]))
 
@@ -102,4 +102,4 @@ async def _take(run: hf.Run, thread: str, entries: dict[str, str]) -> None:
 
 
 def _map(client: hf.Client, thread: str) -> hf.AsyncMap:
-    return client.aio.map(f"{_NAMESPACE}/thread/{thread}")
+    return own_map(client, f"{_NAMESPACE}/thread/{thread}")

@@ -16,7 +16,8 @@ from pydantic_core import to_json
 
 import holdfast_agents as hf
 
-from .._adapters.tool_steps import ToolOptions, ToolStep, as_text, digest, numbered
+from .._adapters.tool_steps import ToolStep, as_text, digest, numbered
+from .._rules import CallRules
 from .._values.encoding import UNIONS, Mismatch
 from .._values.results import record, replay
 from ._calls import Result, as_json, readable
@@ -59,7 +60,7 @@ async def output_as_step(
     name: str,
     value: Any,
     context: RunContext[Any],
-    options: ToolOptions,
+    rules: CallRules,
     call: Callable[[], Awaitable[Any]],
 ) -> Any:
     """Records `call`, which gives the model's `value` to an output function."""
@@ -78,7 +79,7 @@ async def output_as_step(
 
     key = numbered(run, digest([scope().name, context.tool_call_id, name, "output"]))
     arguments = arguments if isinstance(arguments, dict) else {"output": arguments}
-    step = ToolStep(name, key, arguments, options, digest([scope().name, context.run_step]), readable=readable)
+    step = ToolStep(name, key, arguments, rules, digest([scope().name, context.run_step]), readable=readable)
     outcome = await step.perform(run, execute)
     if outcome.kind == "failed":
         raise ModelRetry(outcome.value)
@@ -97,6 +98,10 @@ def function_names(specification: Any) -> set[str]:
     parts = _parts(specification)
     functions = {part.__name__ for part in parts if inspect.isroutine(part)}
     return {"output"} if functions and len(parts) > 1 else functions
+
+
+def output_function(specification: Any, name: str) -> object:
+    return next((part for part in _parts(specification) if getattr(part, "__name__", None) == name), None)
 
 
 def _parts(specification: Any) -> list[Any]:

@@ -5,7 +5,8 @@ from __future__ import annotations
 import inspect
 import json
 from collections.abc import Mapping, Sequence
-from typing import Any, TypeVar, cast
+from dataclasses import replace
+from typing import Any, TypeVar
 
 from pydantic import TypeAdapter
 from pydantic_ai import AgentRunResult, UserContent, UserError
@@ -14,18 +15,19 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
-from .._adapters import stored_calls
+from .._adapters import contract
+from .._adapters.conversation import original_thread
 from .._adapters.served import workflow_of
-from .._adapters.stored_calls import Factory, RunOptions, StoredCall, check_factories
+from .._adapters.stored_calls import Factory, StoredCall
 from .._adapters.tool_steps import shown, wait_for
 from .._blocking import finish
-from ..durable import Order, attach
-from ..limits import combined
+from .._client.options import Definition, Order, RunOptions
+from .._execution.recording import setting
 from ._arguments import FRAMEWORK, HISTORY, restored_arguments, stored_call
 from ._durability import HoldfastDurability
 from ._history import GivenHistory, ThreadTurn, dumped, turns_before
 from ._outputs import restored_output, stored_output
-from ._scope import Started, bound, started
+from ._scope import Started, started
 
 _Output = TypeVar("_Output")
 _RESULT: TypeAdapter[AgentRunResult[Any]] = TypeAdapter(AgentRunResult[Any])
@@ -71,9 +73,7 @@ async def run(
     Raises:
         hf.RunWaiting: A person must answer first.
     """
-    ours: RunOptions = {"id": id, "thread": thread, "on_busy": on_busy, "client": client, "run_context": run_context}
-    ours |= {"secrets": secrets, "labels": labels, "budget": budget, "limits": limits, "delay": delay}
-    order, history = _order(agent, prompt, options, ours, is_started=False)
+    order, history = _order(agent, prompt, options, contract.run_options(locals()), is_started=False)
     live: list[AgentRunResult[Any]] = []
 
     async def execute(run: hf.Run) -> Any:
@@ -83,8 +83,8 @@ async def run(
         live.append(result)
         return recorded
 
-    info: hf.RunInfo = await attach(order, execute, blocks=False)
-    return live[-1] if live else await _restored(info, agent, options, client)
+    recorded: Any = await contract.execute(order, execute)
+    return live[-1] if live else await _restored(recorded, agent, options, client)
 
 
 def run_sync(
@@ -127,44 +127,39 @@ def served(agent: AbstractAgent[Any, Any], **factories: Factory) -> hf.Workflow[
         **factories: By the options of `agent.run`, such as `deps=lambda run: Shop(run.context["customer"])`. Each gets
             the `hf.Run`, and may be `async`.
     """
-    durability: HoldfastDurability[Any] = _durability(agent)
-    check_factories(factories, inspect.signature(agent.run).parameters.keys() - {"user_prompt"})
 
-    async def serve(run: hf.Run, input: Any) -> Any:
-        call, made = await StoredCall.for_worker(run, FRAMEWORK, factories)
+    async def serve(run: hf.Run, call: StoredCall, made: dict[str, Any]) -> Any:
         prompt, options = await restored_arguments(run, call, made)
         return (await _converse(run, call, agent, prompt, options))[1]
 
-    return hf.Workflow(serve, name=durability.name, limits=durability._limits)
+    return _durable(agent).served(factories, inspect.signature(agent.run).parameters.keys() - {"user_prompt"}, serve)
 
 
 workflow_of.register(AbstractAgent, served)
 
 
-def _durability(agent: AbstractAgent[Any, Any]) -> HoldfastDurability[Any]:
+def _durable(agent: AbstractAgent[Any, Any]) -> contract.DurableAgent:
     if (durability := HoldfastDurability.from_agent(agent)) is None:
         raise UserError("the agent would record nothing: create it with `capabilities=[HoldfastDurability()]`")
-    return durability
+    return contract.DurableAgent(durability.name, Definition(framework=FRAMEWORK, limits=durability._limits))
 
 
 def _order(
     agent: AbstractAgent[Any, Any], prompt: Any, options: dict[str, Any], ours: RunOptions, is_started: bool
 ) -> tuple[Order, GivenHistory | None]:
-    durability: HoldfastDurability[Any] = _durability(agent)
+    durable: contract.DurableAgent = _durable(agent)
     inspect.signature(agent.run).bind(prompt, **options)  # An unknown option must not leave a failed run behind.
-    ours["thread"] = ours.get("thread") or options.get("conversation_id")
-    ours["limits"] = combined(ours.get("limits"), durability._limits)
+    ours = replace(ours, thread=ours.thread or options.get("conversation_id"))
     call, history = stored_call(prompt, options, ours, is_started)
-    return call.order(durability.name, shown(to_jsonable_python(prompt, bytes_mode="base64")), ours), history
+    return durable.order(call, shown(to_jsonable_python(prompt, bytes_mode="base64")), ours), history
 
 
-async def _start(
-    agent: AbstractAgent[Any, Any], prompt: Any, options: dict[str, Any], blocks: bool
-) -> hf.RunHandle[Any]:
-    ours = cast(RunOptions, {name: options.pop(name) for name in options.keys() & RunOptions.__annotations__})
-    order, _ = _order(agent, prompt, options, ours, is_started=True)
-    handle: hf.RunHandle[Any] = await stored_calls.start(order, blocks)
-    return handle._reading(lambda info: _restored(info, agent, options, order.client))
+async def _start(agent: AbstractAgent[Any, Any], prompt: Any, given: dict[str, Any], blocks: bool) -> hf.RunHandle[Any]:
+    options: dict[str, Any] = {name: value for name, value in given.items() if name not in contract.OPTION_NAMES}
+    order, _ = _order(agent, prompt, options, contract.run_options(given), is_started=True)
+    return await contract.start(
+        order, lambda info: _restored(info.result, agent, options, order.options.client), blocks
+    )
 
 
 async def _converse(
@@ -173,11 +168,12 @@ async def _converse(
     """Returns the agent's result, and that of the run."""
     turn: ThreadTurn | None = None
     if call is not None and call.is_started:
-        thread: str | None = run.thread or call.details.get("thread")  # A fork reads the thread of its original.
+        # A fork reads the thread of its original. Earlier releases had that only in the stored call.
+        thread: str | None = run.thread or original_thread(run) or call.details.get("thread")
         if thread is not None and options.get(HISTORY) is None and options.get("conversation") is None:
             turn = await ThreadTurn.begin(run, thread)
             options = options | {HISTORY: await turns_before(run.client, *turn.address)}
-    with bound(started, Started(run, turn) if call is not None and call.is_started else None):
+    with setting(started, Started(run, turn) if call is not None and call.is_started else None):
         result: AgentRunResult[Any] = await agent.run(prompt, **options)
     # The caller or the thread has the earlier messages, and they could exceed the size of a result.
     details = _RESULT.dump_python(result, mode="json", include=_RECORDED_FIELDS)
@@ -191,9 +187,9 @@ async def _converse(
 
 
 async def _restored(
-    info: hf.RunInfo, agent: AbstractAgent[Any, Any], options: dict[str, Any], client: hf.Client | None
+    recorded: Any, agent: AbstractAgent[Any, Any], options: dict[str, Any], client: hf.Client | None
 ) -> AgentRunResult[Any]:
-    recorded, conversation = info.result, options.get("conversation")
+    conversation = options.get("conversation")
     details = json.loads(recorded["details"])
     history = list((options.get(HISTORY) or ()) if conversation is None else conversation.messages)
     if "turn" in details:

@@ -2,21 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 
 from pydantic_ai import AbstractToolset, ToolCallPart
 
 import holdfast_agents as hf
 
 from .._adapters.conversation import Streaming
-from .._adapters.tool_steps import ToolOptions
+from .._rules import CallRules
 from ._history import ThreadTurn
-
-T = TypeVar("T")
 
 
 @dataclass
@@ -25,10 +21,12 @@ class Scope:
 
     name: str = ""
     """Is a part of the key of each step."""
-    inherited: dict[str, ToolOptions] = field(default_factory=dict)
+    inherited: dict[str, CallRules] = field(default_factory=dict)
     """The entries in the table of the agent that has delegated to this one, for tools that it does not have itself."""
     known_names: set[str] = field(default_factory=set)
     """The names that have matched a tool so far."""
+    functions: dict[str, object] = field(default_factory=dict)
+    """The function of each tool by the tool's name. It is None where the toolset does not show it."""
     is_answer_released: bool | None = None
     """Whether release 963d7aab has recorded the model's latest answer, so that its calls are steps as they were then.
 
@@ -61,12 +59,3 @@ def scope() -> Scope:
 
 def asked_name() -> str | None:
     return None if (call := asked_call.get()) is None else call.tool_name
-
-
-@contextmanager
-def bound(variable: ContextVar[T], value: T) -> Iterator[None]:
-    token = variable.set(value)
-    try:
-        yield
-    finally:
-        variable.reset(token)

@@ -1,4 +1,4 @@
-"""Finds a tool's options in the table of effects, and makes sure that each name in the table means a tool."""
+"""Finds a tool's rules in the table of effects, and makes sure that each name in the table means a tool."""
 
 from __future__ import annotations
 
@@ -9,9 +9,12 @@ from pydantic_ai import AbstractToolset, FunctionToolset, RunContext, ToolDefini
 from pydantic_ai.toolsets._deferred_capability_loader import DeferredCapabilityLoaderToolset
 from pydantic_ai.toolsets._tool_search import ToolSearchToolset
 
-import holdfast_agents as hf
-
-from .._adapters.tool_steps import ToolOptions, check_tool_names
+from .._adapters.tables import (
+    refuse_unknown_names,
+    refuse_unnamed_tools,
+    rules_under,
+)
+from .._rules import NO_RULES, CallRules
 from ._scope import scope
 
 LEAF_NAME: str = "holdfast_leaf_name"
@@ -30,21 +33,22 @@ def is_built_in(tool: ToolsetTool[Any]) -> bool:
 
 @dataclass
 class Table:
-    declared: dict[str, ToolOptions]
+    declared: dict[str, CallRules]
     other_names: set[str] = field(default_factory=set)
     """Operations of capabilities, and output functions."""
 
     @property
-    def entries(self) -> dict[str, ToolOptions]:
+    def entries(self) -> dict[str, CallRules]:
         return scope().inherited | self.declared
 
-    def options(self, *names: str | None) -> ToolOptions:
-        """The entry for the first of these names that has one."""
-        entries = self.entries
-        return next((entries[name] for name in names if name in entries), ToolOptions())
+    def rules(self, *names: str | None) -> CallRules:
+        """The rules of the tool that has these names. The first name counts that has an entry, or a function."""
+        entries, functions = self.entries, scope().functions
+        entry = next((entries[name] for name in names if name in entries), NO_RULES)
+        return rules_under(entry, next((functions[name] for name in names if name in functions), None))
 
-    def unmatched(self) -> dict[str, ToolOptions]:
-        return {name: options for name, options in self.entries.items() if name not in scope().known_names}
+    def unmatched(self) -> dict[str, CallRules]:
+        return {name: rules for name, rules in self.entries.items() if name not in scope().known_names}
 
     def check(self, context: RunContext[Any]) -> None:
         """Raises `hf.Invalid` if a name may be a mistake for one of the tools that the model can call now."""
@@ -63,16 +67,14 @@ class Table:
         may_grow = (
             not fixed.issubset(offered.values())
             or any(not isinstance(leaf, FunctionToolset) and not _has_output_tools(leaf, context) for leaf in leaves)
-            or any(options.get("effect") == "delegate" for options in self.entries.values())
+            or any(rules.effect == "delegate" for rules in self.entries.values())
         )
         if not may_grow:
-            check_tool_names(unmatched, known)
+            refuse_unknown_names(unmatched, known)
         # The name may mean a tool that comes later. It is no mistake for a tool that has an entry of its own.
-        if unnamed := [name for name in functions if self.entries.keys().isdisjoint({name, offered[name]})]:
-            raise hf.Invalid(
-                f"the table of effects names {min(unmatched)!r}, but no tool has that name now. Correct it. If it "
-                f"means a tool that comes later, or one of an inner agent, name these too: {', '.join(unnamed)}"
-            )
+        refuse_unnamed_tools(
+            unmatched, [name for name in functions if self.entries.keys().isdisjoint({name, offered[name]})]
+        )
 
 
 def _has_output_tools(leaf: AbstractToolset[Any], context: RunContext[Any]) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -9,10 +10,16 @@ from pydantic_ai import AbstractToolset, RunContext, ToolsetTool, WrapperToolset
 from pydantic_ai.durable_exec import JSON_CODEC, CallToolResult
 from pydantic_ai.durable_exec._toolset import unwrap_tool_call_result, wrap_tool_call_result
 
-from .._adapters.tool_steps import recording_run, reject_inside_step
-from .._rules import is_guarded
+from .._adapters.tables import (
+    reject_inside_step,
+)
+from .._adapters.tool_steps import recording_run
+from .._execution.recording import setting
+from .._rules import NO_RULES
+from .._values.encoding import hints
+from ..tools import tool_behind
 from ._calls import Result, call_as_step
-from ._scope import asked_call, asked_name, bound, called_leaf, scope
+from ._scope import asked_call, asked_name, called_leaf, scope
 from ._table import LEAF_NAME, Table, leaf_name
 
 _Tools = dict[str, ToolsetTool[Any]]
@@ -33,8 +40,8 @@ class BackendTools(WrapperToolset[Any]):
         self, name: str, tool_args: dict[str, Any], ctx: RunContext[Any], tool: ToolsetTool[Any]
     ) -> Any:
         # Another toolset's tool may call this one, and is then the step.
-        reject_inside_step(name, {} if tool.tool_def.durable is False else self.table.options(name))
-        with bound(called_leaf, self.leaf):
+        reject_inside_step(name, NO_RULES if tool.tool_def.durable is False else self.table.rules(name))
+        with setting(called_leaf, self.leaf):
             return await super().call_tool(name, tool_args, ctx, tool)
 
 
@@ -46,7 +53,10 @@ class AllTools(WrapperToolset[Any]):
 
     async def get_tools(self, ctx: RunContext[Any]) -> _Tools:
         tools = await super().get_tools(ctx)
-        return {name: _marked(tool, leaf_name(tool.tool_def) or "") for name, tool in tools.items()}
+        for name, tool in tools.items():
+            scope().functions[name] = _function(tool)
+            self.table.rules(name, leaf_name(tool.tool_def))  # A contradiction must show before the first request.
+        return {name: _marked(_described(tool), leaf_name(tool.tool_def) or "") for name, tool in tools.items()}
 
     async def call_tool(
         self, name: str, tool_args: dict[str, Any], ctx: RunContext[Any], tool: ToolsetTool[Any]
@@ -55,10 +65,10 @@ class AllTools(WrapperToolset[Any]):
         opts_out = tool.tool_def.durable is False
         if run is None or (leaf and not opts_out):
             return await super().call_tool(name, tool_args, ctx, tool)
-        options = self.table.options(asked_name(), name, leaf)
-        is_released = scope().is_answer_released and not is_guarded(options)
-        if options.get("effect") == "delegate" or (opts_out and not options) or is_released:
-            with bound(asked_call, None):  # The calls that it makes are not the one that the model has made.
+        rules = self.table.rules(asked_name(), name, leaf)
+        is_released = scope().is_answer_released and not rules.is_guarded
+        if rules.effect == "delegate" or (opts_out and rules == NO_RULES) or is_released:
+            with setting(asked_call, None):  # The calls that it makes are not the one that the model has made.
                 return await super().call_tool(name, tool_args, ctx, tool)
 
         async def execute(arguments: dict[str, Any]) -> Result:
@@ -66,8 +76,26 @@ class AllTools(WrapperToolset[Any]):
             dumped: Result = JSON_CODEC.dump(_RESULT, result)
             return dumped
 
-        result = await call_as_step(run, name, tool_args, ctx, tool, options, execute)
+        result = await call_as_step(run, name, tool_args, ctx, tool, rules, execute)
         return unwrap_tool_call_result(JSON_CODEC.load(_RESULT, result))
+
+
+def _function(tool: Any) -> object:
+    while hasattr(tool, "source_tool"):  # Combined toolsets wrap their tools.
+        tool = tool.source_tool
+    return getattr(getattr(getattr(tool, "call_func", None), "__self__", None), "function", None)
+
+
+def _described(tool: ToolsetTool[Any]) -> ToolsetTool[Any]:
+    """Adds the texts of `Annotated[str, "text"]` in a function with `@hf.tool`, which Pydantic AI ignores."""
+    if (declared := tool_behind(_function(tool))) is None:
+        return tool
+    schema = copy.deepcopy(tool.tool_def.parameters_json_schema)
+    for name, described in schema.get("properties", {}).items():
+        notes = getattr(hints(declared.function).get(name), "__metadata__", ())
+        if text := next((note for note in notes if isinstance(note, str)), None):
+            described.setdefault("description", text)
+    return replace(tool, tool_def=replace(tool.tool_def, parameters_json_schema=schema))
 
 
 def _marked(tool: ToolsetTool[Any], name: str) -> ToolsetTool[Any]:

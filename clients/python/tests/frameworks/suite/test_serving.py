@@ -5,7 +5,6 @@ import functools
 import os
 import secrets
 import threading
-from dataclasses import replace
 from types import SimpleNamespace
 
 import agents
@@ -14,7 +13,7 @@ import pytest
 from langchain_openai import ChatOpenAI
 from langgraph.graph import MessagesState, StateGraph
 from langgraph.types import Command, RetryPolicy, interrupt
-from support import PATIENCE
+from support import PATIENCE, eventually
 
 import holdfast_agents as hf
 from holdfast_agents._adapters.stored_calls import StoredCall
@@ -217,22 +216,24 @@ async def test_an_erasure_reaches_what_a_thread_remembers(kind, scripted, own_cl
 
 
 @in_loop
-async def test_agents_do_not_take_each_others_runs(scripted, name):
+async def test_agents_do_not_take_each_others_runs(scripted, name, caplog):
     model = scripted(PAYMENT)
     with pytest.raises(hf.Invalid, match="would take each other's runs"):
         await hf.serve_async(LangGraph(None).thing)
     with pytest.raises(hf.Invalid, match="would take each other's runs"):
         await LangGraph(None).call("start", "Pay.", name)
-    with pytest.raises(hf.RunFailed, match="belongs to an agent of Pydantic AI"):
-        await finished(OpenAIAgents(name).thing, await PydanticAI(name).call("start", "Pay.", name))
+    run = await PydanticAI(name).call("start", "Pay.", name)
+    async with hf.serving(OpenAIAgents(name).thing):
+        await asyncio.to_thread(eventually, lambda: "belongs to an agent of Pydantic AI" in caplog.text)
+    assert await run.status() == "queued"
     assert model.requests == []
 
 
 @in_loop
 async def test_only_its_caller_continues_a_run_of_an_earlier_release(kind, scripted, name, effects, monkeypatch):
-    model, chat, order = scripted(PAYMENT), kind(name, APPROVAL), StoredCall.order
+    model, chat = scripted(PAYMENT), kind(name, APPROVAL)
     with monkeypatch.context() as earlier:
-        earlier.setattr(StoredCall, "order", lambda *given, **more: replace(order(*given, **more), settings=None))
+        earlier.setattr(StoredCall, "text", lambda call: None)
         earlier.setattr(StoredCall, "read", lambda run, framework: None)
         await approved(chat.call("run", "Pay.", name, id=name))
     with pytest.raises(hf.RunFailed, match="no stored arguments"):

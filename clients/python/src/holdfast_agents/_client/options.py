@@ -1,0 +1,96 @@
+"""The request for a run: whose code executes it, its input, and its options."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, replace
+from typing import TYPE_CHECKING, Any
+
+from .._bridge import tracing
+from .._values.encoding import to_text
+from ..costs import Budget
+from ..limits import Limits, combined
+from .requests import Delay, OnBusy, seconds
+
+if TYPE_CHECKING:
+    from ..client import Client
+
+# Grows when other calls of a run's code become steps. A run keeps the revision with which it began.
+REVISION: int = 1
+
+
+@dataclass(frozen=True, kw_only=True, repr=False)
+class RunOptions:
+    """Each field has a row in the tests' grid."""
+
+    id: str | None = None
+    thread: str | None = None
+    on_busy: OnBusy = "reject"
+    context: Mapping[str, str] | None = None
+    secrets: Mapping[str, str] | None = None
+    labels: Mapping[str, str] | None = None
+    delay: Delay | None = None
+    limits: Limits | None = None
+    budget: Budget | None = None
+    client: Client | None = None
+    patience: float = 30.0
+    reopen: bool = False
+
+    @classmethod
+    def among(cls, values: Mapping[str, Any]) -> RunOptions:
+        """Pick the options from other values, such as the arguments of a public function."""
+        return cls(**{name: value for name, value in values.items() if name in cls.__dataclass_fields__})
+
+    def fields(self) -> dict[str, Any]:
+        """The options in the words of the protocol."""
+        return {
+            "run": self.id,
+            "thread": self.thread,
+            "on_busy": self.on_busy,
+            "context": dict(self.context or {}),
+            "secrets": dict(self.secrets or {}),
+            "labels": dict(self.labels or {}),
+            "delay": seconds(self.delay),
+            "limits": self.limits and self.limits._fields(),
+            "budget": self.budget and asdict(self.budget),
+            "patience": self.patience,
+            "reopen": self.reopen,
+        }
+
+
+@dataclass(frozen=True, kw_only=True)
+class Definition:
+    """The facts about a workflow or an agent that hold for all its runs."""
+
+    checkpoints: bool = False
+    framework: str | None = None
+    module: str | None = None
+    """Is set if the name is that of the function, which another module may have too."""
+    moved_from: tuple[str, ...] = ()
+    width: int | None = None
+    limits: Limits | None = None
+
+    def kind(self) -> dict[str, Any]:
+        return {"framework": self.framework, "module": self.module, "moved_from": self.moved_from, "revision": REVISION}
+
+
+@dataclass(frozen=True, repr=False)
+class Order:
+    name: str
+    input: Any
+    options: RunOptions
+    definition: Definition | None = None
+    """None if the caller knows only the name."""
+    settings: str | None = None
+    """Another process needs this to continue the run. It is no part of the run's identity."""
+
+    def with_options(self, **changes: Any) -> Order:
+        return replace(self, options=replace(self.options, **changes))
+
+    def fields(self) -> dict[str, Any]:
+        fields: dict[str, Any] = {"name": self.name, "input": to_text(self.input, "the input")}
+        fields |= {"settings": self.settings, "trace": tracing.carrier()}
+        if (definition := self.definition) is None:
+            return fields | self.options.fields()
+        options: RunOptions = replace(self.options, limits=combined(self.options.limits, definition.limits))
+        return fields | options.fields() | {"checkpoints": definition.checkpoints, "kind": definition.kind()}

@@ -1,0 +1,141 @@
+"""Makes steps of the calls that a run's code makes without `run.step`: of tools, other runs and the client."""
+
+from __future__ import annotations
+
+import hashlib
+import inspect
+from collections.abc import Callable
+from typing import Any
+
+from .._blocking import finish
+from .._bridge.connection import Message, result
+from ..calls import call
+from ..errors import Invalid, Refused, StepFailed
+from ..runs import Run
+from ..steps import Step
+from ..tools import Effect, Tool
+from .recording import Send
+
+_EFFECTS: dict[str, Effect] = {
+    **dict.fromkeys(("run.info", "run.wait", "run.result", "run.find", "run.questions", "schedule.list"), "pure"),
+    **dict.fromkeys(("job.status", "job.result", "value.read", "map.read", "map.range"), "pure"),
+    **dict.fromkeys(("run.start", "run.fork", "run.send", "run.cancel", "run.delete", "run.erase"), "idempotent"),
+    **dict.fromkeys(("job.enqueue", "job.cancel", "schedule.set", "schedule.remove", "map.write"), "idempotent"),
+    **dict.fromkeys(("run.decide", "run.reopen"), "unprotected"),
+}
+# The field that makes a request safe to repeat, and the keyword by which users give it.
+_KEYS: dict[str, tuple[str, str]] = {
+    "run.start": ("run", "id"),
+    "run.fork": ("copy", "id"),
+    "job.enqueue": ("job", "id"),
+    "run.send": ("key", "key"),
+}
+# These differ between executions, or must stay out of the journal.
+_UNRECORDED: frozenset[str] = frozenset({"secrets", "trace", "delay", "token", "settings", "kind", "limits", "budget"})
+_REFUSALS: frozenset[str] = frozenset(
+    {"invalid", "not_found", "wrong_state", "other_request", "thread_busy", "stale_token"}
+)
+_NO_TIME_LIMIT: float = 1e9
+
+
+class _Declined(Refused):
+    """Fails the step of a request, so that resuming the run sends it again. The journal keeps `reply`."""
+
+    def __init__(self, reply: Message) -> None:
+        super().__init__(reply.get("error", {}).get("message", "it has no result"))
+        self.reply: Message = reply
+
+
+class ReplayedCode:
+    """The recorder for code that is executed from its beginning each time."""
+
+    def __init__(self, run: Run) -> None:
+        self._run: Run = run
+
+    def call(self, tool: Tool[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
+        step: Step = Step(tool, *args, **kwargs)
+        return self._run.perform(step) if inspect.iscoroutinefunction(tool.function) else self._run.sync.perform(step)
+
+    async def request(self, op: str, fields: Message, send: Send, blocks: bool) -> Message:
+        if op not in _EFFECTS:
+            return await send(fields)
+
+        async def attempt() -> Any:
+            key: Message = {_KEYS[op][0]: _derived_id(op)} if _lacks_key(op, fields) else {}
+            return _outcome(op, await send(fields | key))
+
+        # A repeated answer is harmless if it names the time of its question.
+        effect: Effect = "idempotent" if op == "run.decide" and fields["asked"] else _EFFECTS[op]
+        arguments: Message = {name: value for name, value in fields.items() if name not in _UNRECORDED and value}
+        step: Step = Step((lambda: finish(attempt())) if blocks else attempt)
+        try:
+            step = step.options(name=op, effect=effect, arguments=arguments, timeout=_NO_TIME_LIMIT)
+            return {"ok": await self._perform(step, blocks)}
+        except StepFailed as failure:
+            reply: Message | None = getattr(failure.__cause__, "reply", None)
+            if reply is None or failure.may_have_taken_effect:
+                raise
+            return reply
+
+    async def child(self, fields: Message, execute: Callable[[Message], Any], blocks: bool) -> str:
+        def attempt() -> Any:
+            return execute({"child": call().key, "patience": 0})
+
+        async def async_attempt() -> None:
+            await attempt()
+
+        step: Step = Step(async_attempt if inspect.iscoroutinefunction(execute) else attempt)
+        step = step.options(name=fields["name"], arguments={"input": fields["input"]}, timeout=_NO_TIME_LIMIT)
+        step = step._with_fields(kind="run", agent=fields["name"], request=fields, executes=True)
+        return str(await self._perform(step, blocks))
+
+    async def new_id(self, name: str, blocks: bool) -> str:
+        step: Step = Step(_derived_id, "run.execute").options(name="run.id", effect="pure", arguments={"name": name})
+        return str(await self._perform(step, blocks))
+
+    async def _perform(self, step: Step, blocks: bool) -> Any:
+        return self._run.sync.perform(step) if blocks else await self._run.perform(step)
+
+
+class CheckpointedCode:
+    """The recorder for code that skips what lies before its checkpoint. Only a key could identify a step there."""
+
+    def call(self, tool: Tool[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
+        if tool.effect != "pure" or tool._rules.is_guarded:
+            raise _refusal(tool.name, f"write run.step({tool.name}, …, key=…)")
+        return tool.function(*args, **kwargs)
+
+    async def request(self, op: str, fields: Message, send: Send, blocks: bool) -> Message:
+        if _lacks_key(op, fields):
+            raise _refusal(op.partition(".")[2], f"pass {_KEYS[op][1]}=…, or call it inside a step")
+        return await send(fields)
+
+    async def child(self, fields: Message, execute: Callable[[Message], Any], blocks: bool) -> str:
+        return await self.new_id(fields["name"], blocks)
+
+    async def new_id(self, name: str, blocks: bool) -> str:
+        raise _refusal(name, "pass id=…, or write run.child(…, key=…)")
+
+
+def _refusal(name: str, remedy: str) -> Invalid:
+    return Invalid(f"{name} was not called, because code with checkpoints would repeat it after a crash: {remedy}")
+
+
+def _lacks_key(op: str, fields: Message) -> bool:
+    return op in _KEYS and fields.get(_KEYS[op][0]) is None
+
+
+def _derived_id(op: str) -> str:
+    """The step's idempotency key, or its digest where an id cannot have its length or its characters."""
+    key: bytes = call().key.encode()
+    return key.decode() if len(key) <= 200 and op != "job.enqueue" else hashlib.sha256(key).hexdigest()[:32]
+
+
+def _outcome(op: str, reply: Message) -> Any:
+    if reply.get("error", {}).get("code") in _REFUSALS:
+        raise _Declined(reply)
+    value: Any = result(reply)
+    if op in ("run.result", "job.result") and value is not None and value["status"] not in ("completed", "finished"):
+        # The journal keeps 8,000 characters of an exception's attribute.
+        raise _Declined({"ok": {name: part[:3000] if type(part) is str else part for name, part in value.items()}})
+    return value
