@@ -7,7 +7,7 @@ directory="$PWD/.build/frameworks"
 HOLDFAST_PROGRAM="${HOLDFAST_PROGRAM:-$("${SWIFT:-swift}" build --show-bin-path)/holdfast}"
 export HOLDFAST_PROGRAM PYTHONPATH="$PWD/clients/python/src"
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE='' HOLDFAST_ALL_CELLS=1
-(($# > 0)) || set -- tests/frameworks/suite
+(($# > 0)) || set -- tests/frameworks/suite tests/frameworks/grid
 
 # The packages, and the names that their drivers have in the suite.
 declare -A drivers=([langgraph]=langgraph [openai-agents]=openai_agents [pydantic-ai-slim]=pydantic_ai)
