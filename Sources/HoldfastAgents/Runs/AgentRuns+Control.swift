@@ -24,7 +24,8 @@ extension AgentRuns {
     /// - Throws: ``RunError``: `notFound`, `threadBusy`, `store`; `wrongState`, also for a run that was undone.
     public func reopen(_ run: String, turns: Int = AgentLimits().turns, by: String = "") async throws(RunError) {
         if try await entries(of: run).undoProgress == .finished {
-            throw .wrongState("the steps of the run \(run) were undone, so it cannot go on: start a new run")
+            throw .wrongState(
+                "the steps of the run \(run) were undone or cleaned up, so it cannot go on: start a new run")
         }
         try await reactivate(run, turns: turns, by: by)
     }

@@ -42,7 +42,7 @@ extension AgentRuns {
         /// Set if the start has taken the run.
         var attachment: Attachment?
         /// The request's delay and deadline together.
-        var timeLimit: Duration?
+        package var timeLimit: Duration?
         /// How long it waits for its thread while the active run has no process. Nil waits without end.
         package var patience: Duration?
         /// How long it waits while another process executes the run.

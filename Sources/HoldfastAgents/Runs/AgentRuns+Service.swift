@@ -42,16 +42,18 @@ extension AgentRuns.Service {
                 journals.remove(run)
                 return .interrupted
             }
-            let crashes: Int = owner.job.map { max($0.crashes, entries.suspectedCrashes) } ?? 0
+            let crashes: Int =
+                owner.job.map { max($0.crashes - entries.fruitfulActivations, entries.suspectedCrashes) } ?? 0
             let mistake: String? = crashes >= Self.mostCrashes ? "it has crashed its workers \(crashes) times" : failure
             let admission: RunAdmission = RunAdmission(request, performer.limits, entries, isAttached: owner.job == nil)
             let (spans, locks): (AgentSpans, RunLocks) = (.system, RunLocks(runs.client.runtime))
+            let stop: RunStop = RunStop()
             do {
                 let exit: RunExit = try await spans.continuing(owner.job == nil ? record.trace : nil) {
                     try await spans.invoke(run, agent: request.agent, thread: request.thread, by: performer) {
-                        try await store.cancelling(run, at: admission.deadline) {
+                        try await store.watching(run, deadline: admission.deadline, stop) {
                             try await drive(
-                                performer, mistake, request, record, entries, admission, owner, locks, store)
+                                performer, mistake, request, record, entries, admission, owner, locks, stop, store)
                         }
                     }
                 }
@@ -109,6 +111,11 @@ extension AgentRuns.Service {
             // Any worker can end a cancelled run, also if none can serve its agent any more.
             // Only the code of a workflow can undo its steps, though.
             let canEnd: Bool = !entries.haveUndoableSteps
+            if record.isCancelled, canEnd, isUnknown, entries.mayCleanUp, let router, !router.knows(request.agent),
+                try await router.offer(cancelled: record, from: owner.activation, in: store)
+            {
+                return nil
+            }
             if record.isCancelled, canEnd { return (.placeholder(for: entries), "\(error)") }
             guard error is RetryLater else { return (.placeholder(for: entries), "\(error)") }
             // A worker that executes other runs of this name must stay at their queue, so it puts this one off.
@@ -141,7 +148,8 @@ extension AgentRuns.Service {
     /// Executes a run until it is over, waits, or must be handed on.
     private func drive(
         _ performer: RunPerformer, _ mistake: String?, _ request: RunRequest, _ record: RunRecord,
-        _ entries: [RunEntry], _ admission: RunAdmission, _ owner: LeaseHolder, _ locks: RunLocks, _ store: RunStore
+        _ entries: [RunEntry], _ admission: RunAdmission, _ owner: LeaseHolder, _ locks: RunLocks,
+        _ stop: RunStop, _ store: RunStore
     ) async throws(RunError) -> RunExit {
         let run: String = record.run
         var journal = RunJournal(
@@ -163,7 +171,8 @@ extension AgentRuns.Service {
                 marks: marks(of: run, in: store, owner.job),
                 workWitness: runs.witness?.work(of: record, in: store, workersLocks: owner.job?.locks),
                 nodes: runs.locks ?? runs.witness?.locks ?? owner.job?.locks, locks: locks, context: request.context,
-                processes: runs.processes, stream: StreamWriter.Settings(journal.retention, record), newKind: newKind)
+                processes: runs.processes, stream: StreamWriter.Settings(journal.retention, record), newKind: newKind,
+                stop: stop)
         }
         switch performer {
         case .agent(let agent):
@@ -185,7 +194,10 @@ extension AgentRuns.Service {
                 budget: program.budget.completed(by: request.budget), framework: kind.framework)
             var executor = CallExecutor(state, whole, journal, on: host(runs.client.runtime))
             guard try await executor.admit(admission) else { return .waiting }
-            let driver = StepDriver(StepRunner(executor))
+            var runner: StepRunner = StepRunner(executor)
+            runner.forward = { [runs] events throws(RunError) in try await runs.forward(events, of: run, request) }
+            if mistake != nil, entries.mayCleanUp { runner.leftOut = [StepRunner.lackOfCode] }
+            let driver = StepDriver(runner)
             let exit: RunExit = try await driver.drive(program, as: kind, mistake: mistake, trace: record.trace)
             // The run has ended in any case. After a failure here, its checkpoints stay until the thread's next end.
             if case .over = exit, kind.form == .checkpointed { try? await store.expireCheckpoints(of: run) }
@@ -196,6 +208,26 @@ extension AgentRuns.Service {
 }
 
 extension [RunEntry] {
+    /// The activations of the run's current job up to its last progress. Their crashes do not count, because a run that
+    /// gets on is not what kills its workers.
+    fileprivate var fruitfulActivations: Int {
+        var (count, hasProgress): (Int, Bool) = (0, false)
+        scan: for entry in reversed() {
+            switch entry.event {
+            case .ended, .answered, .reported: hasProgress = true
+            case .begun where hasProgress: count += 1
+            case .waiting, .finished: break scan
+            default: break
+            }
+        }
+        return count
+    }
+
+    /// Whether the run's code has begun, and may have steps to make after a cancellation.
+    fileprivate var mayCleanUp: Bool {
+        if case .recorded(let kind) = JournalKind(self) { kind.cleansUp } else { false }
+    }
+
     /// When a workflow's code kills a client, the bridge survives and hands the run back, so its job counts no crash.
     /// This is the number of the last activations that got nowhere, if there are more than a deployment explains.
     fileprivate var suspectedCrashes: Int {

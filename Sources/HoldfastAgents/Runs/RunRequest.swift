@@ -28,6 +28,8 @@ public struct RunRequest: Sendable, Hashable {
     package var budget: RunBudget = RunBudget()
     /// Set if the starter knows more than the name of the code. Workers with other code leave the run alone.
     package var kind: RunKind?
+    /// Whether the events that the run leaves unread start the next run of its thread.
+    var forwardsEvents: Bool = false
     /// The runs of which this one is a copy, the nearest last.
     var originals: [String] = []
     /// The thread whose conversation a copy reads.
@@ -78,6 +80,6 @@ public struct RunRequest: Sendable, Hashable {
         originalThread = thread ?? originalThread
         self.kind = kind
         (thread, parent, tokens, inherited, startedBy) = (nil, nil, nil, nil, nil)
-        (isOfEarlierRelease, delay) = (false, nil)
+        (isOfEarlierRelease, delay, forwardsEvents) = (false, nil, false)
     }
 }

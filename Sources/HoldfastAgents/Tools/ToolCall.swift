@@ -48,6 +48,10 @@ public struct ToolContext: Sendable, Hashable {
     package var resultType: AttemptType?
     /// Set for an attempt in a durable run.
     package var output: StreamPart?
+    var stop: RunStop?
+
+    /// Whether the run has been cancelled. A call with an effect is never cut off, so a long one may look here.
+    public var isRunCancelled: Bool { stop?.isRequested == true }
 
     /// The fencing token of the locks that the call holds for its ``SharedNames``; nil if it holds none.
     public var token: FencingToken? { lease?.token }

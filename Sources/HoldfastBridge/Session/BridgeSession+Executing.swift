@@ -10,6 +10,8 @@ extension BridgeSession {
         let wanted: RunRequest = try fields.runRequest()
         let patience: Duration? = try fields.span("patience")
         let remote: RemoteCode = try RemoteCode(fields["kind"], keepsCheckpoints: fields.flag("checkpoints"))
+        let limits: RunLimits = wanted.limits.completed(by: try Fields(fields["declared_limits"] ?? [:]).limits())
+        try limits.check()
         var begun: AgentRuns.Begun
         if let call = try fields.optionalText("child") {
             begun = runs.child(ofCall: call)
@@ -17,6 +19,7 @@ extension BridgeSession {
             begun = try await runs.begin(
                 wanted, id: try fields.optionalText("run"), policy: try fields.threadPolicy(), by: person)
         }
+        begun.timeLimit = limits.deadline.map { $0 + (wanted.delay ?? .zero) }
         let end: Mutex<RunEnd?> = Mutex(nil)
         (begun.patience, begun.busyPatience, begun.pauses) = (patience, patience ?? .zero, false)
         begun.isStopping = { request.isStopped }
@@ -27,7 +30,7 @@ extension BridgeSession {
         let performer: AgentRuns.Performers = { [self] _ in
             request.hold(for: AgentRuns.attachedLease)
             var code: RunProgram = program(for: request, remote, runs)
-            code.limits = wanted.limits
+            code.limits = limits
             code.budget = wanted.budget
             return .program(code)
         }
@@ -53,7 +56,9 @@ extension BridgeSession {
 
     func program(for request: OpenRequest, _ code: RemoteCode, _ runs: AgentRuns) -> RunProgram {
         let mode: RemoteExecution.Mode = RemoteExecution.Mode(
-            keepsCheckpoints: code.kind.form == .checkpointed, isIndependent: request.fields.flag("independent"))
+            keepsCheckpoints: code.kind.form == .checkpointed, isIndependent: request.fields.flag("independent"),
+            cleansUp: code.kind.cleansUp, isAbortedAtStop: code.kind.form == .checkpointed && code.kind.framework != nil
+        )
         let execution: RemoteExecution = RemoteExecution(for: request.id, mode, StepContext(peer: peer, runs: runs))
         var program: RunProgram = RunProgram { [executions, executor] driver, wanted in
             // A worker calls its handlers on the global pool, from where each message would need another thread.

@@ -34,6 +34,7 @@ extension BridgeSession {
             "id": .string(run), "name": .string(name), "status": .string(status.rawValue), "thread": .text(thread),
             "reason": .text(end?.reason), "result": .text(end?.text), "changed": .bool(end?.isChanged == true),
             "not_undone": .array(end?.notUndone.map { .string($0) } ?? []), "questions": [], "unserved": false,
+            "unused": .array(end?.unused.map { .string($0) } ?? []),
         ]
     }
 

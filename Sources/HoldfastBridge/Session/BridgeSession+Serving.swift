@@ -49,6 +49,7 @@ extension BridgeSession {
         let ended: @Sendable (String, String, RunEnd) -> Void = { [self] run, name, end in
             let facts: [String: JSONValue] = [
                 "run": .string(run), "name": .string(name), "status": .string(end.status.rawValue),
+                "unused": .array(end.unused.map { .string($0) }),
                 "reason": .string(end.reason),
             ]
             report("ended", facts, to: request)

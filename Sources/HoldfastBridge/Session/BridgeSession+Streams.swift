@@ -32,6 +32,12 @@ extension BridgeSession {
         return .bool(isOver)
     }
 
+    func sendToThread(_ fields: Fields) async throws -> JSONValue {
+        .string(
+            try await servers.runs().send(
+                try fields.text("event"), fields["data"] ?? .null, orStart: try fields.runRequest(), by: person))
+    }
+
     func sendEvent(_ fields: Fields) async throws -> JSONValue {
         .bool(
             try await servers.runs().send(

@@ -87,6 +87,7 @@ package final class BridgeSession: Sendable {
         case "turn": try executions.report(message)
         case "emit": try emit(message)
         case "void": try executions.output(of: message)?.void(try message.text("part"))
+        case "cleanup": try executions.cleanUp(message, peer)
         case "end": try executions.end(message, peer)
         case "stop": request(try message.integer("id"))?.stop()
         case "cancel": request(try message.integer("id"))?.cancel()
@@ -151,6 +152,7 @@ package final class BridgeSession: Sendable {
         case "run.decide": return try await decide(fields)
         case "run.execute": return try await execute(request)
         case "run.check": return .bool(try await executions.isOwner(fields))
+        case "run.cancelled": return .bool(try await servers.runs().isCancelled(try fields.text("run")))
         case "run.checkpoints": return try await useCheckpoints(fields)
         case "call.keep": return try await keepLocks(request)
         case "call.settle": return .bool(try await settleLate(fields))
@@ -160,6 +162,7 @@ package final class BridgeSession: Sendable {
         case "run.replay": return try await replay(request)
         case "run.stream": return try await readStream(request)
         case "run.send": return try await sendEvent(fields)
+        case "thread.send": return try await sendToThread(fields)
         case "part.close": return try await closePart(fields)
         case "serve": return try await serve(request)
         default:

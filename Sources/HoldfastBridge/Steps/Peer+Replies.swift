@@ -1,6 +1,10 @@
 import HoldfastAgents
 
 extension Peer {
+    func reply(to request: Int64, with result: StepResult) {
+        send(.object(result.fields.merging(["id": .integer(request)]) { $1 }))
+    }
+
     /// - Parameter request: The request that gets the events of the execution.
     func send(_ reply: CodeReply, execution: Int64, of request: Int64) {
         switch reply {

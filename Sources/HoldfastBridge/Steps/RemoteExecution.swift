@@ -11,6 +11,10 @@ final class RemoteExecution: Sendable {
         let keepsCheckpoints: Bool
         /// Whether the client takes each result by itself, and tells when it has.
         let isIndependent: Bool
+        /// See ``RunKind/cleansUp``.
+        let cleansUp: Bool
+        /// Whether the code asks models outside of steps, so that a cancelled run must not wait for it.
+        let isAbortedAtStop: Bool
     }
 
     private struct State {
@@ -18,6 +22,8 @@ final class RemoteExecution: Sendable {
         var open: (driver: StepDriver, channel: StepChannel)?
         /// The request with which the client has ended the code. It gets the attempts of undos.
         var end: (request: Int64, RunEnd)?
+        /// The steps that clean up and have no reply yet. The first one is being made.
+        var cleanups: [(request: Int64, order: StepOrder)] = []
         var output: RemoteOutput?
         var hasLeft: Bool = false
         var token: Int64 = 0
@@ -27,7 +33,8 @@ final class RemoteExecution: Sendable {
     private let mode: Mode
     private let context: StepContext
     private let state: Mutex<State> = Mutex(State())
-    private let hasEnded: WakeUp = WakeUp()
+    /// Is signalled when the code ends, asks for a step that cleans up, or must be aborted.
+    private let unwinding: WakeUp = WakeUp()
 
     private var peer: Peer { context.peer }
     var output: RemoteOutput? { state.withLock { $0.output } }
@@ -52,21 +59,9 @@ final class RemoteExecution: Sendable {
 
     /// Takes the steps of one message together, so that they can run at the same time.
     func ask(_ steps: [(request: Int64, fields: Fields)], with rest: CodeMessage) {
-        var (message, context): (CodeMessage, StepContext) = (rest, self.context)
-        context.token = state.withLock { $0.token }
+        var message: CodeMessage = rest
         for (request, fields) in steps {
-            do {
-                if mode.keepsCheckpoints, fields["undo"] != nil {
-                    throw BridgeError(.invalid, "a run with checkpoints cannot undo steps, because it skips them")
-                }
-                let order: StepOrder = try context.order(fields, for: request) { [self] place in
-                    let current: State = state.withLock { $0 }
-                    return current.open?.channel.request(at: place) ?? current.end?.request
-                }
-                message.steps.append((request, order))
-            } catch {
-                peer.fail(request, BridgeError(error))
-            }
+            if let order = order(fields, for: request) { message.steps.append((request, order)) }
         }
         let isTaken: Bool = state.withLock { [message] state in
             guard let channel = state.open?.channel, state.end == nil else { return false }
@@ -74,6 +69,39 @@ final class RemoteExecution: Sendable {
             return true
         }
         if !isTaken { suspend(message.steps.map(\.id)) }
+    }
+
+    /// Takes a step that the code asks for while it unwinds. It is made only if the run is cancelled.
+    func cleanUp(_ step: Fields, for request: Int64) {
+        guard let order = order(step, for: request) else { return }
+        let isTaken: Bool = state.withLock { state in
+            guard mode.cleansUp, step["kind"]?.string ?? "code" == "code", !state.hasLeft, state.end == nil else {
+                return false
+            }
+            state.cleanups.append((request, order))
+            state.open?.channel.news.signal()
+            return true
+        }
+        if isTaken { unwinding.signal() } else { peer.fail(request, .suspended) }
+    }
+
+    /// - Returns: nil if the step is wrong. Its request has got the error then.
+    private func order(_ fields: Fields, for request: Int64) -> StepOrder? {
+        var context: StepContext = self.context
+        context.token = state.withLock { $0.token }
+        do {
+            if mode.keepsCheckpoints, fields["undo"] != nil {
+                throw BridgeError(.invalid, "a run with checkpoints cannot undo steps, because it skips them")
+            }
+            return try context.order(fields, for: request) { [self] place in
+                let current: State = state.withLock { $0 }
+                return current.open?.channel.request(at: place) ?? current.cleanups.first?.request
+                    ?? current.end?.request
+            }
+        } catch {
+            peer.fail(request, BridgeError(error))
+            return nil
+        }
     }
 
     func report(_ turn: ReportedTurn) { state.withLock { $0.open?.channel }?.post(turn) }
@@ -93,13 +121,14 @@ final class RemoteExecution: Sendable {
             state.open?.channel.finish(end)
             return true
         }
-        if isAwaited { hasEnded.signal() } else { peer.reply(to: request, .null) }
+        if isAwaited { unwinding.signal() } else { peer.reply(to: request, .null) }
     }
 
     /// Answers all requests that are still open.
     func leave() {
         close()
         let last: State = state.withLock { exchange(&$0, with: State(hasLeft: true)) }
+        for step in last.cleanups { peer.fail(step.request, .suspended) }
         if let request = last.end?.request { peer.reply(to: request, .null) }
     }
 
@@ -123,23 +152,47 @@ final class RemoteExecution: Sendable {
                 "masks": .array(
                     driver.mask.forms.map { [.string($0.text), .string($0.mask)] }),
             ])
+        if mode.isAbortedAtStop { for listener in [channel.news, unwinding] { driver.stop.notify(listener) } }
+        var isStopped: Bool { mode.isAbortedAtStop && driver.stop.isRequested }
         // The steps that the code has left behind must end before the run does.
         var isSettled: Bool = false
         while !isSettled, channel.end != nil || !Task.isCancelled {
             isSettled = channel.end != nil
             guard (try? await driver.advance(channel)) != nil else { break }
+            if isStopped || state.withLock({ !$0.cleanups.isEmpty }) { break }
             if channel.end == nil { await channel.news.wait(until: channel.deadline, driver.runtime) }
         }
-        close()
-        while !Task.isCancelled, state.withLock({ $0.end == nil }) { await hasEnded.wait() }
+        close(begun: mode.cleansUp ? await driver.unwind(channel) : [])
+        while !Task.isCancelled {
+            if let (request, order) = state.withLock({ $0.cleanups.first }) {
+                let result: StepResult? = await driver.cleanUp(order)
+                state.withLock { _ = $0.cleanups.removeFirst() }
+                if let result { peer.reply(to: request, with: result) } else { peer.fail(request, .suspended) }
+            } else if isStopped || state.withLock({ $0.end != nil }) {
+                break
+            } else {
+                await unwinding.wait()
+            }
+        }
         if let end = state.withLock({ $0.end?.1 }) { return end }
-        peer.tell("abort", to: request, ["execution": .integer(number)])
-        return RunEnd(.failed, reason: "the worker has left the run")
+        let isCancelled: Bool = isStopped && !Task.isCancelled
+        peer.tell("abort", to: request, ["execution": .integer(number), "cancelled": .bool(isCancelled)])
+        return RunEnd(
+            isCancelled ? .cancelled : .failed, reason: isCancelled ? "cancelled" : "the worker has left the run")
     }
 
-    private func close() { suspend(state.withLock { $0.open.take()?.channel.close() ?? [] }) }
+    private func close(begun: Set<Int64>? = nil) {
+        suspend(state.withLock { $0.open.take()?.channel.close() ?? [] }, begun: begun)
+    }
 
-    private func suspend(_ requests: [Int64]) { for request in requests { peer.fail(request, .suspended) } }
+    /// - Parameter begun: The requests whose steps may have acted. The code may ask for the others again, to clean up.
+    private func suspend(_ requests: [Int64], begun: Set<Int64>? = []) {
+        for request in requests {
+            var error: BridgeError = .suspended
+            if mode.cleansUp, begun?.contains(request) == false { error.details["unbegun"] = true }
+            peer.fail(request, error)
+        }
+    }
 }
 
 extension BridgeError {

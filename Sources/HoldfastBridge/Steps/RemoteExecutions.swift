@@ -39,6 +39,12 @@ final class RemoteExecutions: Sendable {
         for step in steps { peer.fail(step.request, .suspended) }
     }
 
+    func cleanUp(_ message: Fields, _ peer: Peer) throws(BridgeError) {
+        let request: Int64 = try message.integer("id")
+        guard let execution = try execution(of: message) else { return peer.fail(request, .suspended) }
+        execution.cleanUp(Fields(message["step"] ?? [:]), for: request)
+    }
+
     func end(_ message: Fields, _ peer: Peer) throws(BridgeError) {
         let request: Int64 = try message.integer("id")
         guard let execution = try execution(of: message) else { return peer.reply(to: request, .null) }

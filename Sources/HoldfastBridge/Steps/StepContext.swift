@@ -51,6 +51,10 @@ struct StepContext: Sendable {
         if let key = try step.optionalText("key"), !key.isEmpty { (order.key, order.keepsFirstArguments) = (key, true) }
         order.identity = try step.optionalText("identity") ?? order.identity
         order.answer = try step.optionalText("answer")
+        if let answer = order.answer, let index = try step.optionalInteger("answer_index") {
+            order.answerPlace = AnswerPlace(
+                answer: answer, index: Int(index), size: Int(try step.integer("answer_size")))
+        }
         order.role = try step.optionalText("role").flatMap(StepRole.init(rawValue:))
         order.heldLocks = Set(try step.texts("held"))
         if let undo = step["undo"].map(Fields.init) {

@@ -22,9 +22,11 @@ extension Fields {
 
     /// Reads the object `kind`. A client that sends none has the revision 0.
     func kind(keepsCheckpoints: Bool) throws(BridgeError) -> RunKind {
-        RunKind(
+        var kind: RunKind = RunKind(
             keepsCheckpoints ? .checkpointed : .replayed, framework: try optionalText("framework"),
             module: try optionalText("module"), revision: Int(try optionalInteger("revision") ?? 0))
+        kind.cleansUp = flag("cleanup")
+        return kind
     }
 
     func limits() throws(BridgeError) -> RunLimits {

@@ -51,13 +51,14 @@ extension CallExecutor {
             runtime: runtime, timeLimit: timeLimit, deadline: deadline, observe: host.observe)
         let digests: (@Sendable () async -> [String: String])? = digestsAfterWrite(attempt, order)
         let output: StreamPart = stream.begin(state.calls.place(attempt.context.index).streamPart)
-        return {
+        return { [stop = host.stop] in
             var attempt: AgentLoop.PlannedCall = attempt
-            attempt.context.output = output
+            (attempt.context.output, attempt.context.stop) = (output, stop)
             let outcome: ToolOutcome = await StreamPart.$ofStep.withValue(output) { await runner.attempt(attempt) }
             switch outcome {
             case .succeeded, .later: break
-            default: output.void()
+            // A person who has stopped an answer keeps what they have read.
+            default: if !(Task.isCancelled && stop.isRequested) { output.void() }
             }
             output.close()
             // A recorded call is never made again, so the store must have its output first.
@@ -103,9 +104,10 @@ extension CallExecutor {
     /// - Parameter agenda: The calls to look at when no more attempts can begin, so that a person gets all questions
     ///   at once.
     mutating func choose(
-        _ orders: [CallOrder], _ running: Set<Int>, width: Int, _ agenda: inout CallAgenda
+        from source: some CallSource<State>, _ running: Set<Int>, _ agenda: inout CallAgenda
     ) async throws(RunError) -> Choice {
         if mustStop { return Choice() }
+        let (orders, width): ([CallOrder], Int) = (source.orders, max(1, source.width))
         if polled.wakes != journal.wakes { agenda.first = 0 }
         if agenda.alarm.map({ $0 <= runtime.wallTime }) == true { (agenda.first, agenda.alarm) = (0, nil) }
         defer { agenda.first = .max }
@@ -115,6 +117,9 @@ extension CallExecutor {
         var pause: Duration?
         var (isAnyOpen, isBarred): (Bool, Bool) = (false, false)
         var openNames: OpenNames = OpenNames()
+        let answers: AnswerOrder? = source.hasAnswers ? try await askPermissions(orders, running) : nil
+        let open: Int = state.calls.open
+        var isAnyHeld: Bool = false
         for index in state.calls.openIndexes where state.calls[index].outcome == nil {
             let isFull: Bool = running.count + attempts.count >= width
             if isFull, agenda.first == .max { break }
@@ -123,6 +128,11 @@ extension CallExecutor {
             let isConcurrent: Bool = state.calls.caller == .program || order.tool.isConcurrent
             let action: CallTable.Action = running.contains(index) ? .wait : try await advance(index, order)
             if case .lookUp = action { lookUps.append(index) }
+            if case .begin = action, let answers, try await isHeldBack(index, order, by: answers, &pause) {
+                isAnyHeld = true
+                if state.calls[index].outcome == nil { (isAnyOpen, isBarred) = (true, isBarred || !isConcurrent) }
+                continue
+            }
             let names: CallNames? = names(of: index, order)
             // A call that was blocked is checked again only after its run has been woken, or after its pause.
             let isBlocked: Bool = state.calls[index].blockage.map { $0.until > runtime.wallTime } == true
@@ -148,7 +158,44 @@ extension CallExecutor {
             if let names { openNames.add(names) }
         }
         if mustStop { return Choice() }
+        // A call that has ended just now may have held back an earlier one.
+        if isAnyHeld, state.calls.open < open { pause = .zero }
         return Choice(attempts: attempts, lookUps: lookUps, retry: pause.map { runtime.now.advanced(by: $0) })
+    }
+
+    /// Asks all questions of the open answers, because their other calls depend on them.
+    private mutating func askPermissions(_ orders: [CallOrder], _ running: Set<Int>) async throws(RunError)
+        -> AnswerOrder
+    {
+        for index in state.calls.openIndexes where !running.contains(index) {
+            switch state.calls[index].stage {
+            case .ready where orders[index].tool.approval.isNeeded(for: orders[index].arguments), .decided:
+                _ = try await advance(index, orders[index])
+            default: break
+            }
+        }
+        return AnswerOrder(state.calls, orders)
+    }
+
+    /// Whether the other calls of its answer keep a call from beginning. After a denial, this ends the call.
+    private mutating func isHeldBack(
+        _ index: Int, _ order: CallOrder, by answers: AnswerOrder, _ pause: inout Duration?
+    ) async throws(RunError) -> Bool {
+        if let answer = answers.incompleteAnswer(of: index, order, in: state.calls) {
+            let end: Instant = answerDeadlines[answer] ?? runtime.now.advanced(by: AnswerOrder.patience)
+            answerDeadlines[answer] = end
+            if runtime.now < end {
+                pause = min(pause ?? AnswerOrder.patience, runtime.now.duration(to: end))
+                return true
+            }
+        }
+        switch answers.verdict(for: index, order, in: state.calls) {
+        case .begins: return false
+        case .waits: return true
+        case .isLeftOut(let reason):
+            try await note(state.calls.end(index, order, .failed(reason)), index)
+            return true
+        }
     }
 
     /// Does what the table says, until the call waits or could begin an attempt or a look-up.

@@ -20,7 +20,7 @@ extension CallExecutor {
         var end: RunEnd = wanted
         if let reason = state.calls.cancellation { end = RunEnd(cancelledBecause: reason, text: wanted.text) }
         try await abandonWaits(orders, because: state.calls.cancellation ?? end.reason)
-        end.unused = state.unread + state.calls.unusedApprovals
+        end.unused = wanted.unused + state.unread + state.calls.unusedApprovals
         if end.status != .completed, state.request?.parent != nil { end.effects = state.calls.effects(isPure: isPure) }
         let last: RunEvent = .finished(end)
         var finished: State = state

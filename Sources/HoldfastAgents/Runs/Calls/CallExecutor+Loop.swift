@@ -17,6 +17,7 @@ extension CallExecutor {
         case lookedUp(LookUpEnd)
         case timer
         case news
+        case stop
     }
 
     /// A workflow keeps its worker during a pause of this length, because another one would replay all its steps.
@@ -71,10 +72,10 @@ extension CallExecutor {
             var passed: [Int: CallAccess] = [:]
             var agenda: CallAgenda = CallAgenda()
             var timer: Instant?
-            var isListening: Bool = false
+            var (isListening, isWatching): (Bool, Bool) = (false, false)
             do throws(RunError) {
                 while true {
-                    let choice: Choice = try await choose(source.orders, running, width: max(1, source.width), &agenda)
+                    let choice: Choice = try await choose(from: source, running, &agenda)
                     let (attempts, checks) = await prepare(choice.attempts, source.orders, &passed)
                     for index in choice.lookUps {
                         running.insert(index)
@@ -101,14 +102,10 @@ extension CallExecutor {
                     code = try await source.exchange(with: &self)
                     if code.firstChange != nil || state.calls.open != open {
                         agenda.first = code.firstChange ?? .max
-                        // Nobody needs the result of a pure attempt that the code has cancelled.
-                        for index in running where state.calls[index].isWithdrawn {
-                            guard source.orders[index].tool.effect == .pure else { continue }
-                            running.remove(index)
-                            await host.locks.release(state.calls.place(index))
-                        }
+                        await drop(&running, source.orders)
                         continue
                     }
+                    if state.calls.cancellation != nil { await drop(&running, source.orders) }
                     // The last outcome is written together with the next event, which saves a round trip.
                     if running.isEmpty, choice.retry == nil, !mustStay { return nil }
                     if journal.hasPending, writeTime <= runtime.now {
@@ -131,9 +128,17 @@ extension CallExecutor {
                             return .news
                         }
                     }
+                    if !isWatching {
+                        isWatching = true
+                        group.addTask { [stop = host.stop] in
+                            await stop.wait()
+                            return .stop
+                        }
+                    }
                     switch await group.next() {
+                    case .stop?: if host.stop.isRequested { apply((try? await journal.poll()) ?? []) }
                     case .checked(let index, let verdict)?:
-                        running.remove(index)
+                        guard running.remove(index) != nil else { break }
                         passed[index] = try await apply(try verdict.get(), index, source.orders[index])
                     case .ended(let end)?:
                         guard running.remove(end.attempt.context.index) != nil else { break }
@@ -152,6 +157,15 @@ extension CallExecutor {
             }
         }
         if let failure { throw failure }
+    }
+
+    /// Gives up the pure attempts whose results nobody needs, because the code or the run is cancelled.
+    private func drop(_ running: inout Set<Int>, _ orders: [CallOrder]) async {
+        for index in running where orders[index].tool.effect == .pure {
+            guard state.calls[index].isWithdrawn || state.calls.cancellation != nil else { continue }
+            running.remove(index)
+            await host.locks.release(state.calls.place(index))
+        }
     }
 
     /// When the executor must look at its calls again, if nothing happens before.

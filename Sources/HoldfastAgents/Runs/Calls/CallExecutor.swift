@@ -50,6 +50,7 @@ struct RunHost: Sendable {
     var stream: StreamWriter.Settings = StreamWriter.Settings()
     /// The kind to record, if the journal has none yet.
     var newKind: RunKind?
+    var stop: RunStop = RunStop()
 }
 
 /// Executes the calls of a run in a worker, and writes what happens to the journal. Nothing else starts an effect.
@@ -73,6 +74,8 @@ struct CallExecutor<State: RunProjection>: Sendable {
     /// As of the last exchange with the ``CallSource``.
     var code: CodeStatus = CodeStatus()
     var repeats: RepeatGuard = RepeatGuard()
+    /// Until when the calls of each answer wait for those that the framework has not asked for yet.
+    var answerDeadlines: [String: Instant] = [:]
     var witness: WitnessedRun?
     /// See ``Rechecker/readers``.
     var readers: [String: AnyTool] = [:]
@@ -91,6 +94,10 @@ struct CallExecutor<State: RunProjection>: Sendable {
         codeOutput = stream.codePart()
         self.timeLimit = [timeLimit, self.state.request?.inherited?.timeLimit].compactMap(\.self).min()
         end = self.timeLimit.map { host.runtime.now.advanced(by: $0 - RunClock.active(entries)) }
+        // A framework does not ask again for the calls that have ended, so a later execution must not wait for them.
+        for place in self.state.calls.current.compactMap(\.wanted.answerPlace) {
+            answerDeadlines[place.answer] = host.runtime.now
+        }
     }
 
     var run: String { journal.run }

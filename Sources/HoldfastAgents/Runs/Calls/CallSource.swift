@@ -11,6 +11,8 @@ protocol CallSource<State>: Sendable {
     var width: Int { get }
     /// Whether each call ends by itself. The executor then looks for answers and results while attempts run.
     var isIndependent: Bool { get }
+    /// Whether calls may depend on others by ``AnswerOrder``, beyond the order of the position itself.
+    var hasAnswers: Bool { get }
     /// Is signalled when the code has something to say.
     var news: WakeUp? { get }
 
@@ -36,6 +38,12 @@ struct CodeStatus: Sendable {
 struct FixedCalls<State: RunProjection>: CallSource {
     let orders: [CallOrder]
     let width: Int
+    let hasAnswers: Bool
+
+    init(orders: [CallOrder], width: Int) {
+        (self.orders, self.width) = (orders, width)
+        hasAnswers = orders.count > 1 && orders.contains { $0.tool.approval.isNeeded(for: $0.arguments) }
+    }
 
     var isIndependent: Bool { false }
     var news: WakeUp? { nil }

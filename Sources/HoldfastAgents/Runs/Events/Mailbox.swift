@@ -3,16 +3,26 @@ import HoldfastRuntime
 /// The events that were sent to a workflow, and that no step has received. It follows from the journal.
 struct Mailbox: Sendable {
     struct Event: Sendable {
+        let name: String
+        /// Counts the events of the run.
+        let number: Int
         let data: JSONValue
         let arrival: WallTime
     }
 
     private var queues: [String: ArraySlice<Event>] = [:]
+    private var count: Int = 0
 
     func first(named name: String) -> Event? { queues[name]?.first }
 
     mutating func add(_ name: String, _ data: JSONValue, at time: WallTime) {
-        queues[name, default: []].append(Event(data: data, arrival: time))
+        count += 1
+        queues[name, default: []].append(Event(name: name, number: count, data: data, arrival: time))
+    }
+
+    /// Removes the events with these names, and returns them in their order.
+    mutating func take(named names: Set<String>) -> [Event] {
+        names.flatMap { queues.removeValue(forKey: $0) ?? [] }.sorted { $0.number < $1.number }
     }
 
     mutating func removeFirst(named name: String) {

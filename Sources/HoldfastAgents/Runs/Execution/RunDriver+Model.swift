@@ -2,21 +2,17 @@ import HoldfastRedis
 import HoldfastRuntime
 
 extension RunDriver {
-    /// How often the run checks whether it was cancelled while the model writes.
-    private static let checkInterval: Duration = .seconds(1)
-
     private enum Part: Sendable {
         case answer(Swift.Result<ModelResponse, ModelError>)
         case companion(Companion)
         case failed(RunError)
+        case stop
     }
 
     /// What happened on the store while the model was busy.
     private struct Companion: Sendable {
         var journal: RunJournal?
         var news: [RunEntry] = []
-        /// Whether the run was asked to end.
-        var isCancelled = false
     }
 
     /// Asks the model for its next answer, and plans the calls in it.
@@ -38,7 +34,9 @@ extension RunDriver {
             state.end(.stopped, reason)
             return false
         }
-        if let rate = agent.modelRate, let pause = try await store.reserve(rate, for: state.runID) {
+        if let rate = agent.modelRate, let request = state.request,
+            let pause = try await store.reserve(rate, for: state.runID, of: agent.concurrency.customer(of: request))
+        {
             return try await waitForTurn(pause)
         }
         let heard = state.heard + state.inbox.count
@@ -106,9 +104,8 @@ extension RunDriver {
     private mutating func answer(
         to request: ModelRequest, _ output: AnswerOutput
     ) async throws(RunError) -> Swift.Result<ModelResponse, ModelError>? {
-        let (model, journal, summary, store, runtime, run) = (
-            agent.model, executor.journal, state.summary, store, runtime, state.runID
-        )
+        let (model, journal, summary, runtime) = (agent.model, executor.journal, state.summary, runtime)
+        let stop: RunStop = executor.host.stop
         let deadline = executor.deadline
         let parts = await withTaskGroup(of: Part.self) { group in
             group.addTask {
@@ -129,10 +126,7 @@ extension RunDriver {
                         defer { companion.journal = journal }
                         companion.news = try await journal.commit(summary: summary)
                     }
-                    while runtime.now < deadline, !companion.isCancelled {
-                        try await runtime.sleep(until: min(deadline, runtime.now.advanced(by: Self.checkInterval)))
-                        companion.isCancelled = try await store.isCancelled(run)
-                    }
+                    try await runtime.sleep(until: deadline)
                 } catch let error as RunError {
                     // The arrival of the answer cancels a call of the store, which is no failure.
                     guard case .store(let cause) = error, cause.code == .cancelled else { return .failed(error) }
@@ -141,10 +135,14 @@ extension RunDriver {
                 }
                 return .companion(companion)
             }
+            group.addTask {
+                await stop.wait()
+                return .stop
+            }
             var parts: [Part] = []
             while let part = await group.next() {
                 parts.append(part)
-                // When one of the tasks ends, the other has nothing left to do.
+                // When one of the tasks ends, the others have nothing left to do.
                 group.cancelAll()
             }
             return parts
@@ -156,9 +154,14 @@ extension RunDriver {
             case .companion(let companion):
                 if let journal = companion.journal { executor.journal = journal }
                 executor.apply(companion.news)
-                if companion.isCancelled { executor.apply(try await executor.journal.look()) }
             case .failed(let error): throw error
+            case .stop: break
             }
+        }
+        if stop.isRequested {
+            executor.apply(try await executor.journal.look())
+            // The store has lost the cancellation, and this execution would never wait for a model again.
+            if state.calls.cancellation == nil { throw .forgotten(run: state.runID) }
         }
         return answer
     }

@@ -94,6 +94,9 @@ struct RunDriver: Sendable {
             state.goOn()
             return nil
         }
+        if state.calls.cancellation != nil, let rate = agent.modelRate {
+            try await store.leaveLine(ofRate: rate.name, state.runID)
+        }
         let (agent, orders, store): (Agent, [CallOrder], RunStore) = (agent, orders, store)
         let tools: ToolSet = state.loop.offered(agent.tools)
         return try await executor.finish(end, orders, isPure: { tools[$0]?.effect == .pure }) {

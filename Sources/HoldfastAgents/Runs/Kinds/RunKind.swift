@@ -16,6 +16,8 @@ package struct RunKind: Sendable, Hashable {
     package var module: String?
     /// Tells the client which calls of the code are steps. It is 0 for runs of releases that recorded no kind.
     package var revision: Int
+    /// Whether the code may ask for steps while a cancellation unwinds it.
+    package var cleansUp: Bool = false
 
     package init(_ form: Form, framework: String? = nil, module: String? = nil, revision: Int = 1) {
         self.form = form
@@ -52,6 +54,7 @@ extension RunKind {
         var members: [String: JSONValue] = ["form": .string(form.rawValue), "revision": .integer(Int64(revision))]
         members["framework"] = framework.map(JSONValue.string)
         members["module"] = module.map(JSONValue.string)
+        if cleansUp { members["cleanup"] = true }
         return .object(members)
     }
 
@@ -60,5 +63,6 @@ extension RunKind {
         self.init(
             form, framework: json?["framework"]?.string, module: json?["module"]?.string,
             revision: Int(json?["revision"]?.integer ?? 0))
+        cleansUp = json?["cleanup"]?.bool == true
     }
 }

@@ -10,6 +10,8 @@ struct RunAdmission: Sendable {
     /// The end of its delay, and its rate. Both are nil once the run has begun.
     private(set) var start: WallTime?
     private(set) var rate: ModelRate?
+    /// The name of the rate in whose line the run may stand. A worker that only ends the run does not know its limits.
+    private(set) var line: String?
     /// Nil once the run is cancelled.
     private(set) var deadline: WallTime?
 
@@ -18,7 +20,10 @@ struct RunAdmission: Sendable {
         recheck = isAttached ? .seconds(10) : nil
         let limits: RunLimits = request.limits.completed(by: usual)
         concurrency = limits.concurrency
-        rate = limits.rate.map { ModelRate(name: "runs:\(request.agent)", requests: $0.runs, per: $0.window) }
+        let name: String = "runs:\(request.agent)"
+        rate = limits.rate.map { ModelRate(name: name, requests: $0.runs, per: $0.window) }
+        line = rate?.name
+        var hasBegun: Bool = false
         for entry in entries {
             switch entry.event {
             case .created:
@@ -26,7 +31,8 @@ struct RunAdmission: Sendable {
                 deadline = limits.deadline.map((start ?? entry.at).advanced)
             case .reopened: deadline = limits.deadline.map(entry.at.advanced)
             case .cancelled: deadline = nil
-            case .begun: (start, rate) = (nil, nil)
+            case .waiting where !hasBegun: line = name
+            case .begun: (start, rate, line, hasBegun) = (nil, nil, nil, true)
             default: break
             }
         }
@@ -37,9 +43,11 @@ extension CallExecutor {
     /// Lets a run pass its delay, its gates and its rate. A cancelled run needs none of them, since it only ends.
     /// - Returns: false if the run waits.
     mutating func admit(_ admission: RunAdmission) async throws(RunError) -> Bool {
+        if host.stop.isRequested { apply(try await journal.poll()) }
         while state.calls.cancellation == nil, let (reason, due) = try await obstacle(admission) {
             if try await suspend(.waiting(reason, isOutage: false), until: due) { return false }
         }
+        if state.calls.cancellation != nil, let line = admission.line { try await store.leaveLine(ofRate: line, run) }
         return true
     }
 
@@ -48,36 +56,15 @@ extension CallExecutor {
         if let start = admission.start, start > runtime.wallTime {
             return ("its start at \(RQTime.format(start))", start)
         }
-        if let gate = try await store.admit(run, at: state.request.map(admission.concurrency.gates) ?? []) {
+        guard let request = state.request else { return nil }
+        if let gate = try await store.admit(run, as: journal.activation, at: admission.concurrency.gates(of: request)) {
             let pause: Duration? = admission.recheck ?? (store.whole.isPartitioned ? SharedGates.checkInterval : nil)
             let due: WallTime? = pause.map(runtime.wallTime.advanced)
             return ("a free slot: \(gate.subject) has \(gate.limit) at once", due)
         }
-        guard let rate = admission.rate, let pause = try await store.reserve(rate, for: run) else { return nil }
+        guard let rate = admission.rate,
+            let pause = try await store.reserve(rate, for: run, of: admission.concurrency.customer(of: request))
+        else { return nil }
         return ("its turn: \(rate.requests) runs may begin in \(rate.window)", runtime.wallTime.advanced(by: pause))
-    }
-}
-
-extension RunStore {
-    static let lateReason: String = "its deadline has passed"
-
-    /// Cancels a run if its deadline has passed, or passes while `body` executes it.
-    func cancelling(_ run: String, at deadline: WallTime?, _ body: () async throws -> RunExit) async throws -> RunExit {
-        guard let deadline else { return try await body() }
-        let runtime: any Runtime = client.runtime
-        if deadline <= runtime.wallTime {
-            _ = try await cancel(run, reason: Self.lateReason, by: "")
-            return try await body()
-        }
-        return try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask {
-                try await runtime.sleep(until: runtime.instant(of: deadline))
-                while (try? await cancel(run, reason: Self.lateReason, by: "")) == nil {
-                    try await runtime.sleep(for: .milliseconds(500))
-                }
-            }
-            defer { group.cancelAll() }
-            return try await body()
-        }
     }
 }

@@ -37,6 +37,11 @@ public struct RunConcurrency: Sendable, Hashable {
         return own + (runs.map { [Gate(name: request.agent, limit: max(1, $0), subject: "the agent")] } ?? [])
     }
 
+    /// Is the same for the runs that share all limits for their context.
+    func customer(of request: RunRequest) -> String {
+        RunConcurrency(perContext: perContext).gates(of: request).map(\.name).joined(separator: " ")
+    }
+
     /// A gate is the set `P:hf:slots:GATE` of the runs that have a slot, and their line `P:hf:slotline:GATE`. A run's
     /// field `slots` has its gates with their limits, and `gate` the one where it waits. A slot needs no lease: the
     /// script that lets its run wait or end also frees it, and a run whose worker dies goes to another worker.
@@ -77,19 +82,40 @@ public struct RunConcurrency: Sendable, Hashable {
         end
         """
 
-    /// Takes a slot at each gate, in their order, or puts the run into the line of the first gate that is full.
+    /// Begins the scripts that admit a run. A job is repeated if its worker dies just after it has let the run wait, so
+    /// the status cannot say whether the run needs slots.
+    static let ownerLua: String = """
+        local id, queue, job, execution = unpack(ARGV, 2, 5)
+        local known = call('HMGET', run(id), 'job', 'status', 'member', 'home', 'created')
+        \(RunScripts.ownerGuard)
+        if not live(id) then return { 'lost' } end
+        if known[2] == 'waiting' then move(id, 'queued', 'waiting') end
+
+        """
+
+    /// Takes a slot at each gate, in their order, or puts the run into the line of the first gate that is full. A slot
+    /// that was granted under a higher limit is given back if the gate has too many runs.
     ///
     /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; then the name and the limit of each gate.
-    /// - Returns: the number of the full gate, from 1, or 0.
+    /// - ARGV: prefix; id; queue, job and execution of the activation; then the name and the limit of each gate.
+    /// - Returns: the number of the full gate, from 1, or 0; `{'lost'}` the execution no longer has the run.
     /// Atomic: a gate never has more runs than its limit, and a free slot is never left while runs wait for it.
     static let admit: RedisScript = RedisScript(
         name: "agent.admit",
-        OwnerScripts.lua + """
-            local id = ARGV[2]
-            local status = field(run(id), 'status')
-            if status ~= 'queued' and status ~= 'running' then return 0 end
-            for at = 3, #ARGV, 2 do
+        OwnerScripts.lua + ownerLua + """
+            local held, isSurplus = decode(field(run(id), 'slots')), false
+            for at = 6, #ARGV, 2 do
+              local gate, limit = ARGV[at], tonumber(ARGV[at + 1])
+              if held[gate] and held[gate] ~= limit then
+                held[gate] = limit
+                call('HSET', run(id), 'slots', cjson.encode(held))
+                isSurplus = isSurplus or call('SCARD', slots(gate)) > limit
+                grant(gate, limit, id)
+                held = decode(field(run(id), 'slots'))
+              end
+            end
+            if isSurplus then vacate(id) end
+            for at = 6, #ARGV, 2 do
               local gate = ARGV[at]
               if call('SISMEMBER', slots(gate), id) == 0 then
                 -- A worker of an earlier release frees no slot, and neither does a caller that has died.
@@ -98,9 +124,9 @@ public struct RunConcurrency: Sendable, Hashable {
                   if isIdle or not live(other) or isAbandoned(other) then call('SREM', slots(gate), other) end
                 end
                 call('HSET', run(id), 'gate', gate)
-                call('ZADD', slotline(gate), field(run(id), 'created'), id)
+                call('ZADD', slotline(gate), known[5], id)
                 grant(gate, tonumber(ARGV[at + 1]), id)
-                if call('SISMEMBER', slots(gate), id) == 0 then return (at - 1) / 2 end
+                if call('SISMEMBER', slots(gate), id) == 0 then return (at - 4) / 2 end
               end
             end
             return 0
@@ -109,12 +135,16 @@ public struct RunConcurrency: Sendable, Hashable {
 
 extension RunStore {
     /// - Returns: the first gate that is full, or nil if the run has all its slots.
-    func admit(_ run: String, at gates: [RunConcurrency.Gate]) async throws(RunError) -> RunConcurrency.Gate? {
+    func admit(
+        _ run: String, as activation: RunJournal.Activation, at gates: [RunConcurrency.Gate]
+    ) async throws(RunError) -> RunConcurrency.Gate? {
         guard !gates.isEmpty else { return nil }
-        let full: Int =
+        let arguments: [RedisArgument] = [RedisArgument(run)] + activation.arguments + gates.arguments
+        let full: Int? =
             whole.isPartitioned
-            ? try await SharedGates(self).admit(run, at: gates)
-            : Int(try await call(RunConcurrency.admit, [RedisArgument(run)] + gates.arguments).integer ?? 0)
+            ? try await SharedGates(self).admit(run, arguments, at: gates)
+            : try await call(RunConcurrency.admit, arguments).integer.map { Int($0) }
+        guard let full else { throw .lostOwnership(run: run) }
         return gates.indices.contains(full - 1) ? gates[full - 1] : nil
     }
 }

@@ -24,7 +24,7 @@ public struct RunLimits: Sendable, Hashable {
     }
 
     /// These limits, and those of `other` where these set none.
-    func completed(by other: RunLimits) -> RunLimits {
+    package func completed(by other: RunLimits) -> RunLimits {
         let perContext: [String: Int] = concurrency.perContext.merging(other.concurrency.perContext) { own, _ in own }
         return RunLimits(
             concurrency: RunConcurrency(runs: concurrency.runs ?? other.concurrency.runs, perContext: perContext),

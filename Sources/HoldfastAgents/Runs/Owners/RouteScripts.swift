@@ -87,4 +87,22 @@ enum RouteScripts {
             end
             return { 'served' }
             """)
+
+    /// Passes a cancelled run to the workers that have its code. If they are gone, an alarm brings it back to all.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id; queue, job and execution of the activation.
+    /// - Returns: as ``forward``. An unserved run stays with its execution.
+    /// Atomic: the new job replaces the old one.
+    static let offer: RedisScript = RedisScript(
+        name: "agent.offer",
+        RunLua.prelude + lua + """
+            local id, queue, job, execution = unpack(ARGV, 2, 5)
+            local known = call('HMGET', run(id), 'job', 'home', 'agent')
+            \(RunScripts.ownerGuard)
+            if (tonumber(call('ZSCORE', served(known[2]), known[3])) or 0) <= MS then return { 'unserved' } end
+            activate(id, nil, route(known[2], known[3]))
+            alarm(id, SEC + 10)
+            return { 'served' }
+            """)
 }

@@ -65,6 +65,14 @@ final class RunRouter: Subqueues {
         return true
     }
 
+    /// Passes on a cancelled run, if a live worker has its code.
+    func offer(
+        cancelled record: RunRecord, from activation: RunJournal.Activation, in store: RunStore
+    ) async throws(RunError) -> Bool {
+        try await store.call(RouteScripts.offer, [RedisArgument(record.run)] + activation.arguments).array?.first?.text
+            != "unserved"
+    }
+
     func refresh(in partition: RedisClient) async {
         let store: RunStore = runs.store.part(in: partition)
         await announce(in: store)

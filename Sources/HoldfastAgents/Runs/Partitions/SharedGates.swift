@@ -19,18 +19,25 @@ struct SharedGates: Sendable {
 
     /// Takes a slot at each gate, in their order, or puts the run into the line of the first gate that is full. The
     /// store must be the run's partition.
-    /// - Returns: the number of the full gate, from 1, or 0.
-    func admit(_ run: String, at gates: [RunConcurrency.Gate]) async throws(RunError) -> Int {
-        let entered: [RedisReply] = try await store.call(Self.enter, [RedisArgument(run)] + gates.arguments).array ?? []
-        guard let member = entered.first?.text, let created = entered.last?.text else { return 0 }
+    /// - Parameter owner: The arguments of ``RunConcurrency/admit``.
+    /// - Returns: the number of the full gate, from 1, or 0. Nil if the execution no longer has the run.
+    func admit(_ run: String, _ owner: [RedisArgument], at gates: [RunConcurrency.Gate]) async throws(RunError) -> Int?
+    {
+        let entered: [String] = try await store.call(Self.enter, owner).array?.compactMap(\.text) ?? []
+        guard entered.count == 3 else { return nil }
+        let (member, created): (String, String) = (entered[0], entered[1])
         var full: Int?
         for (index, gate) in gates.enumerated() where full == nil {
             if try await !request(gate, member, created) { full = index }
         }
+        // A run that has given a slot back must keep no later one, or two runs could wait for each other.
+        if let full, !entered[2].isEmpty {
+            for gate in gates[(full + 1)...] { try await release(member, gate.name, gate.limit) }
+        }
         let arguments: [String] = [run, member, full.map { gates[$0].name } ?? ""]
         guard try await store.call(Self.settle, arguments.map { RedisArgument($0) }).integer == 1 else {
             for gate in gates { try await release(member, gate.name, gate.limit) }
-            throw .lostOwnership(run: run)
+            return nil
         }
         return full.map { $0 + 1 } ?? 0
     }
@@ -72,21 +79,18 @@ struct SharedGates: Sendable {
     /// Gives a run its member, unless it has one, and records its gates.
     ///
     /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; then the name and the limit of each gate.
-    /// - Returns: `{member, created}`, or `{}` if no worker should have the run.
+    /// - ARGV: as for ``RunConcurrency/admit``.
+    /// - Returns: `{member, created, the former member or ''}`; `{'lost'}` the execution no longer has the run.
     /// Atomic: whoever lets the run wait or end afterwards frees all these gates.
     private static let enter: RedisScript = RedisScript(
         name: "agent.enter",
-        RunLua.prelude + """
-            local id = ARGV[2]
-            local known = call('HMGET', run(id), 'status', 'member', 'home', 'created')
-            if known[1] ~= 'queued' and known[1] ~= 'running' then return {} end
+        RunLua.prelude + RunConcurrency.ownerLua + """
             -- A run that was migrated from a single store may still stand at a gate of its own partition.
-            if not known[2] then vacate(id) end
-            local member, gates = known[2] or cjson.encode({ id, known[3], micros }), decode(field(run(id), 'slots'))
-            for at = 3, #ARGV, 2 do gates[ARGV[at]] = tonumber(ARGV[at + 1]) end
+            if not known[3] then vacate(id) end
+            local member, gates = known[3] or cjson.encode({ id, known[4], micros }), decode(field(run(id), 'slots'))
+            for at = 6, #ARGV, 2 do gates[ARGV[at]] = tonumber(ARGV[at + 1]) end
             call('HSET', run(id), 'member', member, 'slots', cjson.encode(gates))
-            return { member, known[4] }
+            return { member, known[5], known[3] or '' }
             """)
 
     /// Records the gate at which a run waits, so that it keeps its place when it has no worker.
@@ -128,10 +132,10 @@ struct SharedGates: Sendable {
     private static let request: RedisScript = RedisScript(
         name: "agent.request",
         gate + """
-            if call('SISMEMBER', holders, member) == 0 then
-              call('ZADD', waiting, ARGV[5], member)
-              pass(member)
-            end
+            -- The slot may have been granted under a higher limit.
+            if call('SCARD', holders) > tonumber(ARGV[3]) then call('SREM', holders, member) end
+            if call('SISMEMBER', holders, member) == 0 then call('ZADD', waiting, ARGV[5], member) end
+            pass(member)
             return call('SISMEMBER', holders, member) == 1 and 1 or call('SRANDMEMBER', holders, 2)
             """)
 

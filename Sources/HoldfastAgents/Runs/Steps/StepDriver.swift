@@ -30,6 +30,7 @@ package actor StepDriver {
     package nonisolated let runtime: any Runtime
     package nonisolated let mask: SecretMask
     package nonisolated let stream: StreamWriter
+    package nonisolated let stop: RunStop
     private nonisolated let codeOutput: StreamPart
     private nonisolated let leaseEnd: @Sendable () -> Instant
     /// Nil while steps are executed, or results written.
@@ -47,7 +48,7 @@ package actor StepDriver {
         self.runner = runner
         run = runner.executor.run
         runtime = runner.executor.runtime
-        mask = runner.executor.mask
+        (mask, stop) = (runner.executor.mask, runner.executor.host.stop)
         (stream, codeOutput) = (runner.executor.stream, runner.executor.codeOutput)
         leaseEnd = runner.executor.journal.activation.leaseEnd
     }
@@ -118,6 +119,29 @@ package actor StepDriver {
         halt = .stopped(reason)
         channel.news.signal()
         return false
+    }
+
+    /// Gives the code of a cancelled run the results of the steps that have ended, as a later execution would get them.
+    /// - Returns: the requests of the steps that have begun or asked, and have not ended.
+    package func unwind(_ channel: StepChannel) -> Set<Int64> {
+        guard let state = runner?.executor.state else { return [] }
+        if case .cancelled = halt, !channel.keepsCheckpoints { _ = channel.deliver(state) }
+        let begun: [CallPlace] = (state.forward.last ?? []).enumerated().compactMap { index, call in
+            call.stage == .ready && call.attempt == 0 ? nil : CallPlace(step: state.forward.count, index: index)
+        }
+        return Set(begun.compactMap(channel.request))
+    }
+
+    /// See ``StepRunner/cleanUp(_:)``.
+    package func cleanUp(_ order: StepOrder) async -> StepResult? {
+        switch halt {
+        case .cancelled, .undoing, nil: break
+        default: return nil
+        }
+        let earlier: Halt? = halt.take()
+        let result: StepResult?? = try? await withRunner { runner throws(Halt) in try await runner.cleanUp(order) }
+        halt = halt ?? earlier ?? (runner?.executor.state.undoing == nil ? nil : .undoing)
+        return result ?? nil
     }
 
     /// - Returns: nil while another caller has the runner.

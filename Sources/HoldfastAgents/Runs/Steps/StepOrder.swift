@@ -41,6 +41,7 @@ package struct StepOrder: Sendable {
     package var identity: String?
     /// See ``CallOrder/answer``.
     package var answer: String?
+    package var answerPlace: AnswerPlace?
     /// Makes the step that undoes this one, from its result.
     package var undo: (@Sendable (JSONValue) -> StepOrder)?
     package var role: StepRole?
@@ -66,6 +67,7 @@ package struct StepOrder: Sendable {
         (call.isUndoable, call.identity, call.isIndependent) = (undo != nil, identity, isIndependent)
         if let awaitedEvent { call.awaitedEvent = awaitedEvent }
         if let role { call.role = role }
+        if let answerPlace { call.answerPlace = answerPlace }
         return call
     }
 

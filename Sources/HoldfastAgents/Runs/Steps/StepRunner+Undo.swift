@@ -14,7 +14,7 @@ extension StepRunner {
     mutating func undo(_ end: inout RunEnd) async throws(RunError) -> RunExit? {
         let finished: [(place: CallPlace, call: ToolCall, result: JSONValue)] = executor.state.undoable
         guard !finished.isEmpty else { return nil }
-        let first: Int = executor.state.forward.count
+        let first: Int = executor.state.firstUndo
         for (number, step) in finished.enumerated() {
             let order: StepOrder = source.undos[step.place]?(step.result) ?? Self.missingUndo(of: step.call)
             if first + number == executor.state.calls.steps.count {
@@ -48,7 +48,7 @@ extension StepRunner {
     }
 
     /// An answer could no longer reach its step, because only the last position has open calls.
-    private mutating func closeQuestions() {
+    mutating func closeQuestions() {
         for place in executor.state.calls.openQuestions {
             let isInDoubt: Bool = executor.state.calls[place.index].hadUnknownOutcome
             let outcome: CallOutcome =
@@ -78,6 +78,9 @@ extension StepRunner {
 }
 
 extension StepState {
+    /// The position of the first undo. The steps that clean up come before it.
+    var firstUndo: Int { forward.count + calls.steps[forward.count...].prefix { $0[0].wanted.isCleanup }.count }
+
     /// The steps that have succeeded and can be undone, the last one first.
     fileprivate var undoable: [(place: CallPlace, call: ToolCall, result: JSONValue)] {
         var found: [(place: CallPlace, call: ToolCall, result: JSONValue)] = []
@@ -99,20 +102,22 @@ package enum UndoProgress: Sendable {
 extension [RunEntry] {
     /// These must be all entries of a journal.
     package var undoProgress: UndoProgress {
-        guard haveUndoableSteps else { return .notBegun }
+        guard haveSteps(where: { $0.isUndoable || $0.isCleanup }) else { return .notBegun }
         var state: StepState = StepState()
         for entry in self { state.apply(entry) }
-        guard let first = state.undoing?.firstPosition else { return .notBegun }
-        let undone: Int = state.calls.steps[first...].joined().count { call in
+        guard state.undoing != nil else { return .notBegun }
+        let undone: Int = state.calls.steps[state.firstUndo...].joined().count { call in
             if case .succeeded? = call.outcome { true } else { false }
         }
         return undone < state.undoable.count ? .unfinished : .finished
     }
 
-    var haveUndoableSteps: Bool {
+    var haveUndoableSteps: Bool { haveSteps(where: \.isUndoable) }
+
+    private func haveSteps(where matches: (ToolCall) -> Bool) -> Bool {
         contains { entry in
             switch entry.event {
-            case .planned(let calls), .joined(let calls, _): calls.contains(where: \.isUndoable)
+            case .planned(let calls), .joined(let calls, _): calls.contains(where: matches)
             default: false
             }
         }

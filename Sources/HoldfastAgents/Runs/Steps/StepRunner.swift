@@ -6,6 +6,11 @@ struct StepRunner: Sendable {
     var source: StepSource = StepSource()
     /// Whether the code is only compared with the journal. Then nothing is executed or written.
     let isCheck: Bool
+    var cleanup: Cleanup = Cleanup()
+    /// In words: the steps that the code would have made after its cancellation, and could not.
+    var leftOut: [String] = []
+    /// Passes events on to the next run of the thread.
+    var forward: @Sendable ([Mailbox.Event]) async throws(RunError) -> Void = { _ in }
     /// The number of the positions that the workflow has asked for, recorded ones included.
     private var position: Int = 0
     /// The entries of the history that belong to earlier positions.
@@ -124,10 +129,19 @@ struct StepRunner: Sendable {
                 end = cause
                 if let exit = try await undo(&end) { return exit }
             }
+            if causeOfUndo(wanted)?.status == .cancelled { end.unused = leftOut }
+            if end.status == .completed { try await forwardLateEvents() }
             if let status = try await executor.finish(end, source.orders, isPure: { purity[$0] == true }) {
                 return .over(status)
             }
         }
+    }
+
+    /// An event that comes between the code's last timeout and the run's end belongs to the next run.
+    private mutating func forwardLateEvents() async throws(RunError) {
+        guard executor.state.request?.forwardsEvents == true else { return }
+        let events: [Mailbox.Event] = executor.state.takeAwaitedEvents()
+        if !events.isEmpty { try await forward(events) }
     }
 
     /// The limit that forbids another step. Code that asks no model uses nothing of the budgets above it.

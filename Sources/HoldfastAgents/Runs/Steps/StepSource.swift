@@ -19,6 +19,7 @@ struct StepSource: CallSource {
     private(set) var purity: [String: Bool] = [:]
     /// Makes the steps that undo those at these places.
     private(set) var undos: [CallPlace: @Sendable (JSONValue) -> StepOrder] = [:]
+    private(set) var hasAnswers: Bool = false
     /// The position of ``orders``, and the indexes of its pauses that may be open.
     private var position: Int = 0
     private var pauses: [Int] = []
@@ -38,8 +39,11 @@ struct StepSource: CallSource {
             }
         }
         guard place.step == executor.state.calls.steps.count else { return }
-        if place.step != position { (orders, pauses, receivers, position) = ([], [], [], place.step) }
+        if place.step != position {
+            (orders, pauses, receivers, hasAnswers, position) = ([], [], [], false, place.step)
+        }
         let call: CallTable.Call = executor.state.calls[place]
+        hasAnswers = hasAnswers || call.wanted.answerPlace != nil
         var own: CallOrder = order.order(for: call.wanted)
         own.mistake = order.deadlock(executor.host.context)
         // The child may have no other process, so each execution of this code goes on with it.
@@ -91,8 +95,11 @@ struct StepSource: CallSource {
         guard isLive else { return status }
         // Only the runner begins a position.
         status.firstChange = takeRequests(&executor, mayAsk: isIndependent && executor.state.calls.open > 0)
+        let now: WallTime = executor.runtime.wallTime
+        let hasAllEvents: Bool = await readEvents(before: now, &executor)
+        if executor.state.calls.cancellation != nil { return status }
         let reception: Reception? = nextReception(executor.state)
-        endWaits(&executor, before: reception)
+        if hasAllEvents { endWaits(&executor, until: now, before: reception) }
         if let reception, try await mayReceive(&executor) {
             var entry: JournalEvent = executor.state.calls.end(
                 reception.index, orders[reception.index], .returned(["data": reception.event.data]))
@@ -123,6 +130,23 @@ struct StepSource: CallSource {
         return channel.deliver(executor.state)
     }
 
+    /// A wait must not time out while its event lies unread in the store.
+    /// - Returns: false if the store has not answered.
+    private func readEvents(before now: WallTime, _ executor: inout CallExecutor<StepState>) async -> Bool {
+        guard position == executor.state.calls.steps.count,
+            receivers.contains(where: { executor.state.calls[$0].outcome == nil })
+        else { return true }
+        let ends: [WallTime] = pauses.compactMap { orders[$0].pauseEnd } + (channel?.timers.map(\.value) ?? [])
+        guard ends.contains(where: { $0 <= now }) else { return true }
+        if let entries = try? await executor.journal.poll() {
+            executor.apply(entries)
+            return true
+        }
+        // The running attempts must not be given up for this.
+        try? await executor.runtime.sleep(for: .milliseconds(100))
+        return false
+    }
+
     /// The oldest event that an open step waits for, and that came before the step's timeout.
     private mutating func nextReception(_ state: StepState) -> Reception? {
         if position != state.calls.steps.count { receivers = [] }
@@ -150,8 +174,10 @@ struct StepSource: CallSource {
     }
 
     /// Ends the pauses and time limits that are due. A worker may come late, so they keep the order of their times.
-    private mutating func endWaits(_ executor: inout CallExecutor<StepState>, before reception: Reception?) {
-        var now: WallTime = executor.runtime.wallTime
+    private mutating func endWaits(
+        _ executor: inout CallExecutor<StepState>, until time: WallTime, before reception: Reception?
+    ) {
+        var now: WallTime = time
         if let reception { now = min(now, WallTime(microseconds: reception.event.arrival.microseconds - 1)) }
         if position != executor.state.calls.steps.count { pauses = [] }
         pauses.removeAll { executor.state.calls[$0].outcome != nil || executor.state.calls[$0].isWithdrawn }

@@ -63,6 +63,11 @@ struct StepState: RunProjection {
         if undoing != nil { calls.forgetCancellation() }
     }
 
+    /// Removes the events of the names that the code has waited for. A next run would never receive the others either.
+    mutating func takeAwaitedEvents() -> [Mailbox.Event] {
+        mailbox.take(named: Set(forward.joined().compactMap(\.wanted.awaitedEvent)))
+    }
+
     private mutating func count(_ turn: ReportedTurn) {
         let charged: Double? = turn.cost ?? request?.inherited?.price?.cost(of: turn.response.usage)
         usage += turn.response.usage

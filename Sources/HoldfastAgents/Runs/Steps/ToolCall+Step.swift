@@ -22,6 +22,24 @@ extension ToolCall {
         set { mark("role", newValue.map { .string($0.rawValue) }) }
     }
 
+    /// Whether the code has asked for the step while a cancellation unwound it.
+    var isCleanup: Bool {
+        get { echo?["cleanup"]?.bool == true }
+        set { mark("cleanup", newValue ? .bool(true) : .none) }
+    }
+
+    var answerPlace: AnswerPlace? {
+        get {
+            guard let parts = echo?["answer"], let answer = parts[0]?.string, let index = parts[1]?.integer,
+                let size = parts[2]?.integer
+            else { return nil }
+            return AnswerPlace(answer: answer, index: Int(index), size: Int(size))
+        }
+        set {
+            mark("answer", newValue.map { [.string($0.answer), .integer(Int64($0.index)), .integer(Int64($0.size))] })
+        }
+    }
+
     /// The name of the event that the step waits for.
     var awaitedEvent: String? {
         get { echo?["receives"]?.string }

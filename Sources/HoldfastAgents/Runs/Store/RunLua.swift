@@ -234,6 +234,7 @@ enum RunLua {
                 at = at + 1
                 if live(one) and call('HSETNX', run(one), 'stop', '1') == 1 then
                   write(one, 'cancelled', data)
+                  tell('stop:' .. one)
                   for job in string.gmatch(field(run(one), 'jobs'), '%S+') do cancelJob(job, false) end
                   for _, child in ipairs(call('SMEMBERS', children(one))) do tree[#tree + 1] = child end
                 end

@@ -35,6 +35,7 @@ extension RunRequest {
         members["mostTokens"] = budget.tokens.map(JSONValue.number)
         members["mostCost"] = budget.cost.map(JSONValue.number)
         members["runKind"] = kind?.json
+        if forwardsEvents { members["forwardsEvents"] = true }
         if !originals.isEmpty { members["originals"] = .texts(originals) }
         members["originalThread"] = originalThread.map(JSONValue.string)
         members["keptMilliseconds"] = retention.age.map { .integer($0.milliseconds) }
@@ -63,6 +64,7 @@ extension RunRequest {
         delay = reader.json["delayMilliseconds"]?.integer.map { .milliseconds($0) }
         budget = RunBudget(tokens: reader.json["mostTokens"]?.double, cost: reader.json["mostCost"]?.double)
         kind = RunKind(stored: reader.json["runKind"])
+        forwardsEvents = reader.json["forwardsEvents"]?.bool == true
         originals = reader.json.texts("originals")
         originalThread = reader.json["originalThread"]?.string
         retention.age = reader.json["keptMilliseconds"]?.integer.map { .milliseconds($0) }

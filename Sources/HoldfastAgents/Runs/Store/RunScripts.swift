@@ -17,13 +17,15 @@ import HoldfastRedis
 /// | `P:hf:approvals` | open questions, `ID:STEP:INDEX`, by the time when they were asked |
 /// | `P:hf:attached` | runs that a process of an earlier release executes on a private queue |
 /// | `P:hf:thread:NAME`, `P:hf:line:NAME` | a conversation: its active run, memory and reads, and the runs that wait |
-/// | `P:hf:watch:ID` | the channel that announces new entries |
+/// | `P:hf:watch:ID`, `P:hf:watch:stop:ID` | the channels that announce new entries, and a cancellation |
 enum RunScripts {
     static let all = [
         create, append, decide, cancel, wake, reopen, remove, RunIndexScript.update,
-        AgentRuns.voteScript, RunStore.attachScript, RunConcurrency.admit, ModelRate.reserve, RunStore.forgetScript,
-        RunStore.awaitClaimScript, OwnerScripts.attach, OwnerScripts.handBack, OwnerScripts.adopt,
-        RouteScripts.announce, RouteScripts.forward, OwnerScripts.attendance, OwnerScripts.evict, AgentRuns.sendScript,
+        AgentRuns.voteScript, RunStore.attachScript, RunConcurrency.admit, RateLine.reserve, RateLine.leave,
+        RunStore.forgetScript, RunStore.awaitClaimScript, OwnerScripts.attach, OwnerScripts.handBack,
+        OwnerScripts.adopt,
+        RouteScripts.announce, RouteScripts.forward, RouteScripts.offer, OwnerScripts.attendance, OwnerScripts.evict,
+        AgentRuns.sendScript,
         StreamScripts.append, StreamScripts.read,
     ]
 
