@@ -1,8 +1,10 @@
 import asyncio
+import contextlib
 import inspect
 import json
 import os
 import subprocess
+import threading
 import time
 from pathlib import Path
 
@@ -77,3 +79,20 @@ def store(*command):
     """Send a command to the store, and return its reply."""
     url = "redis://" + json.loads(holdfast("cluster", "status", "--json"))["store"]["server"]
     return json.loads(subprocess.check_output(["redis-cli", "-u", url, "--json", *command], timeout=PATIENCE))
+
+
+@contextlib.contextmanager
+def worker(*workflows):
+    """Serve the workflows in a thread of this process."""
+    stop = threading.Event()
+
+    async def serve():
+        async with hf.serving(*workflows):
+            await asyncio.to_thread(stop.wait)
+
+    (thread := threading.Thread(target=asyncio.run, args=(serve(),))).start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join()

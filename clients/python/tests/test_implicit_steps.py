@@ -7,30 +7,13 @@ import functools
 import importlib
 import logging
 import sys
-import threading
 from decimal import Decimal
 
 import pytest
-from support import PATIENCE, continued, eventually, execute, until_asked
+from support import PATIENCE, continued, eventually, execute, until_asked, worker
 
 import holdfast_agents as hf
 from holdfast_agents._client import options
-
-
-@contextlib.contextmanager
-def worker(*workflows):
-    stop = threading.Event()
-
-    async def serve():
-        async with hf.serving(*workflows):
-            await asyncio.to_thread(stop.wait)
-
-    (thread := threading.Thread(target=asyncio.run, args=(serve(),))).start()
-    try:
-        yield
-    finally:
-        stop.set()
-        thread.join()
 
 
 def twice(name, code):

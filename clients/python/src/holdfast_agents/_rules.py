@@ -26,6 +26,7 @@ class CallRules:
     effect: str | None = None
     lock: Names | None = None
     approve: Approve | None = None
+    approve_within: float | None = None
     timeout: float | None = None
     reads: Names | None = None
     writes: Names | None = None

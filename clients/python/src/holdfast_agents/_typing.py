@@ -41,6 +41,7 @@ else:
         effect: Effect | None
         arguments: Any
         approve: Approve | None
+        approve_within: float | None
         lock: Names | None
         timeout: float | None
         attempts: int | None
@@ -62,6 +63,7 @@ else:
         client: Client | None
         patience: float
         reopen: bool
+        cancel_with_caller: bool
         labels: Mapping[str, str] | None
         limits: Limits | None
         budget: Budget | None

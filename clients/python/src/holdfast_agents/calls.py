@@ -7,6 +7,8 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
+from ._blocking import finish
+from ._bridge.connection import Connection
 from .errors import WrongState
 
 
@@ -32,9 +34,24 @@ class Call:
     """The names whose locks the call holds."""
     _skips_rules: bool = field(default=False, repr=False, compare=False)
     """Whether the call has no approval and no names, so that a tool which it calls would lose its own."""
+    _connect: Callable[[], Connection] | None = field(default=None, repr=False, compare=False)
+
+    def __getstate__(self) -> dict[str, Any]:
+        """A copy in another process has no connection."""
+        return vars(self) | {"_connect": None}
+
+    @property
+    def is_cancelled(self) -> bool:
+        """Whether the run has been cancelled. A call with an effect is never cut off, so a long one may look here.
+
+        Each look asks the store. In a job it is always False.
+        """
+        return self._connect is not None and bool(finish(self._connect().call(True, "run.cancelled", run=self.run)))
 
     @classmethod
-    def _of(cls, name: str, event: dict[str, Any], arguments: Any, skips_rules: bool) -> Call:
+    def _of(
+        cls, name: str, event: dict[str, Any], arguments: Any, skips_rules: bool, connect: Callable[[], Connection]
+    ) -> Call:
         return cls(
             name=name,
             key=event["key"],
@@ -46,6 +63,7 @@ class Call:
             context=event.get("context") or {},
             locks=tuple(event.get("locks", ())),
             _skips_rules=skips_rules,
+            _connect=connect,
         )
 
 

@@ -117,6 +117,8 @@ class AsyncClient(_RecordRequests, _ScheduleRequests, _JobRequests):
         return await self._start(Order(name, input, RunOptions.among(locals())))
 
     async def _start(self, order: Order) -> AsyncRunHandle[Any]:
+        if order.options.cancel_with_caller:
+            raise Invalid("start takes no cancel_with_caller, because it does not wait: call cancel on its handle")
         return self.handle(await self._call("run.start", **order.fields()))
 
     async def info(self, id: str) -> RunInfo | None:

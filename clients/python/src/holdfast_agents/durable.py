@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import logging
+import uuid
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from typing import Any, TypeVar
 
@@ -18,7 +20,7 @@ from ._execution.implicit_steps import CheckpointedCode, ReplayedCode
 from ._values.encoding import from_text, to_text
 from .client import Client, OnBusy, default_client
 from .costs import Budget
-from .errors import LeaseLost, RunFailed, RunWaiting, Suspended, describe
+from .errors import Invalid, LeaseLost, NotFound, RunFailed, RunWaiting, Suspended, describe
 from .limits import Limits
 from .reports import RunInfo
 from .runs import Run, SyncRun
@@ -47,6 +49,7 @@ async def run_async(
     labels: Mapping[str, str] | None = None,
     budget: Budget | None = None,
     limits: Limits | None = None,
+    cancel_with_caller: bool = False,
 ) -> Any:
     """Execute `function` as the run `id`, and return its result as JSON. The same call after a crash takes it up.
 
@@ -72,6 +75,7 @@ async def run_async(
         labels: Texts by name, by which people find the run.
         budget: The run stops when its models have used this up.
         limits: How many runs execute at once, how often they begin, and how long this one may take.
+        cancel_with_caller: Whether a cancellation of the caller's task cancels the run too.
     """
     order = Order(name, input, RunOptions.among(locals()), Definition(checkpoints=checkpoints, width=width))
     return from_text(await attach(order, function, blocks=False))
@@ -128,6 +132,11 @@ async def attach(order: Order, function: Callable[[Any], Any], blocks: bool, in_
     """
     options, parent = order.options, runs.current.get()
     recorder = recording.active() if options.id is None else None
+    if options.cancel_with_caller and not recorder:
+        if blocks:
+            raise Invalid("cancel_with_caller needs an async call, because only a task can be cancelled")
+        order = order.with_options(id=options.id or uuid.uuid4().hex[:16], cancel_with_caller=False)
+        return await _cancelled_with_caller(order, _keep(attach(order, function, blocks, in_thread), _leaving))
     if recorder and parent and (options.thread or (options.client or default_client()) is not parent.client):
         # A child has neither a thread nor a store of its own.
         order, recorder = order.with_options(id=await recorder.new_id(order.name, blocks)), None
@@ -147,13 +156,35 @@ async def attach(order: Order, function: Callable[[Any], Any], blocks: bool, in_
     return await (threads.in_thread(lambda: execute_blocking({})) if in_thread else execute_here({}))
 
 
+async def _cancelled_with_caller(order: Order, task: asyncio.Task[str]) -> str:
+    """`task` goes on after the caller, so that the run ends in order and needs no worker for that."""
+
+    async def cancel() -> None:
+        client = (order.options.client or default_client()).aio
+        while not task.done():
+            try:
+                await client._call_unrecorded("run.cancel", run=order.options.id, reason="its caller was cancelled")
+                return
+            except NotFound:  # The run is about to start.
+                await asyncio.sleep(0.01)
+
+    try:
+        return await asyncio.shield(task)
+    except asyncio.CancelledError:
+        task.add_done_callback(lambda _: task.cancelled() or task.exception())
+        await asyncio.wait([_keep(cancel(), _leaving)])
+        raise
+
+
 async def _attach(
     order: Order, fields: Message, function: Callable[[Any], Any], blocks: bool
 ) -> tuple[RunInfo, Exception | None]:
     """The engine may ask for several executions, with waits between them."""
     client = order.options.client or default_client()
-    request = client._child.connection().request("run.execute", independent=True, **fields)
-    attachment = _Attachment(request, order.definition or Definition(), client, function)
+    definition = order.definition or Definition()
+    declared = definition.limits and definition.limits._fields()
+    request = client._child.connection().request("run.execute", independent=True, declared_limits=declared, **fields)
+    attachment = _Attachment(request, definition, client, function)
     reply = await (attachment.execute(blocks) if blocks else attachment.execute_in_task())
     info = RunInfo._read(result(reply))
     if blocks and info.questions and not await client._twin._call_unrecorded("run.questions", run=info.id):
@@ -181,7 +212,7 @@ class _Attachment:
                     self._execution = Execution(request, message, is_attached=True, width=definition.width)
                     run = Run(self._execution, self._client, definition.checkpoints)
                     self.failure = await execute(run, self._function, blocks)
-                    is_lost = request.has_aborted(self._execution.number)
+                    is_lost = request.has_lost(self._execution.number)
         except BaseException as error:
             request.cancel()
             if not isinstance(error, (KeyboardInterrupt, GeneratorExit)):
@@ -247,6 +278,8 @@ def _keep(work: Coroutine[Any, Any, T], tasks: set[asyncio.Task[Any]]) -> asynci
 
 
 def _completed(info: RunInfo, failure: Exception | None) -> RunInfo:
+    if info.unused:
+        logging.getLogger("holdfast_agents").warning("run %r has not used %r", info.id, info.unused)
     if info.status == "completed":
         return info
     if info.reason is None:
@@ -339,6 +372,7 @@ async def _execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Ex
         raise execution.state.interrupt
     if execution.is_suspended and (failure is None or _is_harmless(failure)):
         reason = execution.state.divergence
+        await execution.finish_cleanups(blocks)
         await execution.end({"failure": reason or "the code has left the run", "changed": reason is not None}, blocks)
         return None
     if failure is None:

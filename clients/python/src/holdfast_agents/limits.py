@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any
 
 
@@ -39,11 +39,3 @@ class Limits:
     def _fields(self) -> dict[str, Any]:
         rate = self.rate and {"runs": self.rate.runs, "per": self.rate.per}
         return {"runs": self.runs, "per_context": dict(self.per_context), "rate": rate, "deadline": self.deadline}
-
-
-def combined(own: Limits | None, usual: Limits | None) -> Limits | None:
-    """The limits of one call, and those of its workflow or agent where it sets none."""
-    if own is None or usual is None:
-        return own or usual
-    given = {name: value for name, value in vars(own).items() if value is not None}
-    return replace(usual, **given | {"per_context": {**usual.per_context, **own.per_context}})

@@ -12,7 +12,7 @@ from ._bridge.connection import Request, result
 from ._execution import recording
 from ._values.encoding import from_text, to_text
 from .client import Client, default_client
-from .errors import Invalid, LeaseLost
+from .errors import Invalid, LeaseLost, LockBusy
 
 _current: ContextVar[Lease | None] = ContextVar("holdfast_lease", default=None)
 
@@ -148,7 +148,7 @@ class lock:
 
     async def _acquire(self, blocks: bool) -> Lease:
         if (call := calls.current.get()) is not None and (own := set(call.locks).intersection(self._names)):
-            raise Invalid(
+            raise LockBusy(
                 f"{call.name} holds the lock {min(own)} already, and would wait for itself: use hf.call().token"
             )
         connection = (self._client or default_client())._child.connection()

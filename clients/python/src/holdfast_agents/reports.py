@@ -31,6 +31,8 @@ class RunInfo:
     """Whether the run has failed because its code does not fit its journal. Nothing was undone then."""
     unserved: bool = False
     """Whether the run waits for a worker, and none serves its name."""
+    unused: list[str] = field(default_factory=list)
+    """In words: the events, approvals and steps that the run had accepted, and has ended without."""
 
     @property
     def result(self) -> Any:
@@ -51,6 +53,7 @@ class RunInfo:
             fields.get("not_undone", []),
             fields.get("changed", False),
             fields.get("unserved", False),
+            fields.get("unused", []),
         )
 
 

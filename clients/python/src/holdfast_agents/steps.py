@@ -72,6 +72,7 @@ class Step(Generic[T]):
         effect: Effect | None = None,
         arguments: Any = None,
         approve: Approve | None = None,
+        approve_within: float | None = None,
         lock: Names | None = None,
         timeout: float | None = None,
         attempts: int | None = None,
@@ -101,6 +102,7 @@ class Step(Generic[T]):
             approve: True if a person must permit the step, or rules such as `{"cents": {"minimum": 10_000}}`. A rule
                 takes `minimum`, `maximum`, `minLength`, `maxLength`, `minItems`, `maxItems`, `enum` and `properties`.
                 The step needs permission if all rules fit. A value that is missing, or that a rule cannot judge, fits.
+            approve_within: The seconds after which a question without an answer counts as denied.
             lock: Locks such as "order/{order}", which are held during each attempt.
             timeout: The seconds after which the outcome of an attempt is unknown; 600 by default. An `async` function
                 is then cancelled. A blocking one runs on and keeps the step's locks, so another attempt waits for it.

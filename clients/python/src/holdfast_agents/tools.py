@@ -38,6 +38,7 @@ class Tool(Generic[P, T]):
         effect: Effect = "unprotected",
         lock: Names = (),
         approve: Approve = False,
+        approve_within: float | None = None,
         timeout: float | None = None,
         reads: Names = (),
         writes: Names = (),
@@ -51,7 +52,7 @@ class Tool(Generic[P, T]):
         functools.update_wrapper(self, function)
         self.function, self.name = function, name or function.__name__
         self.__name__ = self.name  # Frameworks show this one to the model.
-        self.effect, self.approve, self.timeout = effect, approve, timeout
+        self.effect, self.approve, self.approve_within, self.timeout = effect, approve, approve_within, timeout
         self.locks, self.reads, self.writes = listed(lock), listed(reads), listed(writes)
         self.recheck, self.must_read, self.turn = recheck, must_read, turn
         self.attempts, self.retry, self.look_up = attempts, retry, look_up
@@ -148,6 +149,7 @@ def tool(
     effect: Effect = "unprotected",
     lock: Names = (),
     approve: Approve = False,
+    approve_within: float | None = None,
     timeout: float | None = None,
     reads: Names = (),
     writes: Names = (),
@@ -172,6 +174,7 @@ def tool(function: Callable[..., Any] | None = None, /, **rules: Any) -> Any:
             person is asked. "unprotected-fail" fails instead, and "unprotected-repeat" may repeat the effect.
         lock: Locks such as "order/{order}", which are held during the call.
         approve: True, or rules such as {"cents": {"minimum": 10_000}} for the calls that need a person's permission.
+        approve_within: The seconds after which a question without an answer counts as denied.
         timeout: The seconds after which the outcome of an attempt is unknown; 600 as a step, 60 in an agent file.
         reads: The names that a pure call reads. For a call with an effect, further names that must be unchanged.
         writes: The names that a call changes. It is not made if one has changed since the run read it.

@@ -8,7 +8,7 @@ import importlib
 import inspect
 import itertools
 import sys
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, Concatenate, Generic, Protocol, cast, overload
@@ -30,6 +30,7 @@ from .runs import Run, SyncRun
 
 # Released workflows may have parameters with these names, so a parameter comes before the option.
 _YIELDING_OPTIONS: tuple[str, ...] = ("labels", "limits", "budget", "delay")
+_SENDING_OPTIONS: frozenset[str] = frozenset({"thread", "context", "secrets", "labels", "limits", "budget", "client"})
 
 
 class Workflow(Generic[P, T]):
@@ -140,6 +141,29 @@ class Workflow(Generic[P, T]):
         """Like `start`, for asyncio."""
         return (await self._start(args, kwargs, RunOptions.among(locals()), blocks=False)).aio
 
+    def send(
+        self, name: str, data: Any = None, /, *, thread: str, args: Sequence[Any] = (), **options: Any
+    ) -> RunHandle[T]:
+        """Send an event to the thread's active run, which is started first if there is none. Returns that run.
+
+        If such a run returns with unread events of a name that it has waited for, a new run gets them. So the code can
+        return when `receive` times out, and loses no event.
+
+        Args:
+            name: The name under which `run.receive` gets the event.
+            data: Its content, which must have a form in JSON.
+            thread: Has one active run at a time. A run of another workflow there raises `ThreadBusy`.
+            args: The arguments of a new run.
+            **options: For a new run: `context`, `secrets`, `labels`, `limits` and `budget`; and `client`.
+        """
+        return finish(self._send(name, data, args, options | {"thread": thread}, blocks=True))
+
+    async def send_async(
+        self, name: str, data: Any = None, /, *, thread: str, args: Sequence[Any] = (), **options: Any
+    ) -> AsyncRunHandle[T]:
+        """Like `send`, for asyncio."""
+        return (await self._send(name, data, args, options | {"thread": thread}, blocks=False)).aio
+
     def handle(self, id: str, *, client: Client | None = None) -> RunHandle[T]:
         """Return the handle of a run of this workflow, without checking that the run exists.
 
@@ -157,8 +181,8 @@ class Workflow(Generic[P, T]):
 
         Args:
             *args: The workflow's arguments.
-            **keywords: Its keyword arguments; the options of `start`; and `patience` and `reopen`, as
-                `hf.run_sync` has them.
+            **keywords: Its keyword arguments; the options of `start`; and `patience`, `reopen` and
+                `cancel_with_caller`, as `hf.run_async` has them.
         """
         if not self._blocks:
             refuse_running_loop(f"{self.name}.run", f"{self.name}.run_async")
@@ -182,6 +206,16 @@ class Workflow(Generic[P, T]):
         options = self._options(args, given) | self._yielding_options(args, kwargs)
         order = self._order(args, kwargs, RunOptions(**options))
         return (await (named.client or default_client())._start(order, blocks))._reading(self._result_of)
+
+    async def _send(
+        self, name: str, data: Any, args: Sequence[Any], options: dict[str, Any], blocks: bool
+    ) -> RunHandle[T]:
+        if unknown := options.keys() - _SENDING_OPTIONS:
+            raise Invalid(f"send takes no {min(unknown)}: its options are {', '.join(sorted(_SENDING_OPTIONS))}")
+        order = self._order(tuple(args), {}, RunOptions(**options))
+        client = order.options.client or default_client()
+        fields = order.fields() | {"event": name, "data": to_json(data, "the event")}
+        return self.handle(await (client._twin if blocks else client.aio)._call("thread.send", **fields), client=client)
 
     def _order_of_run(self, args: tuple[Any, ...], keywords: dict[str, Any]) -> Order:
         names = keywords.keys() & RunOptions.__dataclass_fields__.keys() - set(_YIELDING_OPTIONS)

@@ -68,6 +68,12 @@ def raise_if_ended(run: Run) -> None:
     finish(run._execution.check(blocks=True, unless_cancelled=True))
 
 
+def raise_if_aborted(run: Run) -> None:
+    """Like `raise_if_ended`, from what the engine has said unasked. This costs nothing."""
+    if run._execution.owner.is_aborted(run._execution.number):
+        raise run._execution.suspend()
+
+
 async def run_is_live(run: Run) -> None:
     """`raise_if_ended` for code in an event loop."""
     await run._execution.check(blocks=False, unless_cancelled=True)

@@ -23,6 +23,7 @@ class ToolOptions(TypedDict, total=False):
     effect: Effect
     lock: str
     approve: bool | dict[str, Any]
+    approve_within: float
     timeout: float
     attempts: int
     retry: hf.Retry

@@ -9,7 +9,7 @@ import os
 import threading
 import warnings
 from collections import Counter
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any, Literal, TypeVar
@@ -22,6 +22,8 @@ from .._values.encoding import to_json
 from .conversation import masked
 
 Role = Literal["request", "bookkeeping"] | None
+Place = tuple[int, int] | None
+"""The index of a call among those of its answer that become steps, and their number. None if it has no others."""
 _T = TypeVar("_T")
 _LONGEST_SHOWN: int = 16_000
 # The envelope tells a tool's result from one that a person gave. It holds JSON text, because the journal keeps neither
@@ -62,6 +64,7 @@ class ToolStep:
     """Takes what the function returned, and gives the part of it that pages show to people: text or JSON."""
     keeps_first_arguments: bool = False
     """Whether the function gets the recorded arguments, which a person may have approved, if `arguments` differ."""
+    place: Place = None
 
     async def perform(self, run: hf.Run, function: Callable[[Any], Awaitable[Any]]) -> Outcome:
         """`function` gets the arguments if a person has edited them, and otherwise None. It returns JSON."""
@@ -93,7 +96,8 @@ class ToolStep:
                 warnings.warn(f"{message} {sorted(self.arguments)}, and is refused", stacklevel=1)
         step = hf.Step(call).options(name=self.name, key=self.key, arguments=self.arguments)
         step._rules, step._wrap_found = self.rules, _found
-        return step._with_fields(answer=self.answer)
+        place = {"answer_index": self.place[0], "answer_size": self.place[1]} if self.place else {}
+        return step._with_fields(answer=self.answer, **place)
 
     def _differs(self, run: hf.Run) -> bool:
         return bool(self._recorded_arguments(run) != self.arguments)
@@ -156,6 +160,11 @@ def _outcome(result: Any) -> Outcome:
         return Outcome("settled", result)
     note = f"A person changed the arguments to {as_text(result['edited'])}." if "edited" in result else ""
     return Outcome("returned", json.loads(result[_ENVELOPE]), note)
+
+
+def place_among(ids: Sequence[str | None], id: str | None) -> Place:
+    """Calls without ids of their own cannot be told apart, and get no place."""
+    return (ids.index(id), len(ids)) if id in ids and len(set(ids)) == len(ids) > 1 else None
 
 
 def recording_run() -> hf.Run | None:

@@ -57,6 +57,7 @@ class Request:
         self._waiter: asyncio.Future[None] | None = None
         self._reply: Message | None = None
         self._aborted: set[int] = set()
+        self._cancelled: set[int] = set()
         self._watchers: dict[int, Callable[[], None]] = {}
         self._listeners: dict[int, Callable[[Message], None]] = {}
 
@@ -86,6 +87,10 @@ class Request:
     def has_aborted(self, number: int) -> bool:
         """Whether the child has told a call or an execution of this request to stop."""
         return number in self._aborted
+
+    def has_lost(self, execution: int) -> bool:
+        """Whether an execution was aborted although its run goes on."""
+        return execution in self._aborted - self._cancelled
 
     def is_aborted(self, number: int) -> bool:
         """Whether a call or an execution of this request must stop, for whatever reason. A lock has the number 0."""
@@ -123,6 +128,8 @@ class Request:
         if event is None:
             self._reply = message
         elif event in ("abort", "lost"):
+            if message.get("cancelled"):
+                self._cancelled.add(message["execution"])
             self._aborted.add(message.get("call") or message.get("execution") or 0)
         if event != "abort":
             self._messages.put(message)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from .._bridge import tracing
 from .._values.encoding import to_text
 from ..costs import Budget
-from ..limits import Limits, combined
+from ..limits import Limits
 from .requests import Delay, OnBusy, seconds
 
 if TYPE_CHECKING:
@@ -35,6 +35,7 @@ class RunOptions:
     client: Client | None = None
     patience: float = 30.0
     reopen: bool = False
+    cancel_with_caller: bool = False
 
     @classmethod
     def among(cls, values: Mapping[str, Any]) -> RunOptions:
@@ -71,7 +72,8 @@ class Definition:
     limits: Limits | None = None
 
     def kind(self) -> dict[str, Any]:
-        return {"framework": self.framework, "module": self.module, "moved_from": self.moved_from, "revision": REVISION}
+        origin: dict[str, Any] = {"framework": self.framework, "module": self.module, "moved_from": self.moved_from}
+        return origin | {"revision": REVISION, "cleanup": self.framework is None}
 
 
 @dataclass(frozen=True, repr=False)
@@ -90,7 +92,6 @@ class Order:
     def fields(self) -> dict[str, Any]:
         fields: dict[str, Any] = {"name": self.name, "input": to_text(self.input, "the input")}
         fields |= {"settings": self.settings, "trace": tracing.carrier()}
-        if (definition := self.definition) is None:
-            return fields | self.options.fields()
-        options: RunOptions = replace(self.options, limits=combined(self.options.limits, definition.limits))
-        return fields | options.fields() | {"checkpoints": definition.checkpoints, "kind": definition.kind()}
+        if (definition := self.definition) is not None:
+            fields |= {"checkpoints": definition.checkpoints, "kind": definition.kind()}
+        return fields | self.options.fields()

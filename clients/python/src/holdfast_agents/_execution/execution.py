@@ -13,6 +13,7 @@ from ..errors import Disconnected, Invalid, Suspended, from_reply
 from ..steps import Step
 from . import timers, turns
 from .causes import failure_of
+from .cleanup import is_cleaning_up
 from .identity import Identities
 from .state import Abandonment, Divergence, Phase, State
 from .step_request import StepRequest, run_hooks
@@ -29,7 +30,9 @@ class Execution:
         self.turns = turns.Turns(owner.connection, self.number, width)
         self._timers: timers.Timers | None = None
         self._tasks: set[asyncio.Task[None]] = set()
-        self._open_steps = 0
+        self._open_steps = self._open_cleanups = self._open_requests = 0
+        self._is_refused = False
+        """Whether the engine takes no more steps, and so answers all open requests at once."""
         self._patches: dict[str, bool] = {}
         # Functions that are called after their step has ended, with their arguments, by the id of that step.
         self._undos: dict[int, tuple[Step, Any]] = {}
@@ -46,7 +49,7 @@ class Execution:
     @property
     def has_open_steps(self) -> bool:
         """Whether a function runs, or the engine may be about to call one or to record its result."""
-        return self._open_steps > 0 or bool(self._tasks)
+        return self._open_steps + self._open_cleanups > 0 or bool(self._tasks)
 
     def suspend(self) -> Suspended:
         self.state = self.state.reaching(Phase.LEFT)
@@ -132,6 +135,8 @@ class Execution:
         if blocks and len(steps) > 1:
             return asyncio.run(self.perform(steps, blocks=False))
         described = [step._describe() for step in steps]
+        if self.is_suspended and self._may_clean_up(described[0]):
+            return [await self._clean_up(step, fields, blocks) for step, fields in zip(steps, described, strict=True)]
         requests = self._ask(described, blocks)
         for index, fields in enumerate(described):
             if "undo" in fields:
@@ -160,6 +165,44 @@ class Execution:
         request = self.owner.connection.request("end", execution=self.number, **fields)
         await StepRequest(self, request, None, {}).reply(blocks)
 
+    async def finish_cleanups(self, blocks: bool) -> None:
+        """`gather` lets the code end with the first branch, while the others may still clean up."""
+        while not blocks and self._is_refused and self.state.cause is None:
+            await self.turns.rest()
+            if self._open_cleanups + self._open_requests == 0:
+                return
+            await asyncio.sleep(0.002)
+
+    def _may_clean_up(self, fields: Message) -> bool:
+        """Only the engine knows whether the run is cancelled. It refuses the step if the run only waits."""
+        is_unwinding = self.state.phase <= Phase.LEFT and self.state.cause is None
+        return is_unwinding and not fields.get("role") and not self.owner.is_aborted(self.number) and is_cleaning_up()
+
+    async def _clean_up(self, step: Step, fields: Message, blocks: bool) -> Any:
+        fields = {name: value for name, value in fields.items() if name != "undo"}
+        request = self.owner.connection.request("cleanup", execution=self.number, step=fields)
+        asked = StepRequest(self, request, step, fields)
+        self._open_cleanups += 1
+        try:
+            reply = await (asked.reply(blocks) if blocks else self._reply_despite_cancellation(asked))
+        except BaseException as error:
+            self.leaves_as_crash(error)
+            raise
+        finally:
+            self._open_cleanups -= 1
+        return self._result(step, asked, reply)
+
+    async def _reply_despite_cancellation(self, asked: StepRequest) -> Message:
+        """A task group cancels its other tasks when one of them leaves, which must not end their cleanup."""
+        replied: asyncio.Future[Message] = asyncio.ensure_future(asked.reply(blocks=False))
+        while True:
+            try:
+                return await asyncio.shield(replied)
+            except asyncio.CancelledError:
+                if replied.cancelled() or self.is_abandoned or self.state.phase > Phase.LEFT:
+                    replied.cancel()
+                    raise
+
     def _ask(self, steps: list[Message], blocks: bool) -> list[Request]:
         if self.is_suspended:
             raise self.suspend()
@@ -180,6 +223,7 @@ class Execution:
     async def _complete(self, step: Step | None, fields: Message, request: Request, blocks: bool) -> Any:
         asked = StepRequest(self, request, step, fields)
         self._open_steps += step is not None
+        self._open_requests += 1
         try:
             reply = await asked.reply(blocks)
         except BaseException as error:
@@ -188,11 +232,19 @@ class Execution:
             raise
         finally:
             self._open_steps -= step is not None
+            self._open_requests -= 1
+        self._is_refused |= reply.get("error", {}).get("code") == "suspended"
         await self.turns.take(reply, blocks)
         if self.state.phase >= Phase.ENDED and not blocks:
             raise asyncio.CancelledError  # The code has left this task behind.
         if step is None:
             return self._outcome(fields["name"], reply, None)
+        if reply.get("error", {}).get("unbegun") and self._may_clean_up(fields):
+            self.suspend()
+            return await self._clean_up(step, fields, blocks)
+        return self._result(step, asked, reply)
+
+    def _result(self, step: Step, asked: StepRequest, reply: Message) -> Any:
         if asked.call is not None and "ok" in reply:
             try:
                 run_hooks("recorded", asked.call)

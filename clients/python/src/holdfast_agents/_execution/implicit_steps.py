@@ -21,7 +21,7 @@ _EFFECTS: dict[str, Effect] = {
     **dict.fromkeys(("job.status", "job.result", "value.read", "map.read", "map.range"), "pure"),
     **dict.fromkeys(("run.start", "run.fork", "run.send", "run.cancel", "run.delete", "run.erase"), "idempotent"),
     **dict.fromkeys(("job.enqueue", "job.cancel", "schedule.set", "schedule.remove", "map.write"), "idempotent"),
-    **dict.fromkeys(("run.decide", "run.reopen"), "unprotected"),
+    **dict.fromkeys(("run.decide", "run.reopen", "thread.send"), "unprotected"),
 }
 # The field that makes a request safe to repeat, and the keyword by which users give it.
 _KEYS: dict[str, tuple[str, str]] = {
@@ -106,6 +106,8 @@ class CheckpointedCode:
         return tool.function(*args, **kwargs)
 
     async def request(self, op: str, fields: Message, send: Send, blocks: bool) -> Message:
+        if op == "thread.send":
+            raise _refusal("send", "call it inside a step")
         if _lacks_key(op, fields):
             raise _refusal(op.partition(".")[2], f"pass {_KEYS[op][1]}=…, or call it inside a step")
         return await send(fields)

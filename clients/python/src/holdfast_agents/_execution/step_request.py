@@ -89,7 +89,7 @@ class StepRequest:
         assert step is not None
         arguments = event.get("arguments", asked)
         is_checked = self._execution.revision > 0 and not step._rules.is_guarded
-        call = Call._of(step.name, event, arguments, skips_rules=is_checked)
+        call = Call._of(step.name, event, arguments, skips_rules=is_checked, connect=lambda: request.connection)
         is_own = step is self._step and not event.get("look_up")
         if is_own:
             self.call, self.cause = call, None

@@ -134,6 +134,12 @@ class Turns:
             # While its loop is blocked, the code can take no other result.
             self._send(steps[first:], fields if blocks_loop else fields | {"seen": max(self._seen, self._unordered)})
 
+    async def rest(self) -> None:
+        """Return when all tasks of the code wait or have ended."""
+        rounds = 0
+        while self.is_at_home and self._has_ready_task(rounds := rounds + 1):
+            await asyncio.sleep(0)
+
     def close(self) -> None:
         """Send nothing more, and let all tasks go on that wait for their turns."""
         with self._lock:

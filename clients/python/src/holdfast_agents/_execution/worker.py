@@ -110,6 +110,8 @@ def _log_end(event: Message) -> None:
     reason = "" if event["reason"] == status else _indented("\n" + event["reason"])
     level = _LEVELS.get(status, logging.INFO)
     log.log(level, "run %r of %r: %s%s", event["run"], event["name"], status, reason, extra=_extra(event))
+    if event["unused"]:
+        log.warning("run %r has not used %r", event["run"], event["unused"], extra=_extra(event))
 
 
 def _indented(text: str) -> str:

@@ -16,6 +16,7 @@ from .._execution import emitter
 from .._process import close_old_connections, worker_signals
 from .._program import GREETING
 from .._values.encoding import to_json
+from ..client import default_client
 from ..errors import Invalid, NotStorable, Refused, describe, to_answer
 from ..look_ups import look_up_answer
 from ..retries import failure_answer
@@ -75,7 +76,9 @@ class Host:
         if event["tool"] not in self._tools:
             return {"error": to_answer(Refused(f"the tool {event['tool']} no longer exists"))}
         tool, arguments = self._tools[event["tool"]], event["arguments"]
-        call = calls.Call._of(tool.name, event, arguments, skips_rules=not tool._rules.is_guarded)
+        call = calls.Call._of(
+            tool.name, event, arguments, not tool._rules.is_guarded, lambda: default_client()._child.connection()
+        )
         calls.current.set(call)
         self._call = call
         emitter.current.set((call, emitter.Emitter(lambda message: self._emit(call, message))))

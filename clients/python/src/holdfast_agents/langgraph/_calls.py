@@ -17,7 +17,7 @@ from langgraph.types import interrupt
 import holdfast_agents as hf
 
 from .. import calls
-from .._adapters.tool_steps import Outcome, ToolStep, digest
+from .._adapters.tool_steps import Outcome, Place, ToolStep, digest
 from .._execution.recording import setting
 from .._rules import CallRules
 from ._descriptions import readable
@@ -31,17 +31,28 @@ current_call: ContextVar[Call | None] = ContextVar("holdfast_langgraph_call", de
 class Call:
     """Interrupts are results of its step too, because they are not failures."""
 
-    def __init__(self, invocation: Invocation, name: str, key: CallKey, arguments: Any, rules: CallRules) -> None:
+    def __init__(
+        self, invocation: Invocation, name: str, key: CallKey, arguments: Any, rules: CallRules, place: Place = None
+    ) -> None:
         id, earlier = invocation.id, invocation.earlier
         step = digest([id, key.released]) if invocation.is_released else step_key(id, key.text)
         self._earlier: Record = earlier.get(key.text) or earlier.get(key.released) or Record(name)
         if self._earlier.idempotency_key is not None:
             # A look-up would ask for this run's key and attempts, and miss the effect under the earlier key.
             rules = replace(rules, look_up=None)
+        self.may_act_before_interrupt: bool = False
+        """Whether running the function again after its `interrupt` may repeat an effect."""
         self.answered_interrupts: int = 0
         """How many calls of `interrupt` in the function have returned."""
         self._step: ToolStep = ToolStep(
-            name, step, arguments, rules, key.answer, readable=lambda _: self._shown, keeps_first_arguments=True
+            name,
+            step,
+            arguments,
+            rules,
+            key.answer,
+            readable=lambda _: self._shown,
+            keeps_first_arguments=True,
+            place=place,
         )
         self._invocation: Invocation = invocation
         self._key: str = key.text
@@ -75,6 +86,11 @@ class Call:
         if self._earlier.is_uncertain and is_unprotected and attempt.attempt == 1:
             # The engine now asks a person, and makes the next attempt only with their permission.
             raise hf.Error(f"an earlier run began this call as {first_key}, and ended without its outcome")
+        if first_key and self.may_act_before_interrupt and is_unprotected and attempt.attempt == 1:
+            raise hf.Error(
+                f"the node has run up to its interrupt() as {first_key}, and would now repeat all that it did before. "
+                "If that is nothing, name it in durable(interrupt_first=…); else move the effect to a node of its own"
+            )
         attempt = replace(attempt, key=first_key or attempt.key)
         self._invocation.own[self._key] = Record(self._step.name, attempt.key, is_uncertain=True)
         self.answered_interrupts = 0

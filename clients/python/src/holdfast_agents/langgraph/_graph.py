@@ -30,6 +30,7 @@ from .._blocking import finish
 from .._client.options import Definition, RunOptions
 from .._execution.recording import setting
 from .._execution.threads import in_thread
+from .._rules import Names, listed
 from ._arguments import FRAMEWORK, restored_arguments, stored_call
 from ._endings import Ending
 from ._invocation import Invocation, current_invocation
@@ -61,6 +62,7 @@ def durable(
     tools: Tools | None = None,
     *,
     nodes: Tools | None = None,
+    interrupt_first: Names = (),
     on_busy: hf.OnBusy = "reject",
     name: str | None = None,
     limits: hf.Limits | None = None,
@@ -74,6 +76,8 @@ def durable(
         graph: It keeps a HoldfastSaver that it was compiled with, and otherwise gets one.
         tools: The effect or the options of tools, by name. All other tools are unprotected.
         nodes: The same for nodes and tasks whose own code has effects.
+        interrupt_first: The unprotected nodes that have no effect before their last `interrupt()`. LangGraph runs such
+            a node again from its beginning, which for the others needs a person.
         on_busy: What a new run does while its thread has an active one.
         name: The name under which workers know the graph. The default is the graph's own.
         limits: Limits for the graph's runs.
@@ -86,6 +90,7 @@ def durable(
             "it. HoldfastSaver().import_threads(old_checkpointer) copies your threads"
         )
     table = Table(graph, read_table(tools), read_table(nodes))
+    table.interrupt_first = frozenset(listed(interrupt_first))
     table.check()
     saver = graph.checkpointer if isinstance(graph.checkpointer, HoldfastSaver) else HoldfastSaver()
     # `graph.copy` would validate the graph again, and forget which types its state may deserialize.
@@ -168,6 +173,7 @@ class DurableGraph(Runnable[Any, Any]):
             budget: The most tokens or money that the run may use.
             limits: Limits for this run, in place of those of the graph.
             delay: The seconds to wait before the run begins.
+            cancel_with_caller: For `ainvoke` and `astream`: whether cancelling the caller's task cancels the run.
 
         Raises:
             hf.Invalid: An argument cannot be stored, such as `context`. A worker can make it, see `served`.

@@ -23,6 +23,7 @@ from dataclasses import replace
 from typing import Any
 
 from langchain_core.runnables import RunnableConfig
+from langgraph._internal._constants import NULL_TASK_ID, RESUME
 from langgraph.pregel import Pregel
 from langgraph.pregel._loop import PregelLoop
 from langgraph.types import Command
@@ -123,6 +124,7 @@ class Invocation:
             state = self._graph.get_state(config)
             self._first = state.config["configurable"].get("checkpoint_id")
             if input is not None and input.resume is not None:
+                self._refuse_second_answer(config, input.resume)
                 self._answers = _answers_by_id(input.resume, {interrupt.id for interrupt in state.interrupts})
                 input = input if self._answers is None else replace(input, resume=self._answers)
         elif follows_unfinished and not config["configurable"].get("checkpoint_id"):
@@ -166,6 +168,22 @@ class Invocation:
 
     def _address(self) -> RunnableConfig:
         return {"configurable": {"thread_id": self.thread}}
+
+    def _refuse_second_answer(self, config: RunnableConfig, resume: Any) -> None:
+        """At a checkpoint that the thread has left, LangGraph would use the first answer again."""
+        if not config["configurable"].get("checkpoint_id"):
+            return
+        named, latest = self.saver.get_tuple(config), self.saver.get_tuple(self._address())
+        if named is None or latest is None or named.checkpoint["id"] == latest.checkpoint["id"]:
+            return
+        writes = named.pending_writes or []
+        used = [value[-1] for task, channel, value in writes if channel == RESUME and task != NULL_TASK_ID and value]
+        given = list(resume.values()) if _names_interrupts(resume) else [resume]
+        if used and any(masked_value(answer, self.mask) not in used for answer in given):
+            raise hf.WrongState(
+                f"the checkpoint {named.checkpoint['id']} has its answer already. To follow another one, call "
+                "invoke(None, config) with that checkpoint, which asks again"
+            )
 
     def _previous(self, current: str | None, latest: str | None) -> tuple[str | None, str]:
         """The invocation that used the thread last, and its run."""
@@ -213,9 +231,13 @@ def _key(invocation: str, name: str) -> str:
 
 def _answers_by_id(resume: Any, pending: set[str]) -> dict[str, Any] | None:
     """LangGraph stores a bare answer, and after a crash would give it to the node's next interrupt as well."""
-    if isinstance(resume, dict) and resume and all(map(_is_interrupt_id, resume)):
-        return resume
+    if _names_interrupts(resume):
+        return dict(resume)
     return dict.fromkeys(pending, resume) if len(pending) == 1 else None
+
+
+def _names_interrupts(resume: Any) -> bool:
+    return isinstance(resume, dict) and bool(resume) and all(map(_is_interrupt_id, resume))
 
 
 def _is_interrupt_id(key: object) -> bool:

@@ -42,13 +42,14 @@ class Table:
     def __init__(self, graph: Pregel[Any], tools: dict[str, CallRules], nodes: dict[str, CallRules]) -> None:
         self.tools: dict[str, CallRules] = tools
         self.nodes: dict[str, CallRules] = nodes
+        self.interrupt_first: frozenset[str] = frozenset()
         self._graph: Pregel[Any] = graph
         self._found: dict[str, object] = {}
 
     def check(self) -> None:
         """Refuses what is wrong for certain. Code of the user's own may still make tools during a run."""
         self._found, nodes = _names_in(self._graph)
-        if unknown := sorted(self.nodes.keys() - nodes):
+        if unknown := sorted({*self.nodes, *self.interrupt_first} - nodes):
             raise ValueError(f"the graph has no node {unknown[0]!r}: its nodes are {', '.join(sorted(nodes))}")
         for name, tool in self._found.items():
             if isinstance(tool, BaseTool):
@@ -103,6 +104,10 @@ def node_rules(name: str) -> CallRules | None:
     """The options of a node or a task, or None if it is no step."""
     declared = [table.nodes[name] for table in current_tables.get() if name in table.nodes]
     return _merged(declared) if declared and declared[-1].effect != "delegate" else None
+
+
+def interrupts_first(node: str) -> bool:
+    return any(node in table.interrupt_first for table in current_tables.get())
 
 
 def _runs_subagents(tool: object) -> bool:

@@ -34,7 +34,7 @@ from ._direct_calls import NodeCode
 from ._invocation import Invocation, current_invocation
 from ._keys import Task, current_task, is_functional
 from ._saver import HoldfastSaver
-from ._table import node_rules
+from ._table import interrupts_first, node_rules
 
 
 def run_task(
@@ -203,7 +203,9 @@ class _NodeStep(Runnable[Any, Any]):
     def _call(self, input: Any) -> Call:
         task = current_task.get()
         assert task is not None, "the durable graph's own tasks are always recorded"
-        return Call(self._invocation, self.name, task.key_of_node(self._task), self._arguments(input), self._rules)
+        call = Call(self._invocation, self.name, task.key_of_node(self._task), self._arguments(input), self._rules)
+        call.may_act_before_interrupt = not interrupts_first(self.name)
+        return call
 
     def _arguments(self, input: Any) -> dict[str, Any]:
         """They tell a person which of several tasks of one node a question is about."""

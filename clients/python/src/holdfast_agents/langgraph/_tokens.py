@@ -13,6 +13,7 @@ from langgraph.constants import TAG_NOSTREAM
 
 import holdfast_agents as hf
 
+from .._adapters.conversation import raise_if_aborted
 from .._execution.emitter import Emitter
 from ..emitting import KeyedEmitter
 from ._keys import current_task
@@ -40,6 +41,8 @@ class TextForwarder(BaseCallbackHandler):
             self._parts[run_id] = hf.emitter()
 
     def on_llm_new_token(self, token: Any, *, run_id: UUID, chunk: Any = None, **details: Any) -> None:
+        if hf.current_call() is None and (run := hf.current_run()) is not None:
+            raise_if_aborted(run)  # Nothing else can end the request of a blocking model.
         # A step cannot take back the half answer of one of its models, so it gets only whole ones.
         if not isinstance(part := self._parts.get(run_id), KeyedEmitter):
             return

@@ -24,13 +24,13 @@ import holdfast_agents as hf
 from .._adapters.tables import (
     reject_inside_step,
 )
-from .._adapters.tool_steps import Outcome, as_text
+from .._adapters.tool_steps import Outcome, Place, as_text, place_among
 from .._rules import CallRules
 from .._values.encoding import to_json
 from ._calls import Call
 from ._invocation import Invocation, current_invocation
 from ._keys import current_task
-from ._table import delegating_tools, tool_rules
+from ._table import delegating_tools, recorded_tools, tool_rules
 
 # Their tools report a lost connection, a timeout and any exception of the server as a result.
 _MCP_CLIENTS: tuple[str, ...] = ("langchain.mcp.", "langchain_mcp_adapters.")
@@ -173,12 +173,17 @@ def _step_in_node(node: ToolNode, request: ToolCallRequest) -> Call | None:
     reject_inside_step(call["name"], rules)
     if hf.current_call() is not None or rules.effect == "delegate":
         return None
-    return step_of_call(
-        invocation, call["name"], call["id"], to_json(call["args"], "the arguments", lenient=True), rules
-    )
+    task = current_task.get()
+    recorded = None if task is None else task.recorded_call(call["id"])
+    names = recorded_tools(node.tools_by_name.values())
+    ids = [each["id"] for each in (recorded[0].tool_calls if recorded else []) if each["name"] in names]
+    arguments = to_json(call["args"], "the arguments", lenient=True)
+    return step_of_call(invocation, call["name"], call["id"], arguments, rules, place_among(ids, call["id"]))
 
 
-def step_of_call(invocation: Invocation, name: str, id: str | None, arguments: Any, rules: CallRules) -> Call:
+def step_of_call(
+    invocation: Invocation, name: str, id: str | None, arguments: Any, rules: CallRules, place: Place = None
+) -> Call:
     """Refuses a call with an effect that a later execution could not recognise."""
 
     def refusal(reason: str) -> Exception:
@@ -200,7 +205,7 @@ def step_of_call(invocation: Invocation, name: str, id: str | None, arguments: A
                 f"an earlier execution of {node!r} called it with other arguments, so it could take effect twice. "
                 "Compute ids, times and other changing values in an earlier node"
             )
-    return Call(invocation, name, key, arguments, rules)
+    return Call(invocation, name, key, arguments, rules, place)
 
 
 def _for_delegate(request: ToolCallRequest, config: RunnableConfig) -> tuple[ToolCallRequest, RunnableConfig]:

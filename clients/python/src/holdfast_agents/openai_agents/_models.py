@@ -116,6 +116,7 @@ class RecordedModel(Model):
                 if was_asked:
                     raise
             else:
+                scope.calls = [(item.call_id, item.name) for item in response.output if item.type == "function_call"]
                 record_turn(scope.run, key, _turn(self._model, response))
                 return response
 

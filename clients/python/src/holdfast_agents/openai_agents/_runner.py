@@ -77,6 +77,7 @@ class DurableRunner:
         budget: hf.Budget | None = None,
         limits: hf.Limits | None = None,
         delay: float | None = None,
+        cancel_with_caller: bool = False,
         **options: Any,
     ) -> Result:
         """Like `Runner.run`, as a durable run in this process.
@@ -96,6 +97,7 @@ class DurableRunner:
             budget: The most tokens or money that the run may use.
             limits: Limits for this run, in place of those of the runner.
             delay: The seconds to wait before the run begins.
+            cancel_with_caller: Whether a cancellation of the caller's task cancels the run too.
             **options: Those of `Runner.run`, also its `context`.
 
         Raises:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from agents import Agent
@@ -35,6 +35,8 @@ class Scope:
     """Whether the session has lost what the run first read. Recorded answers do not need it, but a new request does."""
     streaming: Streaming = "off"
     """It is off for inner agents and guardrails, which do not speak to the user."""
+    calls: list[tuple[str, str]] = field(default_factory=list)
+    """The id and the tool of each call in the latest answer."""
 
     def key(self, *identity: object) -> str:
         return numbered(self.run, digest([self.name, *identity]))

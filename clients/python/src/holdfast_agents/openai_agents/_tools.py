@@ -34,7 +34,7 @@ import holdfast_agents as hf
 from .._adapters.tables import (
     reject_inside_step,
 )
-from .._adapters.tool_steps import Outcome, ToolStep
+from .._adapters.tool_steps import Outcome, ToolStep, place_among
 from .._rules import NO_RULES, CallRules
 from ._mcp import judging_answers, readable_content, refuse_own_retries
 from ._outputs import decoded, encoded, plain_output
@@ -73,10 +73,13 @@ def protected(agent: Agent[Any], tools: list[Tool], scope: Scope) -> list[Tool]:
             return tools
         return [_inside_step(tool, scope) if isinstance(tool, FunctionTool) else tool for tool in tools]
     refuse_unrecordable(agent, tools)
-    return [_as_step(agent, tool, scope) if isinstance(tool, FunctionTool) else tool for tool in tools]
+    functions = [tool for tool in tools if isinstance(tool, FunctionTool)]
+    steps = {tool.name for tool in functions if scope.table.rules(tool).effect != "delegate"}
+    return [_as_step(agent, tool, scope, steps) if isinstance(tool, FunctionTool) else tool for tool in tools]
 
 
-def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope) -> FunctionTool:
+def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope, steps: set[str]) -> FunctionTool:
+    """`steps` names all tools of the agent whose calls are steps."""
     name, rules = tool.qualified_name, scope.table.rules(tool)
     refuse_own_retries(tool, rules)
 
@@ -115,6 +118,7 @@ def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope) -> FunctionToo
             replace(rules, approve=is_asked or rules.approve),
             scope.answer,
             _readable(agent, tool),
+            place=place_among([id for id, called in scope.calls if called in steps], context.tool_call_id),
         )
         return decoded(await recorded.perform(scope.run, call))
 

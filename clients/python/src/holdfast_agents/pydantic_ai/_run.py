@@ -48,6 +48,7 @@ async def run(
     budget: hf.Budget | None = None,
     limits: hf.Limits | None = None,
     delay: float | None = None,
+    cancel_with_caller: bool = False,
     **options: Any,
 ) -> AgentRunResult[Any]:
     """Like `agent.run(prompt, **options)`, as a durable run in this process.
@@ -68,6 +69,7 @@ async def run(
         budget: The most tokens or money that the run may use.
         limits: Limits for this run, in place of those of the capability.
         delay: The seconds to wait before the run begins.
+        cancel_with_caller: Whether a cancellation of the caller's task cancels the run too.
         **options: Those of `agent.run`.
 
     Raises:

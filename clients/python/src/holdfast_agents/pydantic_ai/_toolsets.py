@@ -20,7 +20,7 @@ from .._values.encoding import hints
 from ..tools import tool_behind
 from ._calls import Result, call_as_step
 from ._scope import asked_call, asked_name, called_leaf, scope
-from ._table import LEAF_NAME, Table, leaf_name
+from ._table import LEAF_NAME, Table, is_built_in, leaf_name
 
 _Tools = dict[str, ToolsetTool[Any]]
 _RESULT: Any = CallToolResult
@@ -55,7 +55,9 @@ class AllTools(WrapperToolset[Any]):
         tools = await super().get_tools(ctx)
         for name, tool in tools.items():
             scope().functions[name] = _function(tool)
-            self.table.rules(name, leaf_name(tool.tool_def))  # A contradiction must show before the first request.
+            # A contradiction must show before the first request.
+            if self.table.rules(name, leaf_name(tool.tool_def)).effect != "delegate" and _is_step(tool):
+                scope().step_names.add(name)
         return {name: _marked(_described(tool), leaf_name(tool.tool_def) or "") for name, tool in tools.items()}
 
     async def call_tool(
@@ -78,6 +80,11 @@ class AllTools(WrapperToolset[Any]):
 
         result = await call_as_step(run, name, tool_args, ctx, tool, rules, execute)
         return unwrap_tool_call_result(JSON_CODEC.load(_RESULT, result))
+
+
+def _is_step(tool: ToolsetTool[Any]) -> bool:
+    """Pydantic AI defers the other kinds, or makes their calls after those of the functions."""
+    return tool.tool_def.kind == "function" and tool.tool_def.durable is not False and not is_built_in(tool)
 
 
 def _function(tool: Any) -> object:

@@ -12,18 +12,28 @@ import pytest
 from holdfast_agents._program import find_program
 from holdfast_agents.testing import ScriptedModel
 
-pytest.register_assert_rewrite("grid.rules", "grid.options")
+pytest.register_assert_rewrite("grid.rules", "grid.options", "grid.stopping")
+
+
+SILENCES = {}
+"""For a user's message, what the model waits for before it answers."""
 
 
 def think(messages):
-    """The user's message lists the calls, as `act:7`, one for each turn. The answer repeats the last message."""
+    """The user's message lists the calls, as `act:7`, one for each turn. Calls joined by `+` share an answer."""
     orders = [index for index, one in enumerate(messages) if one.role == "user" and one.text.startswith("Do ")]
+    SILENCES.get(messages[orders[-1]].text, lambda: None)()
     wanted = messages[orders[-1]].text.split()[1:]
-    made = sum(message.role == "tool" for message in messages[orders[-1] :])
+    made = sum(message.role == "assistant" for message in messages[orders[-1] :])
     if made >= len(wanted):
         return {"say": "Done. " + " ".join(message.text for message in messages if message.role == "user")}
-    tool, order, *cents = wanted[made].split(":")
-    return {"calls": [{"tool": tool, "arguments": {"order": order} | ({"cents": int(cents[0])} if cents else {})}]}
+    calls = [word.split(":") for word in wanted[made].split("+")]
+    return {
+        "calls": [
+            {"tool": tool, "arguments": {"order": order} | ({"cents": int(cents[0])} if cents else {})}
+            for tool, order, *cents in calls
+        ]
+    }
 
 
 class World:
@@ -31,7 +41,7 @@ class World:
 
     def __init__(self, model, stack):
         self.model, self._stack = model, stack
-        self.calls, self.behaviours = [], {}
+        self.calls, self.behaviours, self.silences = [], {}, SILENCES
 
     def calls_for(self, order, tool="act"):
         return [call for call in self.calls if (call["order"], call["tool"]) == (order, tool)]

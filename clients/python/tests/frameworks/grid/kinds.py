@@ -40,7 +40,7 @@ class AgentFile:
     def start(self, text, client=None, **options):
         return (client or hf.default_client()).start(self.name, text, **options)
 
-    run = start
+    run = arun = start
 
 
 class Workflow:
@@ -48,7 +48,7 @@ class Workflow:
 
     def __init__(self, world, folder):
         self.served = hf.Workflow(self._code, name=self.name)
-        self.start, self.run = self.served.start, self.served.run
+        self.start, self.run, self.arun = self.served.start, self.served.run, self.served.run_async
 
     @staticmethod
     async def _code(run, text: str) -> str:
@@ -70,6 +70,9 @@ class LangGraph:
 
     def run(self, text, **options):
         return self._call("invoke", text, **options)
+
+    def arun(self, text, **options):
+        return self._call("ainvoke", text, **options)
 
     def _call(self, method, text, thread=None, on_busy="reject", client=None, **options):
         graph = self._graph.copy({"checkpointer": HoldfastSaver(client=client)})
@@ -93,6 +96,9 @@ class PydanticAI:
     def run(self, text, **options):
         return durable_pydantic_ai.run_sync(self.served, text, **renamed(options))
 
+    def arun(self, text, **options):
+        return durable_pydantic_ai.run(self.served, text, **renamed(options))
+
 
 class OpenAIAgents:
     title, name = "OpenAI Agents", "grid-openai"
@@ -106,6 +112,9 @@ class OpenAIAgents:
 
     def run(self, text, **options):
         return DurableRunner().run_sync(self._agent, text, **renamed(options))
+
+    def arun(self, text, **options):
+        return DurableRunner().run(self._agent, text, **renamed(options))
 
 
 KINDS = {kind.__name__: kind for kind in (AgentFile, Workflow, LangGraph, PydanticAI, OpenAIAgents)}

@@ -1,5 +1,6 @@
 """One function for each option of a run, and for each operation of the client on a run."""
 
+import asyncio
 import threading
 
 import pytest
@@ -13,6 +14,7 @@ from .kinds import FRAMEWORKS
 REFUSED = {
     "option_patience": {"AgentFile", *FRAMEWORKS},
     "option_reopen": {"AgentFile", *FRAMEWORKS},
+    "option_cancel_with_caller": {"AgentFile"},
     "send": FRAMEWORKS,
     "fork": {"LangGraph"},
 }
@@ -127,6 +129,23 @@ def option_reopen(cell):
     cell.end(run)
     with pytest.raises(hf.RunWaiting):
         cell.kind.run(cell.text(1000), id=cell.order, reopen=True)
+
+
+def option_cancel_with_caller(cell):
+    began, gate = threading.Event(), threading.Event()
+    cell.world.behaviours[cell.order] = lambda call: (began.set(), gate.wait(PATIENCE)) and "done"
+
+    work = cell.kind.arun(cell.text(1, 2), id=cell.order, cancel_with_caller=True)
+
+    async def caller():
+        call = asyncio.ensure_future(work)
+        await asyncio.to_thread(began.wait, PATIENCE)
+        call.cancel()
+        await asyncio.wait([call])
+        gate.set()
+        return await asyncio.to_thread(cell.end, cell.order)
+
+    assert (asyncio.run(caller()), len(cell.paid)) == ("cancelled", 1)
 
 
 def start(cell):

@@ -23,7 +23,7 @@ def look(order: str) -> str:
 
 def act(order: Annotated[str, "The order's number"], cents: int = 500) -> str:
     """Changes an order."""
-    return tell("act", order=order)
+    return tell("act", order=order, cents=cents)
 
 
 async def look_async(order: str) -> str:
@@ -43,6 +43,7 @@ RULES = {
     "effect": ({}, {"effect": "idempotent"}),
     "lock": ({}, {"lock": NAME}),
     "approve": ({}, {"approve": {"cents": {"minimum": 100}}}),
+    "approve_within": ({}, {"approve": True, "approve_within": 0.3}),
     "timeout": ({}, {"timeout": 1}),
     "reads": (READ, {"writes": NAME}),
     "writes": (READ, {"writes": NAME}),

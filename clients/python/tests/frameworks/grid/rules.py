@@ -65,6 +65,16 @@ def approve(cell):
     assert (cell.run("act"), cell.status) == (1, "completed")
 
 
+def approve_within(cell):
+    def has_ended():
+        with contextlib.suppress(hf.StepFailed, hf.RunFailed):
+            cell.run("act")
+        return cell.status in ("completed", "failed")
+
+    assert eventually(has_ended, pause=0.3) and cell.calls() == []
+    assert "in time" in str(cell.client.journal(cell.id))
+
+
 def timeout(cell):
     seen = []
     assert cell.run("act", behaviour=lambda call: seen.extend(eventually(lambda: cell.questions))) == 1

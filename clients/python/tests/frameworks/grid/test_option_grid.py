@@ -12,7 +12,7 @@ import holdfast_agents as hf
 from holdfast_agents._client.options import RunOptions
 from holdfast_agents.langgraph import durable
 
-from . import cells, options
+from . import cells, options, stopping
 from .kinds import KINDS
 
 OPERATIONS = {name for name in dir(hf.Client) if not name.startswith("_")} - options.NOT_ABOUT_RUNS
@@ -47,6 +47,14 @@ def test_it_works_or_is_refused(row, kind, world, kinds, name):
         getattr(options, row)(cell)
 
 
+@pytest.mark.parametrize(
+    ("row", "kind"),
+    [(row, kind) for row in stopping.ROWS for kind in KINDS if kind != "Workflow" or row not in stopping.ABOUT_MODELS],
+)
+def test_calls_keep_their_order_and_stop(row, kind, world, kinds, name):
+    getattr(stopping, row)(options.Cell(world, kinds[kind], name))
+
+
 def test_each_option_and_operation_has_its_row():
     assert [row for row in ROWS if not callable(getattr(options, row, None))] == []
 
@@ -59,11 +67,12 @@ def test_the_reference_says_what_is_refused():
     assert cells.table("option or operation", titles, refused) in cells.REFERENCE.read_text()
 
 
+@pytest.mark.filterwarnings("ignore:the graph has no ToolNode")
 def test_a_graph_without_tools_stops_at_its_budget(world, client, name):
     model = ChatOpenAI(model="scripted", base_url=world.model.url)
     loop = StateGraph(MessagesState).add_node("think", lambda state: {"messages": [model.invoke(f"Do act:{name}")]})
     graph = durable(loop.add_edge("think", "think").set_entry_point("think").compile())
-    with pytest.raises(hf.Error, match="budget"):
+    with pytest.raises(hf.Error, match="limit of 1 tokens"):
         graph.invoke({"messages": []}, {"configurable": {"thread_id": name}}, id=name, budget=hf.Budget(tokens=1))
     assert client.info(name).status == "stopped"
     assert sum(name in messages[-1].text for messages in world.model.requests) == 1
