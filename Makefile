@@ -104,6 +104,7 @@ test-jobs-long: setup ## the batteries on jobs at full length: 50 rounds of kill
 
 search-calls: setup ## search 10,000 seeded trees of runs for a call that breaks a rule
 	@HOLDFAST_SEEDS=10000 scripts/test.sh --filter CallSearch
+	@HOLDFAST_SEEDS=2000 scripts/test.sh --filter WaitSearch
 
 search-replay: setup ## kill 2,000 generated Python workflows, and compare what their executions see
 	@scripts/build.sh --product holdfast

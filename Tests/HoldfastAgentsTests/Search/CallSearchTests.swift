@@ -90,7 +90,7 @@ import Testing
     }
 
     /// Loads the scripts and the mutant, so that all other clients send only their digests.
-    private static func connect(_ server: RedisConfiguration, _ mutant: SearchMutant?) async throws -> (
+    static func connect(_ server: RedisConfiguration, _ mutant: SearchMutant?) async throws -> (
         people: RedisClient, digests: (old: String, new: String)?
     ) {
         let loader = RedisClient(server, scripts: JobScripts.all + AgentRuns.scripts + [SearchFleet.census])
@@ -101,7 +101,7 @@ import Testing
     }
 
     /// Tries eight plans at a time until one gives a result, and then closes `people`.
-    private static func first<Plan: Sendable, Found: Sendable>(
+    static func first<Plan: Sendable, Found: Sendable>(
         of plans: [Plan], _ people: RedisClient, _ trial: @escaping @Sendable (Plan) async throws -> Found?
     ) async throws -> Found? {
         var found: Found?

@@ -4,7 +4,7 @@ import HoldfastRedis
 @testable import HoldfastJobs
 
 /// The rules that hold for a whole tree of runs, see Tests/README.md.
-enum SearchRule: Sendable, Hashable { case once, cancel, budget, input, progress, truth, shutdown, fresh }
+enum SearchRule: Sendable, Hashable { case once, cancel, budget, input, progress, truth, shutdown, fresh, limit, event }
 
 struct SearchViolation: Sendable, CustomStringConvertible {
     let rule: SearchRule
@@ -64,6 +64,14 @@ struct SearchMutant: Sendable, CustomStringConvertible {
             RunScripts.append, "'data', ARGV[at + 1])",
             #"'data', (string.gsub(ARGV[at + 1], '"claims":%b[]', '"claims":["0"]')))"#
         ))
+
+    static let ofLimits = SearchMutant(
+        description: "the repeated job of a waiting run passes its gates", rule: .limit,
+        change: (RunConcurrency.admit, "move(id, 'queued', 'waiting')", "return 0"))
+
+    static let ofEvents = SearchMutant(
+        description: "a run ends without looking for new events", rule: .event,
+        change: (RunScripts.append, "if ARGV[7] ~= '' and wakes", "if ARGV[7] ~= '' and not over[status] and wakes"))
 
     /// Loads the changed script.
     /// - Returns: its digest and that of the original, which clients exchange on their way to the server.
