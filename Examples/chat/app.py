@@ -49,6 +49,12 @@ async def decide(
             await (client.approve if approved else client.deny)(asked, by="the chat's user")
 
 
+@app.put("/chats/{chat}/messages/{message}/stop")
+async def stop(chat: UUID, message: UUID) -> None:
+    """The model stops at once. A payment that has begun ends, and is recorded."""
+    await client.cancel(f"{chat}.{message}", reason="the user pressed Stop")
+
+
 @app.get("/chats/{chat}/messages")
 async def history(chat: UUID) -> list[dict[str, str]]:
     """The user's latest 100 messages. The page reads each answer from its stream."""

@@ -36,6 +36,7 @@ function follow(path, answer) {
   const source = new EventSource(`${path}/stream`);
   const on = (kind, handle) => source.addEventListener(kind, (event) => handle(JSON.parse(event.data)));
   let hasGap = false;
+  Object.assign(find("#stop"), { hidden: false, onclick: () => request(`${path}/stop`, {}) });
 
   on("text", ({ part, text }) => {
     if (!parts.has(part)) parts.set(part, add(answer, "p", "", "text"));
@@ -59,8 +60,11 @@ function follow(path, answer) {
     on("reset", startOver);
     on("end", ({ status, reason, text }) => {
       source.close();
+      find("#stop").hidden = true;
       answer.querySelectorAll("footer:has(button)").forEach((footer) => footer.remove());
-      if (status !== "completed") {
+      if (status === "cancelled") {
+        add(answer, "p", "Stopped.", "problem");
+      } else if (status !== "completed") {
         add(answer, "p", `The answer ended early: ${reason || status}`, "problem");
       } else if (hasGap || parts.size === 0) {
         // An old stream is gone, but the run still has its result.

@@ -120,6 +120,17 @@ def test_a_chat_survives_a_reload_and_two_kills(servers, page, gates, effects):
     assert len(effects.lines()) == 2, "the kill did not make the run ask the bank again"
 
 
+def test_stop_ends_an_answer_while_the_model_is_silent(servers, page, gates, effects):
+    page.get(servers.url)
+    page.write("Pay invoice 17")
+    page.shows(".text", "One moment,")
+    page.press("Stop")
+    page.shows("[aria-busy=false] p", "One moment,", "Stopped.")
+    page.write("Which invoices are open?")
+    eventually(lambda: "To pay one" in "".join(page.texts("[aria-busy=false] .text")), pause=0.1)
+    assert effects.lines() == [] and not page.find_element("id", "stop").is_displayed()
+
+
 def test_the_demo_starts_with_one_command_and_asks_on_its_own_page(page):
     command, wish = [sys.executable, EXAMPLE / "demo.py", "--port=0"], "Pay <b>invoice</b> 18"
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as demo:
