@@ -1,4 +1,4 @@
-"""Prints how long a served run takes to start, to deliver a token, and to go on after its process is killed."""
+"""Prints how long a served run takes to start, to deliver a token, to stop, and to go on after a kill."""
 
 import argparse
 import asyncio
@@ -134,9 +134,25 @@ async def takeover(processes: Processes, _: argparse.Namespace, *, of_worker: bo
     sys.exit("the run ended without another token")
 
 
+async def stop_delay(processes: Processes, options: argparse.Namespace) -> list[str]:
+    await processes.start_worker("talker", 4)
+    delays: list[float] = []
+    end = time.monotonic() + options.seconds
+    while time.monotonic() < end or len(delays) < 2:
+        run = await processes.client.aio.start("conversation", LONG_CONVERSATION)
+        count, cancelled = 0, 0.0
+        async for _ in processes.tokens(run):
+            if (count := count + 1) == 10:
+                cancelled = time.monotonic()
+                await run.cancel()
+        delays.append(time.monotonic() - cancelled)
+    return ["from `cancel` to the end of the answer and its stream", *percentiles(delays)]
+
+
 MEASUREMENTS: dict[str, list[Measurement]] = {
     "start": [start_delay],
     "tokens": [token_delay],
+    "stop": [stop_delay],
     "kill": [partial(takeover, of_worker=False), partial(takeover, of_worker=True)],
 }
 
