@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
 
@@ -46,12 +47,19 @@ extension BridgeSession {
     /// Has the client execute its code against a stored or an exported journal.
     /// - Returns: why the code would stop the run, or null.
     func replay(_ request: OpenRequest) async throws -> JSONValue {
-        let (fields, runs): (Fields, AgentRuns) = (request.fields, try await servers.runs())
-        let run: String = try fields.text("run")
-        let exported: [RunEntry]? = try fields["entries"]?.array?.map(RunEntry.init(exported:))
-        let entries: [RunEntry] = if let exported { exported } else { try await runs.wholeEntries(of: run) }
-        let code: RunProgram = program(for: request, try RemoteCode(fields["kind"], keepsCheckpoints: false), runs)
-        return .text(try await runs.replay(run, entries, with: code))
+        let run: String = try request.fields.text("run")
+        let code: RemoteCode = try RemoteCode(request.fields["kind"], keepsCheckpoints: false)
+        func check(_ entries: [RunEntry], _ runs: AgentRuns) async throws -> JSONValue {
+            .text(try await runs.replay(run, entries, with: program(for: request, code, runs)))
+        }
+        guard let exported = try request.fields["entries"]?.array?.map(RunEntry.init(exported:)) else {
+            let runs: AgentRuns = try await servers.runs()
+            return try await check(try await runs.wholeEntries(of: run), runs)
+        }
+        // A replay sends no command, so an exported journal needs no servers.
+        let nowhere: RedisClient = RedisClient(RedisConfiguration(address: .unix(path: "/dev/null")))
+        await nowhere.close()
+        return try await check(exported, AgentRuns(nowhere))
     }
 
     func program(for request: OpenRequest, _ code: RemoteCode, _ runs: AgentRuns) -> RunProgram {

@@ -1,4 +1,5 @@
 import json
+import os
 import subprocess
 import sys
 
@@ -7,6 +8,7 @@ import pytest
 import holdfast_agents as hf
 from holdfast_agents._program import find_program
 from holdfast_agents.replay import check_replay
+from holdfast_agents.testing.plugin import holdfast  # noqa: F401
 
 
 def release(name, calls, first="charge", has_bug=False, blocks=False):
@@ -25,6 +27,22 @@ def release(name, calls, first="charge", has_bug=False, blocks=False):
         await run.ask("ship")
 
     return hf.Workflow(blocking if blocks else code, name=name)
+
+
+def without_servers():
+    return {name: value for name, value in os.environ.items() if name not in ("HOLDFAST_DIR", "HOLDFAST_EMBEDDED")}
+
+
+def command(folder, name, *options, environment=None):
+    """Checks a module with one workflow of this name, and returns the exit status and the output."""
+    (folder / "shop.py").write_text(
+        f"import holdfast_agents as hf\nflow = hf.Workflow(lambda run: run.ask('ship'), name={name!r})"
+    )
+    words = [sys.executable, "-B", "-m", "holdfast_agents.replay", "shop", *options]
+    ended = subprocess.run(
+        words, cwd=folder, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+    )
+    return ended.returncode, ended.stdout
 
 
 @pytest.mark.parametrize("blocks", [False, True])
@@ -55,9 +73,33 @@ def test_the_command_checks_an_export(client, name, tmp_path):
         code = f"lambda run: [run.step(print, name={step!r}, arguments={{}}), run.ask('ship')]"
         (tmp_path / f"{step}.py").write_text(f"import holdfast_agents as hf\nflow = hf.Workflow({code}, name={name!r})")
         command = [sys.executable, "-m", "holdfast_agents.replay", step, "--exported", file, "--json"]
-        return subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+        return subprocess.run(command, cwd=tmp_path, env=without_servers(), capture_output=True, text=True)
 
     same, other, wrong = check("charge"), check("pay"), check("charge", "rubbish")
-    assert (same.returncode, json.loads(same.stdout)) == (0, {"checked": 1, "stopped": []})
+    assert (same.returncode, json.loads(same.stdout)) == (0, {"checked": 1, "stopped": [], "unserved": {}})
     assert other.returncode == 1 and json.loads(other.stdout)["stopped"][0]["id"] == name
     assert wrong.returncode == 2 and "line 1 of rubbish is no run" in wrong.stderr
+    assert not (tmp_path / ".holdfast").exists()
+
+
+def test_the_command_starts_no_servers(tmp_path):
+    status, output = command(tmp_path, "buy", environment=without_servers())
+    assert status == 2 and "no store is named" in output and not (tmp_path / ".holdfast").exists()
+
+
+def test_a_check_without_runs_does_not_pass(holdfast, tmp_path):  # noqa: F811
+    flow = hf.Workflow(lambda run: run.ask("ship"), name="buy")
+    with pytest.raises(hf.Invalid, match="nothing was checked"):
+        check_replay(flow)
+    assert check_replay(flow, allow_empty=True) == []
+    assert command(tmp_path, "buy")[0] == 2
+
+    with pytest.raises(hf.RunWaiting):
+        flow.run(id="order-7")
+    status, output = command(tmp_path, "purchase")
+    assert status == 1 and "It would not serve 'buy'" in output and "order-7" in output
+    assert command(tmp_path, "purchase", "--ignore", "buy", "--allow-empty")[0] == 0
+
+    # Runs that have ended show that the store and the name are right.
+    holdfast.client.cancel("order-7")
+    assert check_replay(flow) == []

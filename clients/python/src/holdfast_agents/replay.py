@@ -7,28 +7,36 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import collections
+import contextlib
 import dataclasses
 import importlib
 import json
 import os
+import shlex
 import sys
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from ._adapters.served import workflow_of
 from ._blocking import finish, refuse_running_loop
 from ._bridge.connection import result
 from ._execution.execution import Execution
 from ._execution.threads import in_thread
 from .client import Client, default_client
 from .durable import execute
-from .errors import Error, Invalid
+from .errors import Error, Invalid, Unavailable
+from .reports import RunStatus
 from .runs import Run
 from .workflows import Workflow
 
 # A run that does not fit takes two seconds to show that.
 _AT_ONCE: int = 16
 
-_Journal = tuple[str, Workflow[..., Any], list[Any] | None]
+_LIVE: tuple[RunStatus, ...] = ("pending", "queued", "running", "waiting")
+
+# The id, the workflow's name, the status, and the entries of an export.
+_Run = tuple[str, str, str, list[Any] | None]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -40,8 +48,19 @@ class StoppedRun:
     reason: str
 
 
+@dataclasses.dataclass
+class _Findings:
+    checked: int = 0
+    stopped: list[StoppedRun] = dataclasses.field(default_factory=list)
+    others: dict[str, list[str]] = dataclasses.field(default_factory=lambda: collections.defaultdict(list))
+    """The ids of the live runs of all other workflows and agents, by their names."""
+
+
 def check_replay(
-    *workflows: Workflow[..., Any], exported: str | os.PathLike[str] | None = None, client: Client | None = None
+    *workflows: Workflow[..., Any],
+    exported: str | os.PathLike[str] | None = None,
+    client: Client | None = None,
+    allow_empty: bool = False,
 ) -> list[StoppedRun]:
     """Execute the workflows' code against journals, and return the runs that it would stop. No step is called.
 
@@ -49,66 +68,100 @@ def check_replay(
         *workflows: The workflows, with their new code.
         exported: A file from `holdfast agent export`. Without it, the store's runs that have not ended are checked.
         client: The client to use; `hf.default_client()` by default.
+        allow_empty: Whether to pass if the file or the store has no run of these workflows. That raises `Invalid`
+            otherwise, because it usually means another store, or a new name.
     """
     refuse_running_loop("check_replay", "check_replay_async")
-    return asyncio.run(check_replay_async(*workflows, exported=exported, client=client))
+    return asyncio.run(check_replay_async(*workflows, exported=exported, client=client, allow_empty=allow_empty))
 
 
 async def check_replay_async(
-    *workflows: Workflow[..., Any], exported: str | os.PathLike[str] | None = None, client: Client | None = None
+    *workflows: Workflow[..., Any],
+    exported: str | os.PathLike[str] | None = None,
+    client: Client | None = None,
+    allow_empty: bool = False,
 ) -> list[StoppedRun]:
-    """Like `check_replay`, for asyncio.
-
-    Args:
-        *workflows: The workflows, with their new code.
-        exported: A file from `holdfast agent export`. Without it, the store's runs that have not ended are checked.
-        client: The client to use; `hf.default_client()` by default.
-    """
-    return (await _check_all(workflows, exported, client or default_client()))[1]
+    """Like `check_replay`, for asyncio."""
+    client = client or default_client()
+    findings = await _check_all(workflows, exported, client)
+    if not findings.checked and not allow_empty:
+        await _require_runs(workflows, exported, client, findings, "allow_empty=True")
+    return findings.stopped
 
 
 async def _check_all(
     workflows: Sequence[Workflow[..., Any]], exported: str | os.PathLike[str] | None, client: Client
-) -> tuple[int, list[StoppedRun]]:
-    """Returns the number of checked runs too."""
+) -> _Findings:
     known = {one.name: one for one in workflows}
     if not workflows or len(known) < len(workflows):
         raise Invalid("a replay check needs at least one workflow, and their names must differ")
     for one in workflows:
         if one.checkpoints:
             raise Invalid(f"{one.name} continues from its checkpoints, so it has no replay to check: leave it out")
-    journals: Iterator[_Journal]
-    if exported is None:
-        connection = client._child.connection()
-        live = [(one, await connection.call(False, "run.live", names=[one.name])) for one in workflows]
-        journals = ((id, one, None) for one, ids in live for id in ids)
-    else:
-        journals = _read(exported, known)
-    reasons: list[StoppedRun | None] = []
+    findings = _Findings()
+    runs = iter(await _live_runs(client)) if exported is None else _read(exported)
 
     async def work() -> None:
-        for id, workflow, entries in journals:
-            reason = await _check(id, workflow, entries, client)
-            reasons.append(None if reason is None else StoppedRun(id, workflow.name, reason))
+        for id, name, status, entries in runs:
+            if name not in known:
+                if status in _LIVE:
+                    findings.others[name].append(id)
+                continue
+            findings.checked += 1
+            if (reason := await _check(id, known[name], entries, client)) is not None:
+                findings.stopped.append(StoppedRun(id, name, reason))
 
     await asyncio.gather(*(work() for _ in range(_AT_ONCE)))
-    return len(reasons), sorted((run for run in reasons if run is not None), key=lambda run: run.id)
+    findings.stopped.sort(key=lambda run: run.id)
+    return findings
 
 
-def _read(path: str | os.PathLike[str], known: dict[str, Workflow[..., Any]]) -> Iterator[_Journal]:
+async def _require_runs(
+    workflows: Sequence[Workflow[..., Any]],
+    exported: str | os.PathLike[str] | None,
+    client: Client,
+    findings: _Findings,
+    option: str,
+) -> None:
+    """Refuse a check without runs, unless ended runs show that the store and the names are the right ones."""
+    names = [one.name for one in workflows]
+    if exported is None and await client.aio.runs(name=names, limit=1):
+        return
+    others = f" It has live runs of {', '.join(sorted(findings.others))}." if findings.others else ""
+    raise Invalid(
+        f"nothing was checked: {exported or 'the store'} has no run of {', '.join(names)}.{others} "
+        f"If that is right, give {option}"
+    )
+
+
+async def _live_runs(client: Client) -> list[_Run]:
+    # Any request would start empty servers here.
+    if not client._child.names_servers() and not os.path.isdir(".holdfast"):
+        raise Unavailable(
+            "no store is named: set HOLDFAST_STORE, or check a file from 'holdfast agent export' with --exported"
+        )
+    runs: dict[str, _Run] = {}
+    before = None
+    while True:
+        page = await client.aio.runs(status=_LIVE, limit=1000, before=before)
+        runs |= {run.id: (run.id, run.name, run.status, None) for run in page}
+        if (before := page.next) is None:
+            return list(runs.values())
+
+
+def _read(path: str | os.PathLike[str]) -> Iterator[_Run]:
     with open(path, "rb") as file:
         for number, line in enumerate(file, 1):
             if not line.strip():
                 continue
             try:
-                run = json.loads(line)
-                journal = run["run"], known.get(run["agent"]), list(run["entries"])
+                fields = json.loads(line)
+                run = fields["run"], str(fields["agent"]), fields.get("state", "waiting"), list(fields["entries"])
             except (ValueError, KeyError, TypeError):
                 raise Invalid(
                     f"line {number} of {path} is no run: write the file with 'holdfast agent export'"
                 ) from None
-            if journal[1] is not None:
-                yield journal[0], journal[1], journal[2]
+            yield run
 
 
 async def _check(id: str, workflow: Workflow[..., Any], entries: list[Any] | None, client: Client) -> str | None:
@@ -128,31 +181,56 @@ async def _check(id: str, workflow: Workflow[..., Any], entries: list[Any] | Non
     return reason
 
 
+async def _judge(values: list[object], options: argparse.Namespace) -> int:
+    """Check the workflows among the values of the modules, print the findings, and return the exit status."""
+    own = list(dict.fromkeys(value for value in values if isinstance(value, Workflow) and not value.checkpoints))
+    client = default_client()
+    findings = await _check_all(own, options.exported, client)
+    for name in options.ignore:
+        findings.others.pop(name, None)
+    for value in values:
+        with contextlib.suppress(Invalid):  # The durable agents of frameworks are served too.
+            findings.others.pop(workflow_of(value).name, None)
+    if not findings.checked and not findings.others and not options.allow_empty:
+        await _require_runs(own, options.exported, client, findings, "--allow-empty")
+    unserved = {name: sorted(ids) for name, ids in sorted(findings.others.items())}
+    if options.json:
+        stopped = [dataclasses.asdict(run) for run in findings.stopped]
+        print(json.dumps({"checked": findings.checked, "stopped": stopped, "unserved": unserved}))
+    else:
+        for run in findings.stopped:
+            print(f"{run.id!r} ({run.workflow}): {run.reason.splitlines()[0]}")
+        print(f"This code would stop {len(findings.stopped)} of {findings.checked} runs.")
+        for name, ids in unserved.items():
+            print(
+                f"It would not serve {name!r}, which has {len(ids)} live runs, such as {ids[0]!r}. Keep that workflow "
+                f"until they have ended, or give --ignore {shlex.quote(name)} if another program serves it."
+            )
+    return 1 if findings.stopped or unserved else 0
+
+
 def main(arguments: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(
         prog="python -m holdfast_agents.replay",
-        description="Executes the workflows of modules against journals, and lists the runs that they would stop. "
-        "No step is called. The exit status is 1 if there are such runs, and 2 if the check could not be made.",
+        description="Executes the workflows of modules against journals, and lists the runs that they would stop or "
+        "would not serve. No step is called. The exit status is 1 if there are such runs, and 2 if the check could not "
+        "be made or found nothing to check.",
         epilog="example: holdfast agent export --state waiting > runs.jsonl; %(prog)s shop --exported runs.jsonl",
     )
     parser.add_argument("modules", nargs="+", metavar="MODULE", help="a module with workflows")
     parser.add_argument("--exported", metavar="FILE", help="check these runs, and not the live ones of the store")
+    parser.add_argument(
+        "--ignore", action="append", default=[], metavar="NAME", help="a workflow or agent that another program serves"
+    )
+    parser.add_argument("--allow-empty", action="store_true", help="pass if there is no run of these workflows")
     parser.add_argument("--json", action="store_true", help="print a JSON object")
     options = parser.parse_args(arguments)
     try:
         values = [value for name in options.modules for value in vars(importlib.import_module(name)).values()]
-        found = dict.fromkeys(value for value in values if isinstance(value, Workflow) and not value.checkpoints)
-        count, stopped = asyncio.run(_check_all(list(found), options.exported, default_client()))
+        return asyncio.run(_judge(values, options))
     except (Error, ImportError, OSError) as error:
         print(f"{parser.prog}: {error}", file=sys.stderr)
         return 2
-    if options.json:
-        print(json.dumps({"checked": count, "stopped": [dataclasses.asdict(run) for run in stopped]}))
-    else:
-        for run in stopped:
-            print(f"{run.id!r} ({run.workflow}): {run.reason.splitlines()[0]}")
-        print(f"This code would stop {len(stopped)} of {count} runs.")
-    return 1 if stopped else 0
 
 
 if __name__ == "__main__":

@@ -25,6 +25,8 @@ def crash_at(step: str, when: Literal["before", "after"] = "after", *, occurrenc
     """
     if when not in ("before", "after"):
         raise ValueError(f'a crash happens "before" or "after" a step, not {when!r}')
+    if occurrence < 1:
+        raise ValueError(f"occurrences are counted from 1, not from {occurrence}")
     reached: list[str] = []
 
     def has_crashed() -> bool:
