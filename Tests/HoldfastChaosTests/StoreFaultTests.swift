@@ -55,6 +55,20 @@ import Testing
         #expect(error?.description.contains(reason) == true)
     }
 
+    @Test func aVerificationSeesEachShardOnce() async throws {
+        try await PartitionedStore.with { store in
+            var verification = StoreVerification(try RedisConfiguration(url: store.cluster.storeURLs[0]))
+            (verification.seconds, verification.rate) = (6, 30)
+            async let outcome = { [verification] in try await verification.run() }()
+            let last = store.client.partitions[3]
+            try await eventually { try await last.send(RedisCommand("KEYS", "*:job:job-*")).array?.isEmpty == false }
+            let slot = try #require(last.configuration.partition).slot
+            try await store.cluster.stores[slot * 2 / 16_384].restart()
+            let judgement = try await outcome.result.judgement("the store failed over")
+            #expect(judgement?.verdict == .valid && judgement?.figure("failovers or restarts") == 1)
+        }
+    }
+
     @Test func aVerificationFindsWhatAStoreLosesAndLeavesNoKeys() async throws {
         try await withTemporaryCluster(nodes: 0) { cluster in
             let store = try RedisConfiguration(url: cluster.storeURLs[0])

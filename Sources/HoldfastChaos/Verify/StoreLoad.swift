@@ -51,7 +51,7 @@ final class StoreLoad: Sendable {
             try await ofRuns.run { [self] in
                 async let jobs: Int = repeating(until: deadline, enqueue)
                 async let increments: Int = repeating(until: deadline, increment)
-                async let failovers: Void = watchServer(until: deadline, onFailover)
+                async let failovers: Void = watchServers(until: deadline, onFailover)
                 let started: Int = try await repeating(until: deadline, start)
                 _ = try await (jobs, increments, failovers)
                 return (started, try await drain())
@@ -145,18 +145,29 @@ final class StoreLoad: Sendable {
         }
     }
 
-    private func watchServer(until deadline: Instant, _ onFailover: (String) -> Void) async throws {
-        var known: String = try await client.serverIdentity()
+    /// Watches the server of each partition. A shard that has several of them counts once.
+    private func watchServers(until deadline: Instant, _ onFailover: (String) -> Void) async throws {
+        let partitions: [RedisClient] = client.partitions
+        var known: [String] = []
+        for partition in partitions { known.append(try await partition.serverIdentity()) }
+        // The partitions that have followed each change of servers. One that follows it again shows a new failover.
+        var followers: [[String]: Set<Int>] = [:]
         var count: Int64 = 0
         while runtime.now < deadline {
             try await runtime.sleep(for: .milliseconds(100))
-            guard let identity = try? await client.serverIdentity(), identity != known else { continue }
-            known = identity
-            count += 1
-            let server: String = String(identity.prefix { $0 != " " })
-            history.note(.nemesis, HistoryFunction.fault, [.number(count), "failover", "store", .text("to \(server)")])
-            history.note(.nemesis, HistoryFunction.confirm, [.number(count), "another server answers"])
-            onFailover(server)
+            let identities: [String?] = await partitions.concurrentMap { try? await $0.serverIdentity() }
+            for case (let index, let identity?) in identities.enumerated() where identity != known[index] {
+                let change: [String] = [known[index], identity]
+                known[index] = identity
+                if followers[change]?.insert(index).inserted == true { continue }
+                followers[change] = [index]
+                count += 1
+                let server: String = String(identity.prefix { $0 != " " })
+                history.note(
+                    .nemesis, HistoryFunction.fault, [.number(count), "failover", "store", .text("to \(server)")])
+                history.note(.nemesis, HistoryFunction.confirm, [.number(count), "another server answers"])
+                onFailover(server)
+            }
         }
     }
 

@@ -82,8 +82,12 @@ public struct StoreVerification: Sendable {
     /// A store that nobody failed over has shown nothing.
     private static func judgeFailovers(_ history: History) -> Judgement {
         var judgement: Judgement = Judgement("the store failed over")
-        let ends: [Int64] = history.operations(HistoryFunction.increment).compactMap(\.completed)
-        let pause: Int64 = zip(ends, ends.dropFirst()).map { $1 - $0 }.max() ?? 0
+        // The counter is on one shard only, and jobs and runs are on all.
+        let pauses: [Int64] = [HistoryFunction.increment, HistoryFunction.enqueue, HistoryFunction.start].flatMap {
+            let ends: [Int64] = history.operations($0).compactMap(\.completed)
+            return zip(ends, ends.dropFirst()).map { $1 - $0 }
+        }
+        let pause: Int64 = pauses.max() ?? 0
         judgement.figures = [
             .init("failovers or restarts", history.faults.count),
             .init("ms in the longest pause", Int(pause / 1_000_000)),
