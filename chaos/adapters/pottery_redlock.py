@@ -3,7 +3,7 @@
 import logging
 from importlib.metadata import version
 
-from pottery import Redlock, ReleaseUnlockedLock
+from pottery import ExtendUnlockedLock, Redlock, ReleaseUnlockedLock
 
 import protocol
 
@@ -28,6 +28,13 @@ class Adapter(protocol.Adapter):
         try:
             lease.release()
         except ReleaseUnlockedLock as error:
+            raise protocol.Failure("lost", str(error))
+
+    def extend(self, lock, lease, ttl_ms):
+        lease.auto_release_time = ttl_ms / 1000
+        try:
+            lease.extend()
+        except ExtendUnlockedLock as error:
             raise protocol.Failure("lost", str(error))
 
 

@@ -24,5 +24,11 @@ class Adapter(protocol.Adapter):
         except LockError as error:
             raise protocol.Failure("lost", str(error))
 
+    def extend(self, lock, lease, ttl_ms):
+        try:
+            lease.extend(ttl_ms / 1000, replace_ttl=True)
+        except LockError as error:
+            raise protocol.Failure("lost", str(error))
+
 
 protocol.serve(Adapter())

@@ -7,7 +7,8 @@ public struct AdapterRequest: Sendable, Hashable, Codable {
     public enum Operation: String, Sendable, Hashable, Codable {
         /// The first request. `nodes` and `store` are the URLs of the servers.
         case open
-        /// One attempt to acquire `lock` for `ttl_ms`. After a refusal the client sends another request.
+        /// One attempt to acquire `lock` for `ttl_ms`. After a refusal the client sends another request. With a
+        /// `lease`, it extends that lease instead; only an adapter that `extends` gets such a request.
         case acquire
         /// Releases the `lease` of `lock`.
         case release
@@ -59,6 +60,8 @@ public struct AdapterReply: Sendable, Hashable, Codable {
         public var library: String?
         /// open: whether the library issues fencing tokens and its registers check them.
         public var tokens: Bool?
+        /// open: whether the library can extend a lease.
+        public var extends: Bool?
         /// acquire: the value that identifies the lease in the release.
         public var lease: String?
         /// acquire: the fencing token, if there is one.
@@ -70,7 +73,7 @@ public struct AdapterReply: Sendable, Hashable, Codable {
         public var value: Int64?
 
         private enum CodingKeys: String, CodingKey {
-            case library, tokens, lease, token, value
+            case library, tokens, extends, lease, token, value
             case version = "protocol"
             case until = "until_ns"
         }

@@ -63,7 +63,8 @@ struct AdapterWork {
             let answer = try await process.ask(request)
             let tenure = Tenure(
                 lock: lock, number: answer.token ?? runtime.now.nanoseconds, token: answer.token, lease: answer.lease)
-            let until = try self.until(answer, began)
+            let until: Instant = try answer.end(
+                of: .milliseconds(settings.lockTTL), asked: began, now: runtime.now, needsToken: issuesTokens)
             history.end(operation, .ok, [.text(lock), .number(tenure.number)], until: until)
             return tenure
         } catch {
@@ -71,22 +72,6 @@ struct AdapterWork {
             history.end(operation, .fail, error: "\(error)")
             throw error
         }
-    }
-
-    /// The time until which the holder relies on its lease. An impossible time is an error of the adapter, not a
-    /// verdict about the library.
-    private func until(_ answer: AdapterReply.Answer, _ began: Instant) throws -> Instant {
-        if issuesTokens, answer.token == nil {
-            throw AdapterProcess.Broken(description: "the adapter says that it issues tokens, and granted without one")
-        }
-        let lease = Duration.milliseconds(settings.lockTTL)
-        guard let until = answer.until.map(Instant.init(nanoseconds:)) else { return began.advanced(by: lease) }
-        guard until >= began, until <= runtime.now.advanced(by: lease * 6 / 5) else {
-            throw AdapterProcess.Broken(
-                description: "until_ns \(until.nanoseconds) is no moment of this lease: it is CLOCK_BOOTTIME in ns, "
-                    + "which was \(began.nanoseconds) when the lock was asked for")
-        }
-        return until
     }
 
     private mutating func release(_ tenure: Tenure) async throws {
@@ -167,5 +152,22 @@ struct AdapterWork {
         process.process.killGroup(.stop)
         orders.obey(as: name, at: point)
         process.process.killGroup(.resume)
+    }
+}
+
+extension AdapterReply.Answer {
+    /// The time until which the holder relies on this grant. An impossible time is an error of the adapter, not a
+    /// verdict about the library.
+    func end(of lease: Duration, asked began: Instant, now: Instant, needsToken: Bool) throws -> Instant {
+        if needsToken, token == nil {
+            throw AdapterProcess.Broken(description: "the adapter says that it issues tokens, and granted without one")
+        }
+        guard let until = until.map(Instant.init(nanoseconds:)) else { return began.advanced(by: lease) }
+        guard until >= began, until <= now.advanced(by: lease * 6 / 5) else {
+            throw AdapterProcess.Broken(
+                description: "until_ns \(until.nanoseconds) is no moment of this lease: it is CLOCK_BOOTTIME in ns, "
+                    + "which was \(began.nanoseconds) when the lock was asked for")
+        }
+        return until
     }
 }

@@ -4,9 +4,9 @@ import HoldfastHistory
 public import HoldfastRedis
 public import HoldfastRuntime
 
-/// Tests existing lock nodes and the lock library that uses them. The clients are killed, paused and cut off from the
-/// nodes, and the recorded history is judged. The nodes themselves are not harmed: they are not signalled, shut down or
-/// reconfigured.
+/// Tests existing lock nodes and the lock library that uses them. Directed probes look for known mistakes. Then clients
+/// are killed, paused and cut off from the nodes, and the recorded history is judged. The nodes themselves are not
+/// harmed: they are not signalled, shut down or reconfigured.
 ///
 /// The lock names on the nodes are `holdfast-verify/…`, the same ones every time. On a given store, the test writes a
 /// few values whose names begin with `holdfast-verify-`, and deletes them at the end.
@@ -42,6 +42,7 @@ public struct Verification: Sendable {
     struct Library: Sendable, Hashable {
         var name: String
         var issuesTokens: Bool
+        var extends: Bool = false
     }
 
     package static let lockPrefix = "holdfast-verify/"
@@ -85,42 +86,48 @@ public struct Verification: Sendable {
         for node in options.nodes { nodes.append(try await tunnels.url(for: node)) }
         chaos.nodes = nodes
         if let store = options.store { chaos.store = try await tunnels.url(for: store) }
-        guard let adapter = options.adapter else {
-            return try await ChaosRun(scenario(nil), chaos, runtime: runtime, watch: watch).run()
+        if let adapter = options.adapter {
+            chaos.adapter = adapter
+            chaos.workerArguments = ["chaos", "client"]
         }
-        chaos.adapter = adapter
-        chaos.workerArguments = ["chaos", "client"]
-        if chaos.store != nil { return try await judge(adapter, chaos, directory) }
-        // The adapter is asked what it is before the run, and needs the store for that.
-        let own = try await LocalCluster.start(
-            ClusterConfiguration(nodes: 0, stores: 1, directory: "\(directory)/store"), runtime: runtime)
-        do {
+        try FileManager.default.createDirectory(
+            atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+        if chaos.store != nil { return try await judge(chaos, directory) }
+        return try await withTemporaryCluster(nodes: 0, stores: 1, runtime: runtime) { own in
             chaos.store = own.storeURLs[0]
-            let outcome = try await judge(adapter, chaos, directory)
-            await own.stop(grace: .seconds(2))
-            return outcome
-        } catch {
-            await own.stop(grace: .seconds(2))
-            throw error
+            return try await judge(chaos, directory)
         }
     }
 
-    private func judge(_ adapter: String, _ chaos: ChaosOptions, _ directory: String) async throws -> ChaosRun.Outcome {
-        let library = try await library(adapter, chaos, directory)
-        return try await ChaosRun(scenario(library), chaos, runtime: runtime, watch: watch).run()
+    private func judge(_ chaos: ChaosOptions, _ directory: String) async throws -> ChaosRun.Outcome {
+        var other: Library?
+        if let adapter = chaos.adapter { other = try await self.library(adapter, chaos, directory) }
+        let library: Library = other ?? Library(name: "holdfast", issuesTokens: true)
+        let probes: [Judgement] = try await ProbeRun(
+            adapter: chaos.adapter ?? "\(options.program.shellWord) chaos adapter",
+            library: library, nodes: chaos.nodes ?? [],
+            store: chaos.store ?? "", directory: directory, runtime: runtime
+        ) { probe in
+            var snapshot: ChaosSnapshot = ChaosSnapshot()
+            snapshot.latestFault = probe.guarantee
+            watch(snapshot)
+        }.judge(Probe.allCases.filter { $0.applies(to: library, nodes: options.nodes.count, faults: options.faults) })
+        var outcome: ChaosRun.Outcome = try await ChaosRun(scenario(other), chaos, runtime: runtime, watch: watch).run()
+        outcome.result.judgements.insert(contentsOf: probes, at: 0)
+        outcome.result.verdict = outcome.result.judgements.map(\.verdict).combined
+        return outcome
     }
 
     /// Starts the adapter once, without any faults.
     private func library(_ adapter: String, _ chaos: ChaosOptions, _ directory: String) async throws -> Library {
-        try FileManager.default.createDirectory(
-            atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         let log = "\(directory)/adapter.log"
         var process = try await AdapterProcess.start(adapter, log: log, runtime: runtime)
         do {
             let answer = try await process.open(nodes: chaos.nodes ?? [], store: chaos.store ?? "")
             try await Self.tryLock(with: &process)
             await process.stop()
-            return Library(name: answer.library ?? "", issuesTokens: answer.tokens ?? false)
+            return Library(
+                name: answer.library ?? "", issuesTokens: answer.tokens ?? false, extends: answer.extends ?? false)
         } catch {
             await process.stop()
             throw ChaosError("\(error)").quoting(log: log)

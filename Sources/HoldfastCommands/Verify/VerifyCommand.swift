@@ -11,7 +11,8 @@ struct VerifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify", abstract: "Test your own lock nodes with failing clients, or your store in a failover.",
         discussion: """
-            First checks the nodes, as 'holdfast cluster doctor' does. Then starts clients on this machine that \
+            First checks the nodes, as 'holdfast cluster doctor' does. Then probes for known mistakes, such as a \
+            late release that frees another client's lock. Then starts clients on this machine that \
             increment counters under locks. Meanwhile the clients are killed, paused until after their leases end, and \
             cut off from a minority of the nodes, in one direction or both. The nodes themselves are not harmed. At \
             the end the recorded history is judged.
@@ -21,7 +22,7 @@ struct VerifyCommand: AsyncParsableCommand {
 
             --adapter tests another lock library in the same way, on any Redis servers without other data, or \
             on servers with http:// URLs, such as etcd's. docs/other-locks.md describes the protocol, and \
-            chaos/adapters in the source code has adapters.
+            the Python module holdfast_agents.testing.adapter speaks it.
 
             --failover tests the store instead. Jobs, runs and fenced writes go on while you fail it over or restart \
             it. Nothing that was acknowledged may be lost, and no effect may happen twice. All keys begin with \
@@ -156,7 +157,8 @@ struct VerifyCommand: AsyncParsableCommand {
         let outcome: Result<ChaosRun.Outcome, any Error>
         do {
             try output.remark("With this store \(diagnosis.promise.sentence).")
-            try output.remark("Fail \(diagnosis.server) over within the next \(seconds.count) s.")
+            let target: String = store.partition == nil ? "\(diagnosis.server)" : "a shard that has a partition"
+            try output.remark("Fail \(target) over within the next \(seconds.count) s.")
             outcome = .success(try await verification.run { [output] in try? output.remark("\($0) has taken over.") })
         } catch {
             outcome = .failure(error)

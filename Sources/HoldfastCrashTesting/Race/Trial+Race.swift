@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastChaos
 import HoldfastProcess
 import HoldfastRuntime
 

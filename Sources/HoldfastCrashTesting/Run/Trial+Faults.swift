@@ -1,3 +1,4 @@
+import HoldfastChaos
 import HoldfastProcess
 import HoldfastRuntime
 

@@ -29,7 +29,7 @@ public struct Judgement: Sendable, Hashable, Codable {
 
     mutating func count(_ name: String, _ value: Int) { figures.append(Figure(name, value)) }
 
-    mutating func accuse(_ violation: Violation) {
+    package mutating func accuse(_ violation: Violation) {
         verdict = .invalid
         violationCount += 1
         let place = violations.firstIndex { $0.length > violation.length } ?? violations.count
@@ -37,7 +37,7 @@ public struct Judgement: Sendable, Hashable, Codable {
         if violations.count > Self.toldViolations { violations.removeLast() }
     }
 
-    mutating func doubt(_ reason: String) {
+    package mutating func doubt(_ reason: String) {
         verdict = verdict.and(.unknown)
         doubt = doubt ?? reason
     }

@@ -46,6 +46,13 @@ public struct Violation: Sendable, Hashable, Codable {
             events: totals.map(\.index), in: history)
     }
 
+    /// - Parameter steps: What a directed test did and saw, which is in no history.
+    package init(_ sentence: String, steps: [String], lasting nanoseconds: Int64) {
+        self.sentence = sentence
+        (from, to) = (0, nanoseconds)
+        (operations, events, faults) = (Array(steps.suffix(Self.toldOperations)), [], [])
+    }
+
     private init(
         _ sentence: String, from: Int64, to: Int64, operations: [String], events: [Int], in history: History
     ) {

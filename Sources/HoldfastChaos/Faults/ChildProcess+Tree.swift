@@ -1,25 +1,26 @@
 import Foundation
-import HoldfastProcess
+package import HoldfastProcess
 
 extension ChildProcess {
     private typealias Entry = (pid: Int32, stat: ProcessStat)
 
     /// Sends a signal to the child's group, and to descendants that have left it, as `timeout` and `setsid` do.
     /// A worker that survived the kill would make the test meaningless.
-    func signalTree(_ signal: Signal) {
+    @discardableResult
+    package func signalTree(_ signal: Signal) -> Bool {
         // A stopped group starts no further process while the others are looked for.
-        guard killGroup(.stop) else { return }
+        guard killGroup(.stop) else { return false }
         for stray in tree where stray.stat.group != pid {
             guard let identity = ProcessIdentity(pid: stray.pid), identity.startTicks == stray.stat.startTicks else {
                 continue
             }
             identity.signal(signal)
         }
-        killGroup(signal)
+        return killGroup(signal)
     }
 
     /// Whether a thread of the child or of a descendant computes, or waits for a processor or a disk.
-    var isTreeBusy: Bool {
+    package var isTreeBusy: Bool {
         tree.contains { member in
             Self.entries(of: "/proc/\(member.pid)/task").contains { $0.stat.state == "R" || $0.stat.state == "D" }
         }
