@@ -69,6 +69,22 @@ struct RaceTests {
         #expect(read?["result"]?["structuredContent"] == ["cents": 3, "rev": 2])
     }
 
+    @Test func aListIsReadWholeAndGrowsByEachWrite() throws {
+        let yaml = """
+            start: x {task}
+            model: {}
+            data: {refunds: [{id: 1}]}
+            effects: [{variable: SHOP, mcp: refund, record: refunds, version: rev}]
+            reads: [{variable: SHOP, request: GET /refunds, record: refunds}]
+
+            """
+        let file = try CrashFile(yaml: yaml + Self.tasks, path: "r.yml")
+        var records = Records(try #require(file.race).data, routes: file.routes)
+        try records.write("refunds", by: .a, ServiceCall(file.routes[0], fields: ["id": 7], key: nil, run: "r"))
+        let list = ServiceCall(file.routes[1], fields: [:], key: nil, run: "r")
+        #expect(records.read("refunds", by: .b, list).values == [[["id": 1], ["id": 7]]])
+    }
+
     @Test func aPlannedTaskThatIsBlockedEndsThePlan() {
         var schedule = Schedule([.a, .b, .b])
         #expect([[.a, .b], [.a], [.a, .b]].map { schedule.choose(from: $0) } == [.a, .a, .a])

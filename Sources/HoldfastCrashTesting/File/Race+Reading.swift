@@ -17,8 +17,12 @@ extension Race {
         guard tasks[0].calls.isEmpty == tasks[1].calls.isEmpty else {
             throw fields.complaint("race", "give both tasks their calls, or neither if the program has no model")
         }
-        guard let records = (data?.json ?? [:]).object, records.values.allSatisfy({ $0.object != nil }) else {
-            throw fields.complaint("data", "give each record a name and its fields: {/accounts/ann: {cents: 100}}")
+        guard let records = (data?.json ?? [:]).object,
+            records.values.allSatisfy({ $0.object != nil || $0.array != nil })
+        else {
+            throw fields.complaint(
+                "data", "give each record a name and its fields, or a list: {/accounts/ann: {cents: 100}, /refunds: []}"
+            )
         }
         self.init(a: tasks[0], b: tasks[1], data: records)
         self.patience = patience ?? self.patience

@@ -9,7 +9,10 @@ struct RaceResult: Sendable, Equatable {
     private let counted: Set<String>
 
     init(_ run: TrialRecord) {
-        data = run.race?.records.values ?? [:]
+        // Tasks that do not disturb each other may append to a list in turns.
+        data = (run.race?.records.values ?? [:]).mapValues { value in
+            value.array.map { .array($0.sorted { $0.text < $1.text }) } ?? value
+        }
         counted = Set(run.counted.keys)
         effects = run.effects.entries.filter(\.isDone).reduce(into: run.counted) {
             $0[$1.call.outcomeName, default: 0] += 1

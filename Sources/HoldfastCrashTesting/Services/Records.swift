@@ -43,7 +43,7 @@ struct Records: Sendable {
         accesses.append(Access(racer: racer, record: name, isWrite: false))
         let names: Set<String> = versionNames[call.route.variable] ?? []
         var value: JSONValue = values[name] ?? [:]
-        for field in names where !Route.State.isIfMatch(field) {
+        for field in names where !Route.State.isIfMatch(field) && value.array == nil {
             value = value.with([field: .integer(version(of: name))])
         }
         var answer: Answer = call.answer(value)
@@ -66,11 +66,16 @@ struct Records: Sendable {
         return isAllowed == false ? call.refusal(409, "error: the state of \(name) does not allow this") : nil
     }
 
+    /// Changes fields of a record, or appends to a list.
     mutating func write(_ name: String, by racer: Racer, _ call: ServiceCall) throws(Mistake) {
         let old: JSONValue = values[name] ?? [:]
         let computed: JSONValue? = try explained(call) { () throws(Template.Mistake) in
             guard let sets = call.route.state.sets else { return nil }
             return try Template.fill(.object(sets), from: scope(of: call, name))
+        }
+        if let list = old.array {
+            values[name] = .array(list + [computed ?? call.fields])
+            return accesses.append(Access(racer: racer, record: name, isWrite: true))
         }
         let changes: [String: JSONValue] =
             computed?.object ?? (call.fields.object ?? [:]).filter { old[$0.key] != nil }
