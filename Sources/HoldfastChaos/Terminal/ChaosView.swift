@@ -2,11 +2,12 @@ import HoldfastRuntime
 import HoldfastTerminal
 import Synchronization
 
-/// A run under way: a block on a terminal, a line a second in a pipe.
+/// A run under way: a block on a terminal, and a short line now and then in a pipe.
 package final class ChaosView: Sendable {
     private let view: LiveView?
     private let seconds: Int
-    private let lastSecond = Mutex<Int64>(-1)
+    /// The phase and the period of the last line in a pipe.
+    private let told: Mutex<(phase: ChaosSnapshot.Phase?, period: Int64)> = Mutex((nil, 0))
     /// Where a browser shows the run, and whether the pipe has been told.
     private let page = Mutex<(url: String, isTold: Bool)>(("", true))
     private let palette = Palette(for: .standard)
@@ -18,12 +19,12 @@ package final class ChaosView: Sendable {
 
     /// A watcher cannot throw; a full disk shows when the verdict is written.
     package func show(_ snapshot: ChaosSnapshot) {
-        let second = snapshot.elapsed.components.seconds
-        let isNewSecond = lastSecond.withLock { last in
-            defer { last = second }
-            return last != second
+        let period: Int64 = snapshot.elapsed.components.seconds / Int64(max(10, seconds / 20))
+        let isNews: Bool = told.withLock { told in
+            defer { told = (snapshot.phase, period) }
+            return told != (snapshot.phase, period)
         }
-        try? view?.show(lines(snapshot), plain: isNewSecond ? plain(snapshot) : nil)
+        try? view?.show(lines(snapshot), plain: isNews || page.withLock({ !$0.isTold }) ? plain(snapshot) : nil)
     }
 
     /// Tells with the next state where a browser shows the run.
@@ -32,16 +33,14 @@ package final class ChaosView: Sendable {
     package func clear() throws { try view?.clear() }
 
     private func plain(_ snapshot: ChaosSnapshot) -> String {
-        let up = snapshot.nodes.values.count { $0 }
-        let nodes = snapshot.nodes.isEmpty ? "" : ", \(up)/\(snapshot.nodes.count) nodes up"
         let news = page.withLock { page in
             defer { page.isTold = true }
             return page.isTold ? "" : "Watch it at \(page.url)\n"
         }
-        return "\(news)\(snapshot.elapsed.components.seconds) s \(snapshot.phase.rawValue): "
-            + "\(snapshot.applied)/\(snapshot.asked) done, \(snapshot.workers.count) workers\(nodes)"
-            + (snapshot.faults.isEmpty ? "" : "; \(Self.faults(snapshot))")
-            + (snapshot.latestFault.isEmpty ? "" : "; latest fault: \(snapshot.latestFault)")
+        let head: String = "\(news)\(snapshot.elapsed.components.seconds) s \(snapshot.phase.rawValue)"
+        if snapshot.phase == .starting { return head }
+        let (injected, planned): (Int, Int) = snapshot.faults.reduce((0, 0)) { ($0.0 + $1.injected, $0.1 + $1.planned) }
+        return "\(head): \(snapshot.applied)/\(snapshot.asked) done, \(injected)/\(planned) faults"
     }
 
     private static func faults(_ snapshot: ChaosSnapshot) -> String {

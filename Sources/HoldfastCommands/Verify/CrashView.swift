@@ -1,7 +1,7 @@
 import HoldfastCrashTesting
 import HoldfastHistory
 
-/// The progress of a crash test: a bar on a terminal, a line a run in a pipe.
+/// The progress of a crash test: a bar on a terminal; in a pipe, a line for each tenth run and each wrong one.
 struct CrashView {
     private let view: LiveView = LiveView()
     private let palette: Palette = Palette(for: .standard)
@@ -17,8 +17,10 @@ struct CrashView {
             let filled: Int = 30 * done / total
             let bar: String = String(repeating: "█", count: filled) + String(repeating: "░", count: 30 - filled)
             let word: String = run.outcome.style(run.outcome.rawValue, palette)
+            let isNews: Bool = done.isMultiple(of: 10) || done == total || run.outcome.verdict != .valid
             try? view.show(
-                ["\(bar) \(done)/\(total)  \(run.name): \(word)"], plain: "\(done)/\(total) \(run.name): \(word)")
+                ["\(bar) \(done)/\(total)  \(run.name): \(word)"],
+                plain: isNews ? "\(done)/\(total) \(run.name): \(word)" : nil)
         }
     }
 
