@@ -164,6 +164,8 @@ package final class BridgeSession: Sendable {
         case "run.send": return try await sendEvent(fields)
         case "thread.send": return try await sendToThread(fields)
         case "part.close": return try await closePart(fields)
+        case "clock.advance": return try await advanceClock(fields)
+        case "clock.skip": return try await skipWaits(request)
         case "serve": return try await serve(request)
         default:
             throw BridgeError(

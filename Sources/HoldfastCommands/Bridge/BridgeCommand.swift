@@ -38,8 +38,10 @@ struct BridgeCommand: AsyncParsableCommand {
         let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
         let strand: any Strand = NIOTransport(group: loop).makeStrand()
         let channel: StandardChannel = try await StandardChannel(on: loop)
+        let plain: any Runtime = StrandRuntime(strand)
+        let runtime: any Runtime = try TestClock.path.map { try TestClock(plain, path: $0) } ?? plain
         let session: BridgeSession = BridgeSession(
-            servers: servers(on: loop, StrandRuntime(strand)), release: Version.release,
+            servers: servers(on: loop, runtime), release: Version.release,
             person: ConnectionOptions.person, executor: strand.executor, runtime: LiveRuntime())
         try await session.run(read: channel.read, write: channel.write) {
             // A fork of the parent may keep the input open after the parent's end.

@@ -1,4 +1,4 @@
-import HoldfastRedis
+package import HoldfastRedis
 
 extension JobScripts {
     /// Moves scheduled jobs that are due into their queues, and dependents that a Python worker has left behind.
@@ -16,7 +16,7 @@ extension JobScripts {
     ///
     /// Atomic, so two workers never enqueue a job twice. A job that is gone, is canceled or waits elsewhere only loses
     /// its entry. If a queue's key has the wrong type, its jobs stay scheduled until it can take jobs again.
-    static let promote = RedisScript(
+    package static let promote = RedisScript(
         name: "promote",
         Lua.prelude + Lua.lenient + Lua.push + """
             forgive()

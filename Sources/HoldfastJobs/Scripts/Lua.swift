@@ -21,7 +21,7 @@ package enum Lua {
     package static let prelude = """
         local P = ARGV[1]
         local call = redis.call
-        local T = redis.call('TIME')
+        local T = redis.call('TIME')\(TestClock.lua)
         local SEC, USEC = tonumber(T[1]), tonumber(T[2])
         local NOW = SEC + USEC / 1000000
         local STAMP = string.format('%d.%06d', SEC, USEC)

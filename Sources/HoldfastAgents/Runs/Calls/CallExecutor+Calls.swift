@@ -20,7 +20,7 @@ extension CallExecutor {
     }
 
     /// A longer pause between two attempts does not occupy a worker.
-    private static var longestPause: Duration { .seconds(5) }
+    private var longestPause: Duration { runtime.pauseOnWorker(usually: .seconds(5)) }
 
     /// Divides the chosen attempts into those that have all they need, and those that must be checked first. Frees the
     /// locks of calls that were prepared, and cannot begin after all.
@@ -145,12 +145,12 @@ extension CallExecutor {
             case .retrying(let time) where attempts.last?.context.index != index:
                 let left: Duration = .microseconds(time.microseconds - runtime.wallTime.microseconds)
                 // A retry that is due but barred waits for the call before it.
-                if left <= Self.longestPause, left > .zero || mayBegin {
+                if left <= longestPause, left > .zero || mayBegin {
                     pause = min(pause ?? left, left)
                 }
             case .lookingUp(let plan) where !running.contains(index) && lookUps.last != index:
                 let left: Duration = runtime.now.duration(to: runtime.instant(of: plan.due ?? runtime.wallTime))
-                if left <= Self.longestPause { pause = min(pause ?? left, left) }
+                if left <= longestPause { pause = min(pause ?? left, left) }
             default: break
             }
             if let due = state.calls[index].due, due > runtime.wallTime { agenda.wake(at: due) }

@@ -21,7 +21,7 @@ extension CallExecutor {
     }
 
     /// A workflow keeps its worker during a pause of this length, because another one would replay all its steps.
-    private static var shortWait: Duration { .seconds(1) }
+    private var shortWait: Duration { runtime.pauseOnWorker(usually: .seconds(1)) }
     private static var pollInterval: Duration { .milliseconds(100) }
 
     /// Makes the calls of the table's last position, until they have ended or the run cannot go on here.
@@ -60,7 +60,7 @@ extension CallExecutor {
     /// Whether the run keeps its worker although no attempt runs.
     private var mustStay: Bool {
         guard state.calls.open > 0, !mustStop else { return false }
-        return !code.isIdle || code.due.map { $0 <= runtime.wallTime.advanced(by: Self.shortWait) } == true
+        return !code.isIdle || code.due.map { $0 <= runtime.wallTime.advanced(by: shortWait) } == true
     }
 
     /// Makes all attempts that can begin, and returns when they have ended.

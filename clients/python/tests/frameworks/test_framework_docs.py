@@ -45,7 +45,7 @@ class Bank:
 def guide():
     """The guide's blocks of code, and the names after its first one."""
     code, names = blocks("python-frameworks.md") + blocks("testing.md"), {"bank": Bank(), "orders": {}}
-    assert len(code) == 6, "a block of the guide has no test"
+    assert len(code) == 7, "a block of the guide has no test"
     exec(code[0], names)
     return code, names
 
@@ -71,6 +71,12 @@ def test_the_guides_options_and_its_test(holdfast, guide):  # noqa: F811
     with pytest.raises(AssertionError, match="'refnud' was not reached. The steps were: first"):  # noqa: SIM117
         with holdfast.crash_at("refnud"):
             hf.run_sync("run", lambda run: run.step(lambda: None, name="first"))
+
+
+def test_the_guide_skips_time(holdfast, guide):  # noqa: F811
+    names = {"hf": hf, "pytest": pytest}
+    exec(guide[0][6], names)
+    names["test_a_trial_ends_unless_somebody_extends_it"](holdfast)
 
 
 def test_the_first_crash_of_the_python_guide(holdfast, tmp_path):  # noqa: F811

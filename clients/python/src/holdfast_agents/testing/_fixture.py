@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from contextlib import ExitStack
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from datetime import timedelta
 
 import holdfast_agents as hf
 
+from .._blocking import finish
+from .._bridge.connection import result
 from ._crashes import crash_at
 from ._model import ScriptedModel
 from ._script import Script
@@ -38,3 +41,27 @@ class Holdfast:
         for name, value in model.environment.items():
             self._set_variable(name, value)
         return model
+
+    @contextmanager
+    def skip_time(self) -> Iterator[None]:
+        """In this block the clock jumps to the next sleep's end, retry or timeout whenever no run or job has work.
+
+        It does not jump to the expiry of a question, which the test may still answer. Use `advance` for that.
+        """
+        request = self.client._child.connection().request("clock.skip")
+        try:
+            result(finish(request.receive(True)))
+            yield
+        finally:
+            request.stop()
+            reply = finish(request.reply(True))
+        result(reply)
+
+    def advance(self, time: float | timedelta) -> None:
+        """Moves the clock of runs and jobs forward. On the way, workers do all that becomes due.
+
+        Args:
+            time: How far, in seconds or as a `timedelta`.
+        """
+        seconds = time.total_seconds() if isinstance(time, timedelta) else time
+        finish(self.client._child.connection().call(True, "clock.advance", seconds=seconds))

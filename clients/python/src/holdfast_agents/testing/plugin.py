@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
 from contextlib import ExitStack
 
@@ -14,7 +15,7 @@ from ._fixture import Holdfast
 
 @pytest.fixture
 def holdfast(monkeypatch: pytest.MonkeyPatch) -> Iterator[Holdfast]:
-    """An empty cluster, which the test and its child processes use by default; scripted models; crashes at steps."""
+    """An empty cluster, which the test and its child processes use by default; scripted models, crashes and a clock."""
     with ExitStack() as resources:
         # Each test has its own cluster, because the lock nodes also remember the ids of runs.
         cluster = resources.enter_context(hf.LocalCluster(nodes=3))
@@ -22,4 +23,5 @@ def holdfast(monkeypatch: pytest.MonkeyPatch) -> Iterator[Holdfast]:
             monkeypatch.delenv(name, raising=False)
         for name, value in cluster.environment.items():
             monkeypatch.setenv(name, value)
+        monkeypatch.setenv("HOLDFAST_TEST_CLOCK", os.path.join(cluster.directory, "clock"))
         yield Holdfast(cluster, hf.default_client(), resources, monkeypatch.setenv)
