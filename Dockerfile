@@ -26,6 +26,8 @@ COPY Examples Examples
 COPY Tests Tests
 RUN swift build --configuration release --product holdfast
 COPY LICENSE ./
+COPY chaos chaos
+COPY clients/python/src clients/python/src
 COPY packaging packaging
 COPY scripts scripts
 ARG COMMIT

@@ -103,6 +103,7 @@ nav:
       - Your system:
           - verify-agent.md
           - verify-races.md
+          - chaos-application.md
           - ci.md
           - other-locks.md
       - Holdfast itself:

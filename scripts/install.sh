@@ -63,6 +63,8 @@ done
 put 644 packaging/systemd/services.env share/doc/holdfast/examples/services.env
 put 644 packaging/prometheus/alerts.yml share/doc/holdfast/examples/alerts.yml
 
+for file in chaos/*.yml chaos/*/*.py; do put 644 "$file" "share/holdfast/$file"; done
+
 put 644 LICENSE share/doc/holdfast/LICENSE
 # Those of the packages that are linked into the program.
 (cd "$(dirname "$program")/../../checkouts" && tail --lines=+1 -- */LICENSE* */NOTICE*) >"$work/licences"

@@ -17,8 +17,9 @@ umask 022
 # The systems have no network, so they get all that they install as files.
 given="$work/given"
 mkdir -p "$given/wheels"
-cp dist/holdfast*"$version"* README.md docs/agent-files.md Tests/Install/as_user.py "$given"
-python3 -m pip --quiet --disable-pip-version-check download --dest "$given/wheels" pytest hatchling
+cp dist/holdfast*"$version"* README.md docs/agent-files.md docs/other-locks.md Tests/Install/*.py "$given"
+python3 -m pip --quiet --disable-pip-version-check download --dest "$given/wheels" pytest hatchling \
+    redis psycopg async-timeout typing-extensions
 git init --quiet "$given/repository"
 git ls-files -z --cached --others --exclude-standard clients/python Sources/HoldfastCommands/VERSION |
     xargs -0 cp --parents --no-dereference --target-directory "$given/repository"
@@ -38,7 +39,7 @@ make_system() { # release, folder
         cp /etc/hosts "$2.new/etc/"
         chroot "$2.new" useradd --create-home user
         chroot "$2.new" apt-get update
-        chroot "$2.new" apt-get install --yes --no-install-recommends --download-only git
+        chroot "$2.new" apt-get install --yes --no-install-recommends --download-only git postgresql
     } >"$2.log" 2>&1
     mv "$2.new" "$2"
 }
@@ -53,7 +54,9 @@ inside() { # user, command …
 }
 
 for release in "$@"; do
-    [[ -d ".build/bare/$release" ]] || make_system "$release" "$PWD/.build/bare/$release"
+    # A system from before PostgreSQL was needed is made again.
+    compgen -G ".build/bare/$release/var/cache/apt/archives/postgresql_*" >/dev/null ||
+        make_system "$release" "$PWD/.build/bare/$release"
     root="$work/$release"
     cp --archive ".build/bare/$release" "$root"
     cp --archive "$given" "$root/given"
@@ -74,6 +77,11 @@ for release in "$@"; do
     echo "Debian $release, from git and the .tar.gz"
     inside root env DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends git &>"$work/log"
     inside user python3 /given/as_user.py git
+
+    echo "Debian $release, the checks for CI from the wheel, with PostgreSQL"
+    inside root env DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends postgresql \
+        &>"$work/log"
+    inside user env PATH="/home/user/from wheel/venv/bin:/usr/bin" python /given/ci_checks.py
 
     # This comes last, because Debian's pip does not start without Debian's file.
     echo "Debian $release, with certificates where Red Hat has them"

@@ -18,9 +18,10 @@ class ProgramHook(BuildHookInterface[Any]):
             build_data["tag"] = f"py3-none-{os.environ.get('HOLDFAST_WHEEL_PLATFORM', 'linux')}_{platform.machine()}"
             build_data["pure_python"] = False
             prefix = Path(program).parent.parent
-            # The program looks for its server there, also in the prefix that pip installs into.
-            if (prefix / "libexec/holdfast").exists():
-                build_data["shared_data"][str(prefix / "libexec/holdfast")] = "libexec/holdfast"
+            # The program looks for its server and its scenarios there, also in the prefix that pip installs into.
+            for folder in ("libexec/holdfast", "share/holdfast"):
+                if (prefix / folder).exists():
+                    build_data["shared_data"][str(prefix / folder)] = folder
             for name in ("LICENSE", "third-party-licences"):
                 if (document := prefix / "share/doc/holdfast" / name).exists():
                     build_data["extra_metadata"][str(document)] = name

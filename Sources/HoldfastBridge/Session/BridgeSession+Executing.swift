@@ -21,6 +21,7 @@ extension BridgeSession {
                 wanted, id: try fields.optionalText("run"), policy: try fields.threadPolicy(), by: person)
         }
         begun.timeLimit = limits.deadline.map { $0 + (wanted.delay ?? .zero) }
+        peer.observe(.accepted(run: begun.id))
         let end: Mutex<RunEnd?> = Mutex(nil)
         (begun.patience, begun.busyPatience, begun.pauses) = (patience, patience ?? .zero, false)
         begun.isStopping = { request.isStopped }

@@ -8,6 +8,7 @@ extension BridgeSession {
     func startRun(_ fields: Fields) async throws -> JSONValue {
         let started: AgentRuns.Started = try await servers.runs().start(
             try fields.runRequest(), id: try fields.optionalText("run"), policy: try fields.threadPolicy(), by: person)
+        peer.observe(.accepted(run: started.id))
         return .string(started.id)
     }
 

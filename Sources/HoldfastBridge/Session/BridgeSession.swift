@@ -18,7 +18,7 @@ package final class BridgeSession: Sendable {
 
     let servers: BridgeServers
     let runtime: any Runtime
-    let peer: Peer = Peer()
+    let peer: Peer
     let executions: RemoteExecutions = RemoteExecutions()
     /// Stands in the journal for what the client decides.
     let person: String
@@ -28,8 +28,10 @@ package final class BridgeSession: Sendable {
 
     /// - Parameter executor: That of the servers' connections. A request then needs no other thread.
     package init(
-        servers: BridgeServers, release: String, person: String, executor: any TaskExecutor, runtime: any Runtime
+        servers: BridgeServers, release: String, person: String, executor: any TaskExecutor, runtime: any Runtime,
+        observe: @escaping @Sendable (BridgeActivity) -> Void = { _ in }
     ) {
+        peer = Peer(observe: observe)
         self.executor = executor
         (self.servers, self.release, self.person, self.runtime) = (servers, release, person, runtime)
     }

@@ -20,9 +20,12 @@ final class Peer: Sendable {
 
     private static let mostAborted: Int = 1000
 
+    let observe: @Sendable (BridgeActivity) -> Void
     private let outbox: Mutex<[UInt8]> = Mutex([])
     private let hasOutput: WakeUp = WakeUp()
     private let calls: Mutex<Calls> = Mutex(Calls())
+
+    init(observe: @escaping @Sendable (BridgeActivity) -> Void = { _ in }) { self.observe = observe }
 
     /// Writes what is sent, until the task is cancelled.
     func run(_ write: ([UInt8]) -> Void) async {
@@ -54,6 +57,7 @@ final class Peer: Sendable {
             return calls.last
         }
         defer { calls.withLock { $0.open[number] = nil } }
+        if case .unprotected = call.effect { observe(.unprotectedCall(call.context)) }
         tell("attempt", to: request, fields.merging(["call": .integer(number)]) { $1 })
         if let given = await answer.value(onCancel: { answer.resolve(nil) }) {
             call.context.resultType?.value = given["type"]

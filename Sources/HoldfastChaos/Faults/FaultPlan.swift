@@ -7,8 +7,8 @@ struct FaultPlan: Sendable, Hashable {
     enum Fault: Sendable, Hashable {
         /// SIGKILL a worker: at a named point, or wherever it is.
         case killWorker(at: String?)
-        /// SIGSTOP a worker at a named point, and wake it after `span`.
-        case pauseWorker(at: String, span: Duration)
+        /// SIGSTOP a worker, at a named point or wherever it is, and wake it after `span`.
+        case pauseWorker(at: String?, span: Duration)
         /// SIGKILL a program that a worker runs for a job: at a named point, or wherever it is.
         case killProgram(at: String?)
         /// SIGKILL nodes and start them again after `span`.
@@ -43,8 +43,8 @@ struct FaultPlan: Sendable, Hashable {
         /// Which of its kind's forms it has; empty where there is one only.
         var variant: String {
             switch fault {
-            case .killWorker(let point), .killProgram(let point): "at \(point ?? "any point")"
-            case .pauseWorker(let point, _): "at \(point)"
+            case .killWorker(let point), .killProgram(let point), .pauseWorker(let point, _):
+                "at \(point ?? "any point")"
             case .killNodes(_, _, let restart): "back with \(restart.words)"
             case .stranger(let list, _): "\(list.rawValue) list"
             case .store(.kill, _, let restart): "back with \(restart.words)"
@@ -115,8 +115,7 @@ struct FaultPlan: Sendable, Hashable {
         if spec.kind == .killProgram { return .killProgram(at: point) }
         if spec.target == .store { return .store(spec.kind, span: span, spec.restarts[index % spec.restarts.count]) }
         if spec.target == .worker {
-            guard spec.kind == .pause, let point else { return .killWorker(at: point) }
-            return .pauseWorker(at: point, span: span)
+            return spec.kind == .pause ? .pauseWorker(at: point, span: span) : .killWorker(at: point)
         }
         let groups = victims(spec.target, topology, &random)
         if spec.kind.isOfNetwork {

@@ -6,13 +6,7 @@ extension Injector {
     func killWorker(_ entry: FaultPlan.Entry, at point: String?) async {
         guard let victim = await choose(entry) else { return skip(entry, "worker", "no worker was free") }
         defer { free([victim.name]) }
-        if let point {
-            guard await obeyed(.kill, by: victim, at: point) else {
-                return skip(entry, victim.name, "it did not come to \(point)")
-            }
-        } else if !victim.process.signal(.kill) {
-            return skip(entry, victim.name, "it had ended")
-        }
+        if let obstacle = await strike(victim, .kill, at: point) { return skip(entry, victim.name, obstacle) }
         let status = await victim.process.wait()
         // Only now: what it began before its end must not look as if it had been begun after.
         note(entry, .kill, victim.name, "SIGKILL" + (point.map { " at \($0)" } ?? ""))
@@ -22,18 +16,28 @@ extension Injector {
         heal(entry)
     }
 
-    func pauseWorker(_ entry: FaultPlan.Entry, at point: String, span: Duration) async {
+    func pauseWorker(_ entry: FaultPlan.Entry, at point: String?, span: Duration) async {
         guard let victim = await choose(entry) else { return skip(entry, "worker", "no worker was free") }
         defer { free([victim.name]) }
-        guard await obeyed(.stop, by: victim, at: point) else {
-            return skip(entry, victim.name, "it did not come to \(point)")
-        }
-        note(entry, .pause, victim.name, "SIGSTOP at \(point) for \(span.milliseconds) ms")
+        if let obstacle = await strike(victim, .stop, at: point) { return skip(entry, victim.name, obstacle) }
+        note(entry, .pause, victim.name, "SIGSTOP at \(point ?? "any point") for \(span.milliseconds) ms")
         if await isStopped(victim.process.pid) { confirm(entry, "the kernel lists it as stopped") }
         // Also when the run is cancelled, the process must not be left stopped.
         try? await standStill(victim.name, for: span)
-        victim.process.signal(.resume)
+        victim.signal(.resume)
         heal(entry)
+    }
+
+    /// - Returns: Why the worker could not be struck; nil if it was.
+    private func strike(_ victim: Fleet.Member, _ order: ChaosOrders.Order, at point: String?) async -> String? {
+        if let point {
+            // One process of a tree stops at the point, and waits there for the signal that all of them get.
+            guard await obeyed(victim.isTree ? .stop : order, by: victim, at: point) else {
+                return "it did not come to \(point)"
+            }
+            if !victim.isTree { return nil }
+        }
+        return victim.signal(order == .kill ? .kill : .stop) ? nil : "it had ended"
     }
 
     /// The signal takes effect a moment after it was sent.
@@ -50,7 +54,7 @@ extension Injector {
     /// when that has happened; but in time for the lease of the paused one's job.
     private func standStill(_ worker: String, for span: Duration) async throws {
         let start = runtime.now
-        let limit = start.advanced(by: max(span, scenario.workload.jobLease * 0.8))
+        let limit = start.advanced(by: scenario.application == nil ? max(span, scenario.workload.jobLease * 0.8) : span)
         try await runtime.sleep(until: start.advanced(by: span))
         while runtime.now < limit, await !overtaken(worker) { try await runtime.sleep(for: .milliseconds(50)) }
     }
@@ -104,10 +108,13 @@ extension Injector {
         return program.isGone
     }
 
+    /// A user's worker may need many seconds for its imports, each time it is replaced.
+    private var patienceFactor: Int { scenario.application == nil ? 1 : 6 }
+
     /// A worker without a fault under way, waited for until one is there.
     private func choose(_ entry: FaultPlan.Entry) async -> Fleet.Member? {
         var choice = choice(for: entry)
-        for _ in 0..<100 {
+        for _ in 0..<100 * patienceFactor {
             let struck = state.withLock { $0.struck }
             let free = fleet.members.filter { !struck.contains($0.name) }
             if let victim = free.randomElement(using: &choice), occupy([victim.name]) { return victim }
@@ -119,7 +126,7 @@ extension Injector {
     /// Whether the worker came to the point and was struck there.
     private func obeyed(_ order: ChaosOrders.Order, by victim: Fleet.Member, at point: String) async -> Bool {
         guard orders.place(order, for: victim.name, at: point) else { return false }
-        for _ in 0..<500 {
+        for _ in 0..<500 * patienceFactor {
             if !orders.isPending(for: victim.name, at: point) { return true }
             guard victim.process.isRunning, (try? await runtime.sleep(for: .milliseconds(10))) != nil else { break }
         }

@@ -38,6 +38,9 @@ enum Points {
     /// Those to which a program comes, and no worker.
     static let ofPrograms = [programBegun, programEffected]
 
+    /// Those to which the processes of a user's application come.
+    static let ofApplications: [String] = [decided, acted, asking, confirming, granted]
+
     static func reached(by workload: Workload.Kind) -> [String] {
         let ofLocks: [String] = [asking, confirming, granted]
         return switch workload {

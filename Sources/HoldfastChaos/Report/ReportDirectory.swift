@@ -47,6 +47,10 @@ public struct ReportDirectory: Sendable {
         var scenario = try Scenario(file: "\(path)/scenario.yml", hasRun: true)
         scenario.name = result.scenario
         scenario.budget.seconds = result.seconds
+        // The report may come from another machine. The commands then run in the current directory.
+        scenario.application?.directory = result.directory.flatMap {
+            FileManager.default.fileExists(atPath: $0) ? $0 : nil
+        }
         return scenario
     }
 

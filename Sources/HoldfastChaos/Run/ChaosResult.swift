@@ -21,6 +21,8 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     public var workersStuck: [String]
     /// The number of jobs that failed for good.
     public var jobsFailed: Int
+    /// Where the commands of a user's application ran.
+    public var directory: String?
 
     init(
         _ scenario: Scenario, _ options: ChaosOptions, _ history: History, faults: [FaultTally], isDrained: Bool,
@@ -36,6 +38,7 @@ public struct ChaosResult: Sendable, Hashable, Codable {
         self.workersStarted = workersStarted
         self.workersStuck = workersStuck
         jobsFailed = progress.failed
+        directory = scenario.application?.directory
         expected = scenario.sometimes
         let counts = Occurrence.allCases.map { ($0.rawValue, $0.count(in: history)) }
         occurrences = Dictionary(uniqueKeysWithValues: counts)
@@ -82,7 +85,8 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     private static func judge(
         _ history: History, _ scenario: Scenario, isDrained: Bool, _ faults: [FaultTally]
     ) -> [Judgement] {
-        scenario.guarantees.map { guarantee in
+        if scenario.application != nil { return ApplicationCheck.judge(history) }
+        return scenario.guarantees.map { guarantee in
             var judgement = guarantee.judge(history, scenario, isDrained: isDrained)
             if guarantee == .liveness, judgement.verdict == .invalid, faults.contains(where: { $0.unhealed > 0 }) {
                 judgement.verdict = .unknown

@@ -63,6 +63,8 @@ public struct ChaosRun: Sendable {
             (configuration.replicas, configuration.shards) = (scenario.topology.replicas, scenario.topology.shards)
             configuration.partitions = scenario.topology.partitions
         }
+        // Otherwise a store that is killed may lose writes, and the application would be blamed for that.
+        if scenario.application != nil { configuration.storeFsync = .always }
         let tools = try await prepare(&configuration, in: directory)
         do {
             let outcome = try await stand(directory, configuration, tools)
@@ -115,8 +117,9 @@ public struct ChaosRun: Sendable {
         // Nodes that were given are somebody's cluster already.
         if !ground.members.isEmpty {
             _ = try await LockCluster.initialize(
-                try LockClusterConfiguration(urls: ground.nodeURLs), maximumTTL: scenario.workload.lockTTL * 2,
-                runtime: runtime)
+                try LockClusterConfiguration(urls: ground.nodeURLs),
+                maximumTTL: scenario.application == nil ? scenario.workload.lockTTL * 2 : .seconds(60), runtime: runtime
+            )
         }
         try WorkerSettings(scenario.workload, store: ground.store, mutant: options.mutant).save(in: directory)
         let history = try HistoryWriter(
@@ -149,6 +152,11 @@ public struct ChaosRun: Sendable {
         _ directory: String, _ ground: Ground, _ history: HistoryWriter
     ) throws -> any WorkloadDriver {
         let (workload, store) = (scenario.workload, ChaosStore(url: ground.store, mutant: options.mutant))
+        if let application = scenario.application {
+            return try ApplicationDriver(
+                application, drain: scenario.budget.drain, seed: options.seed, ground: ground, directory: directory,
+                history: history, runtime: runtime)
+        }
         if let adapter = options.adapter {
             return AdapterDriver(
                 adapter, workload, nodes: ground.nodeURLs, store: store.url, log: "\(directory)/logs/adapter.log",

@@ -38,7 +38,7 @@ final class ChaosStage: Sendable {
 
     func play() async throws -> ChaosRun.Outcome {
         try await driver.prepare()
-        let fleet = Fleet(size: scenario.topology.workers, runtime: runtime, command: workerCommand)
+        let fleet = Fleet(size: scenario.topology.workers, runtime: runtime, mayEnd: mayEnd, command: workerCommand)
         let holders = holders
         let injector = Injector(
             FaultPlan(scenario, seed: options.seed), of: scenario, seed: options.seed, fleet: fleet, ground: ground,
@@ -87,8 +87,8 @@ final class ChaosStage: Sendable {
         phase.withLock { $0 = .running }
         async let faults: Void = injector.run()
         try await driver.produce(until: runtime.now.advanced(by: .seconds(scenario.budget.seconds)))
-        // A failover shows little without load.
-        while scenario.strikesStore, !injector.isDone {
+        // A failover shows little without load, and a user's workers come to no point without it.
+        while scenario.strikesStore || scenario.application != nil, !injector.isDone {
             try await driver.produce(until: runtime.now.advanced(by: .milliseconds(500)))
         }
         await faults
@@ -102,12 +102,22 @@ final class ChaosStage: Sendable {
     private func waitForStart(of fleet: Fleet) async throws {
         let deadline: Instant = runtime.now.advanced(by: .seconds(20))
         while runtime.now < deadline {
-            let started: Int = fleet.members.count {
-                FileManager.default.fileExists(atPath: "\(directory)/history/\($0.name).jsonl")
+            let started: Int = fleet.members.count { hasStarted($0.name) }
+            // A user's worker with a mistake in its settings ends a moment after it has connected.
+            if started >= scenario.topology.workers {
+                return try await runtime.sleep(for: scenario.application == nil ? .zero : .milliseconds(500))
             }
-            if started >= scenario.topology.workers { return }
             try await runtime.sleep(for: .milliseconds(20))
         }
+    }
+
+    private func hasStarted(_ worker: String) -> Bool {
+        FileManager.default.fileExists(atPath: "\(directory)/history/\(worker).jsonl")
+    }
+
+    /// A fault may end a user's worker. One that ends while the run starts has a mistake.
+    @Sendable private func mayEnd() -> Bool {
+        scenario.application != nil && phase.withLock { $0 != .starting }
     }
 
     /// Leaves the workers the time in which locks must be granted again, and not much more.
@@ -149,7 +159,10 @@ final class ChaosStage: Sendable {
     }
 
     @Sendable private func workerCommand(_ name: String, _ number: Int, _ place: Int) -> Command {
-        workerCommand(name, number, nodes: tools.links?.urls(for: place) ?? ground.nodeURLs)
+        let nodes: [String] = tools.links?.urls(for: place) ?? ground.nodeURLs
+        guard let application = scenario.application else { return workerCommand(name, number, nodes: nodes) }
+        return application.command(
+            application.worker, as: name, run: directory, nodes: nodes, store: ground.store, seed: options.seed)
     }
 
     private var strangers: Strangers {

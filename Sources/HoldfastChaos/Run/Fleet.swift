@@ -7,24 +7,36 @@ final class Fleet: Sendable {
     struct Member: Sendable {
         var name: String
         var process: ChildProcess
+
+        /// Whether it is a user's command, which may consist of several processes.
+        var isTree: Bool { process.command.keepsGroup }
+
+        @discardableResult
+        func signal(_ signal: Signal) -> Bool { isTree ? process.signalTree(signal) : process.signal(signal) }
     }
 
     private struct State {
         var members: [Int: Member] = [:]
         var isStopping = false
+        var grace: Duration = .zero
         var started = 0
     }
 
     private let state = Mutex(State())
+    private let guardian: GroupGuard = GroupGuard()
+    private let mayEnd: @Sendable () -> Bool
     private let size: Int
     private let runtime: any Runtime
     private let command: @Sendable (_ name: String, _ number: Int, _ place: Int) -> Command
 
-    /// - Parameter command: What to run as the worker of a name and a number, both different for each, at a place.
+    /// - Parameters:
+    ///   - mayEnd: Whether a worker that has ended by itself is replaced, as a supervisor would do.
+    ///   - command: What to run as the worker of a name and a number, both different for each, at a place.
     init(
-        size: Int, runtime: any Runtime,
+        size: Int, runtime: any Runtime, mayEnd: @escaping @Sendable () -> Bool = { false },
         command: @escaping @Sendable (_ name: String, _ number: Int, _ place: Int) -> Command
     ) {
+        self.mayEnd = mayEnd
         self.size = size
         self.runtime = runtime
         self.command = command
@@ -47,25 +59,34 @@ final class Fleet: Sendable {
                 state.started += 1
                 return state.started
             }
-            let process = try await ChildProcess.start(command(name, number, place))
+            let command: Command = command(name, number, place)
+            let process: ChildProcess =
+                command.keepsGroup ? try await guardian.start(command) : try await ChildProcess.start(command)
+            let member: Member = Member(name: name, process: process)
             let isStopping = state.withLock { state in
-                state.members[place] = Member(name: name, process: process)
+                state.members[place] = member
                 return state.isStopping
             }
-            if isStopping { process.signal(.terminate) }
+            if isStopping { member.signal(member.isTree ? .kill : .terminate) }
             let status = await withTaskCancellationHandler {
                 await process.wait()
             } onCancel: {
-                process.signal(.kill)
+                member.signal(.kill)
             }
-            let done = state.withLock { state in
+            let (done, grace) = state.withLock { state in
                 state.members[place] = nil
-                return state.isStopping
+                return (state.isStopping, state.grace)
+            }
+            if member.isTree {
+                await process.terminateGroup(grace: grace, runtime: runtime)
+                await guardian.release(process)
+                process.releaseGroup()
             }
             if done { return }
             // A worker that ends by itself, or crashes, again and again, would only be hidden by replacing it.
             if status != .signalled(Signal.kill.rawValue) {
-                throw ChaosError("the worker \(name) ended by itself (\(status))")
+                guard mayEnd() else { throw ChaosError("the worker \(name) ended by itself (\(status))") }
+                try? await runtime.sleep(for: .milliseconds(200))
             }
         }
     }
@@ -81,12 +102,17 @@ final class Fleet: Sendable {
     /// - Returns: The names of those that had to be killed: something in them hangs.
     func stop(grace: Duration) async -> [String] {
         let members = state.withLock { state in
-            state.isStopping = true
+            (state.isStopping, state.grace) = (true, grace)
             return Array(state.members.values)
         }
         return await withTaskGroup(of: String?.self) { group in
             for member in members {
                 group.addTask {
+                    // How a user's worker takes SIGTERM is not judged.
+                    if member.isTree {
+                        await member.process.terminateGroup(grace: grace)
+                        return nil
+                    }
                     let status = await member.process.terminate(grace: grace)
                     return status == .signalled(Signal.kill.rawValue) ? member.name : nil
                 }

@@ -4,6 +4,7 @@ import HoldfastHistory
 extension Scenario {
     /// - Throws: ``ChaosError`` for a protection that the workload does not use. Its absence could never be found.
     package func check(_ mutant: Mutant) throws(ChaosError) {
+        if application != nil { throw ChaosError("\(name): an application has no mutants", isUsage: true) }
         if workload.kind.uses(mutant) { return }
         let known: String = Mutant.allCases.filter(workload.kind.uses).map(\.rawValue).joined(separator: ", ")
         throw ChaosError(
@@ -28,6 +29,7 @@ extension Scenario {
             }
             return "the fault \(fault.kind.rawValue) is planned after the end, at \(budget.seconds) s"
         }
+        if application != nil { return doubts }
         if workload.kind == .counter, guarantees.contains(.leases) {
             doubts.append("leases needs renewals, and the workload counter holds its locks too briefly; use readers")
         }

@@ -34,6 +34,8 @@ public struct Scenario: Sendable, Hashable {
     public var about: String
     public var topology = Topology()
     public var workload: Workload
+    /// The user's own programs. With them, ``workload``, ``guarantees`` and ``mutants`` are not used.
+    package var application: Application?
     public var faults: [FaultSpec] = []
     public var guarantees: [Guarantee] = []
     /// The events that must happen at least once. Without them, the runs prove nothing.

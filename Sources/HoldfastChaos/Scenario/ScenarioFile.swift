@@ -20,6 +20,7 @@ extension Scenario {
         try self.init(
             yaml: yaml, name: file.deletingPathExtension().lastPathComponent, file: file.lastPathComponent,
             hasRun: hasRun)
+        application?.directory = file.deletingLastPathComponent().path
     }
 
     /// The bytes of a scenario's file.
@@ -57,8 +58,16 @@ extension Scenario {
         guard let root else { throw ChaosError("\(file) is empty", isUsage: true) }
         var fields = try FieldReader(root, file: file, path: "")
         let about = try fields.required("about")
-        guard var work = try fields.fields("workload") else { throw fields.complaint("workload", "is missing") }
-        self.init(name: name, about: about, workload: try Workload(&work))
+        if var commands = try fields.fields("application") {
+            self.init(name: name, about: about, workload: Workload(.agents))
+            application = try Application(&commands)
+            (topology.nodes, topology.workers) = (3, 2)
+        } else {
+            guard var work = try fields.fields("workload") else {
+                throw fields.complaint("workload", "is missing; to test your own programs, write 'application'")
+            }
+            self.init(name: name, about: about, workload: try Workload(&work))
+        }
         if var topology = try fields.fields("topology") {
             self.topology.nodes = try topology.number("nodes", in: 0...9) ?? self.topology.nodes
             self.topology.workers = try topology.number("workers", in: 1...32) ?? self.topology.workers
@@ -76,6 +85,27 @@ extension Scenario {
             if !hasRun { try fault.checkReach(record, in: self) }
             faults.append(fault)
         }
+        if application == nil {
+            try readExpectations(&fields, hasRun: hasRun)
+        } else if faults.isEmpty {
+            throw fields.complaint("faults", "name at least one fault: without any, the run shows nothing")
+        }
+        if var budget = try fields.fields("budget") {
+            self.budget.seconds = try budget.number("seconds", in: 1...86_400) ?? self.budget.seconds
+            self.budget.drain = try budget.span("drain") ?? self.budget.drain
+            self.budget.recovery = try budget.span("recovery") ?? self.budget.recovery
+            try budget.finish()
+        }
+        if faults.contains(where: { $0.kind == .killProgram }), workload.kind != .jobs {
+            throw fields.complaint("faults", "kill-program needs the workload jobs: only its workers run programs")
+        }
+        if topology.nodes == 0, workload.kind != .jobs {
+            throw fields.complaint("topology", "only the workload jobs can run without lock nodes")
+        }
+        try fields.finish()
+    }
+
+    private mutating func readExpectations(_ fields: inout FieldReader, hasRun: Bool) throws(ChaosError) {
         guarantees = try fields.choices("guarantees", Guarantee.self) ?? []
         guard !guarantees.isEmpty else {
             throw fields.complaint("guarantees", "name at least one guarantee")
@@ -91,19 +121,6 @@ extension Scenario {
             throw fields.complaint("sometimes", "\(stranger.rawValue) never happens in the workload \(workload.kind)")
         }
         mutants = try fields.choices("mutants", Mutant.self) ?? []
-        if var budget = try fields.fields("budget") {
-            self.budget.seconds = try budget.number("seconds", in: 1...86_400) ?? self.budget.seconds
-            self.budget.drain = try budget.span("drain") ?? self.budget.drain
-            self.budget.recovery = try budget.span("recovery") ?? self.budget.recovery
-            try budget.finish()
-        }
-        if faults.contains(where: { $0.kind == .killProgram }), workload.kind != .jobs {
-            throw fields.complaint("faults", "kill-program needs the workload jobs: only its workers run programs")
-        }
-        if topology.nodes == 0, workload.kind != .jobs {
-            throw fields.complaint("topology", "only the workload jobs can run without lock nodes")
-        }
-        try fields.finish()
     }
 }
 
@@ -179,9 +196,6 @@ extension FaultSpec {
         }
         if !kind.isOfNetwork, target == .ring { throw fields.complaint("on", "a ring is made of links, not of nodes") }
         if target != .worker, points != [nil] { throw fields.complaint("points", "only workers come to points") }
-        if kind == .pause, target == .worker, points.contains(nil) {
-            throw fields.complaint("points", "say at which points workers are paused")
-        }
         if target != .worker, topology.nodes == 0 { throw fields.complaint("on", "there are no lock nodes") }
         if case .named(let name) = target, !(1...max(1, topology.nodes)).contains(where: { name == "node-\($0)" }) {
             throw fields.complaint("on", "there is no \(name): there are node-1 to node-\(topology.nodes)")
@@ -221,9 +235,21 @@ extension FaultSpec {
         if target == .minority || target == .ring, scenario.topology.nodes < 3 {
             throw fields.complaint("on", "a minority or a ring needs three lock nodes or more")
         }
+        if scenario.application != nil { return try checkReachInApplication(fields) }
+        if kind == .pause, target == .worker, points.contains(nil) {
+            throw fields.complaint("points", "say at which points workers are paused")
+        }
         let workload: Workload.Kind = scenario.workload.kind
         for case let point? in points where kind != .killProgram && !Points.reached(by: workload).contains(point) {
             throw fields.complaint("points", "the workload \(workload) never comes to \(point)")
+        }
+    }
+
+    private func checkReachInApplication(_ fields: FieldReader) throws(ChaosError) {
+        if kind == .otherNodes { throw fields.complaint("fault", "other-nodes needs one of Holdfast's own workloads") }
+        for case let point? in points where !Points.ofApplications.contains(point) {
+            let known: String = (["any"] + Points.ofApplications).joined(separator: ", ")
+            throw fields.complaint("points", "an application never comes to \(point); it has: \(known)")
         }
     }
 

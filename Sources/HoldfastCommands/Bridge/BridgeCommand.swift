@@ -2,6 +2,7 @@ import ArgumentParser
 import Glibc
 import HoldfastAgents
 import HoldfastBridge
+import HoldfastChaos
 import HoldfastCluster
 import HoldfastJobs
 import HoldfastLocks
@@ -38,11 +39,19 @@ struct BridgeCommand: AsyncParsableCommand {
         let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
         let strand: any Strand = NIOTransport(group: loop).makeStrand()
         let channel: StandardChannel = try await StandardChannel(on: loop)
-        let plain: any Runtime = StrandRuntime(strand)
+        let witness: ApplicationWitness? = try ApplicationWitness.ofThisProcess()
+        let plain: any Runtime = witness?.runtime ?? StrandRuntime(strand)
         let runtime: any Runtime = try TestClock.path.map { try TestClock(plain, path: $0) } ?? plain
         let session: BridgeSession = BridgeSession(
-            servers: servers(on: loop, runtime), release: Version.release,
-            person: ConnectionOptions.person, executor: strand.executor, runtime: LiveRuntime())
+            servers: servers(on: loop, runtime, forLocks: witness?.runtime ?? LiveRuntime()), release: Version.release,
+            person: ConnectionOptions.person, executor: strand.executor, runtime: LiveRuntime()
+        ) { activity in
+            switch activity {
+            case .accepted(let run): witness?.accepted(run)
+            case .unprotectedCall(let call): witness?.began(call)
+            case .granted(let lock, let token): witness?.granted(lock, token: token)
+            }
+        }
         try await session.run(read: channel.read, write: channel.write) {
             // A fork of the parent may keep the input open after the parent's end.
             if getppid() != parent { return .ended }
@@ -50,13 +59,13 @@ struct BridgeCommand: AsyncParsableCommand {
         }
     }
 
-    private func servers(on loop: any EventLoop, _ runtime: any Runtime) -> BridgeServers {
+    private func servers(on loop: any EventLoop, _ runtime: any Runtime, forLocks: any Runtime) -> BridgeServers {
         BridgeServers { [connection] in
             try await Self.joinEmbeddedCluster(connection)
             let nodes: [RedisConfiguration] = try Self.explained { try connection.nodeConfigurations() }
             return try await LockCluster.connect(
                 LockClusterConfiguration(nodes: nodes),
-                transport: NIOTransport(tls: try connection.tls.provider(for: nodes), group: loop))
+                transport: NIOTransport(tls: try connection.tls.provider(for: nodes), group: loop), runtime: forLocks)
         } runs: { [connection, retention = retention.retention] in
             try await Self.joinEmbeddedCluster(connection)
             let store: RedisConfiguration = try Self.explained { try connection.storeConfiguration() }

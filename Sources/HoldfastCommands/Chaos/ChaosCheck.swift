@@ -51,7 +51,7 @@ struct ChaosCheck: AsyncParsableCommand {
 
     private static func check(_ file: String) -> Report {
         do throws(ChaosError) {
-            let scenario = try Scenario(file: file)
+            let scenario = try Scenario(file: InstalledScenarios.file(file))
             for mutant in scenario.mutants { try scenario.check(mutant) }
             return Report(
                 file: file, scenario: scenario.name, plannedFaults: scenario.plannedFaults(seed: 1),

@@ -5,19 +5,20 @@ struct ChaosCommand: AsyncParsableCommand {
         commandName: "chaos", abstract: "Inject faults on purpose, and check that the guarantees still hold.",
         discussion: """
             A scenario is a YAML file: it declares what runs, which faults are injected and what must still hold. \
-            docs/chaos.md describes the format, and the directory 'chaos' of the source code has scenarios. Each run \
-            starts its own servers and workers on this machine and touches nothing else.
+            It runs one of Holdfast's own workloads, or your application. docs/chaos.md describes the format. Each run \
+            starts its own servers and workers on this machine.
 
             Exit status: 0 every guarantee held, 1 a guarantee was violated or a mutant survived, 2 the result is \
             undecided or the command line is wrong.
 
             Examples:
+              holdfast chaos new
               holdfast chaos list
               holdfast chaos check my-scenario.yml
               holdfast chaos run chaos/counter.yml --seed 7
             """,
         subcommands: [
-            ChaosList.self, ChaosCheck.self, ChaosRunCommand.self, ChaosReplay.self, ChaosReport.self,
+            ChaosNew.self, ChaosList.self, ChaosCheck.self, ChaosRunCommand.self, ChaosReplay.self, ChaosReport.self,
             ChaosWorkerCommand.self,
             ChaosAdapterCommand.self, ChaosClientCommand.self, ChaosProgramCommand.self,
         ])

@@ -14,12 +14,13 @@ struct ChaosRunCommand: AsyncParsableCommand {
             checkers must find the damage; otherwise the command fails.
 
             Examples:
-              holdfast chaos run chaos/counter.yml --seed 7
+              holdfast chaos run counter --seed 7
+              holdfast chaos run chaos.yml --report ./chaos-report
               holdfast chaos run chaos/*.yml --seeds 3 --mutants --report ./chaos-report
               holdfast chaos run chaos/agents.yml --mutant fence-off --seconds 10 --json
             """)
 
-    @Argument(help: "The scenario files.", completion: .file())
+    @Argument(help: "The scenario files, or names from 'holdfast chaos list'.", completion: .file())
     var files: [String]
 
     @Option(help: ArgumentHelp("The first seed.", valueName: "number"))
@@ -69,7 +70,7 @@ struct ChaosRunCommand: AsyncParsableCommand {
 
     private func runAll() async throws {
         var scenarios: [(source: Data, scenario: Scenario)] = []
-        for file in files {
+        for file in files.map(InstalledScenarios.file) {
             var scenario = try Scenario(file: file)
             if let seconds { scenario.budget.seconds = seconds.count }
             // Files of two folders may have one name. Their reports must not replace each other.
@@ -85,6 +86,9 @@ struct ChaosRunCommand: AsyncParsableCommand {
         {
             throw CommandFailure(
                 "none of these scenarios lists the mutant \(mutant); see 'holdfast chaos list --json'", code: .usage)
+        }
+        if mutants, scenarios.allSatisfy({ $0.scenario.mutants.isEmpty }) {
+            throw CommandFailure("--mutants would check nothing: none of these scenarios lists a mutant", code: .usage)
         }
         // Among many scenarios, some may not use the protection.
         if let mutant = mutant.flatMap(Mutant.init), scenarios.allSatisfy({ (try? $0.scenario.check(mutant)) == nil }) {

@@ -79,6 +79,21 @@ public enum HistoryFunction {
     /// A person was asked about a call, and found that its effect had happened: `[run, tool]`.
     public static let settled: String = "settled"
 
+    // MARK: What witnesses saw of a user's application
+
+    /// The store has acknowledged the start of a run: `[run]`.
+    package static let admitted: String = "admitted"
+    /// A process begins an unprotected call: `[run, place]`.
+    package static let began: String = "began"
+    /// A process has got a lock: `[lock, token]`.
+    package static let granted: String = "granted"
+    /// The journal allows a call to begin once more: `[run, place, reason]`.
+    package static let cleared: String = "cleared"
+    /// A run after the test: `[run, status, standing]`; see ``ApplicationCheck/Standing``.
+    package static let standing: String = "standing"
+    /// The application's check has ended: `["check", exit status or null, [line of its output, …]]`.
+    package static let checked: String = "checked"
+
     // MARK: What was done to the system
 
     /// A fault begins, or happens in one moment: `[number, kind, target, detail]`.

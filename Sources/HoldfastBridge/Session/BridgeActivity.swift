@@ -1,0 +1,10 @@
+package import HoldfastAgents
+
+/// What a session does for its client, as a chaos run records it apart from the store.
+package enum BridgeActivity: Sendable {
+    /// The store has acknowledged the start of this run.
+    case accepted(run: String)
+    /// The client is about to execute a call that must not be repeated.
+    case unprotectedCall(ToolContext)
+    case granted(lock: String, token: Int64)
+}

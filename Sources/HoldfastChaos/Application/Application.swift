@@ -1,0 +1,94 @@
+import HoldfastProcess
+import HoldfastRuntime
+
+/// A user's own programs, which a scenario runs in place of a workload. Each is a command line for a shell.
+package struct Application: Sendable, Hashable {
+    /// Runs once, before the workers start.
+    var setup: String?
+    /// Runs until SIGTERM. Faults strike it together with all that it has started.
+    var worker: String
+    /// Starts runs. It is started again whenever it ends, until the time is over.
+    var load: String?
+    /// Judges the application's data after the workers have stopped: 0 is right, and 1 is wrong.
+    var check: String
+    /// Where the commands run; nil for the current directory.
+    var directory: String?
+
+    static let checkName: String = "check"
+
+    /// Variables that could lead a command to other servers than the run's, or give it their passwords.
+    private static let hidden: Set<String> = [
+        "HOLDFAST_DIR", "HOLDFAST_NODES_PASSWORD_FILE", "HOLDFAST_NODES_PASSWORD_COMMAND",
+        "HOLDFAST_STORE_PASSWORD_FILE", "HOLDFAST_STORE_PASSWORD_COMMAND", "RQ_KEY_PREFIX",
+    ]
+
+    init(_ fields: inout FieldReader) throws(ChaosError) {
+        func line(_ field: String, _ fields: inout FieldReader) throws(ChaosError) -> String? {
+            let text: String? = try fields.text(field)
+            if text?.allSatisfy(\.isWhitespace) == true { throw fields.complaint(field, "a command is expected") }
+            return text
+        }
+        setup = try line("setup", &fields)
+        load = try line("load", &fields)
+        let (worker, check): (String?, String?) = (try line("worker", &fields), try line("check", &fields))
+        try fields.finish()
+        guard let worker else { throw fields.complaint("worker", "is missing; name the command of your worker") }
+        guard let check else {
+            throw fields.complaint("check", "is missing; name a command that ends with 1 if your data is wrong")
+        }
+        self.worker = worker
+        self.check = check
+    }
+
+    /// - Parameters:
+    ///   - name: The name of the process in the run's logs and history.
+    ///   - run: The directory of the run.
+    func command(_ line: String, as name: String, run: String, nodes: [String], store: String, seed: UInt64) -> Command
+    {
+        var command: Command = Command("sh", ["-c", line])
+        var variables: [String: String] = [
+            "HOLDFAST_NODES": nodes.joined(separator: ","), "HOLDFAST_STORE": store, "HOLDFAST_CHAOS_SEED": "\(seed)",
+        ]
+        // The runs have been read when the check begins, so one that it starts would look lost.
+        if name != Self.checkName {
+            variables[ApplicationWitness.runVariable] = run
+            variables[ApplicationWitness.processVariable] = name
+        }
+        command.environment = .inheritBut(Self.hidden, variables)
+        command.directory = directory
+        command.output = .file("\(run)/logs/\(name).log")
+        command.error = command.output
+        command.grouping = .ownGroup
+        command.keepsGroup = true
+        command.leavesTerminal = true
+        return command
+    }
+}
+
+extension Application {
+    /// The file that `holdfast chaos new` writes.
+    package static let example: String = """
+        # Run it with: holdfast chaos run FILE --report chaos-report
+        about: Workers are killed and paused, and a lock node and the store restart.
+
+        # A shell runs these in the folder of this file. HOLDFAST_NODES and HOLDFAST_STORE name the run's own servers.
+        # Give them a database for tests, and no real services: the commands have their real effects.
+        application:
+          setup: python shop.py setup    # optional; runs first, for example to empty the tables
+          worker: python shop.py work    # calls hf.serve; a short lease, such as lease=3, saves time
+          load: python shop.py load      # starts runs; it is repeated until the time is over, and then gets SIGTERM
+          check: python shop.py check    # runs last, and ends with 0 if your data is right, and with 1 if not
+
+        topology: {nodes: 3, workers: 2}
+
+        # At agent.effected a step has had its effect, and Holdfast has not recorded it yet.
+        faults:
+          - {fault: kill, on: worker, every: 3s, points: [agent.effected, agent.effected, agent.effected, any]}
+          - {fault: pause, on: worker, every: 10s, points: [agent.decided, agent.effected], for: 4s..5s}
+          - {fault: kill, on: node, every: 10s, for: 500ms..1s}
+          - {fault: kill, on: store, every: 20s, for: 500ms..1s}
+
+        budget: {seconds: 20, drain: 90s}
+
+        """
+}

@@ -1,0 +1,211 @@
+import Foundation
+import HoldfastAgents
+import HoldfastHistory
+import HoldfastJobs
+import HoldfastProcess
+import HoldfastRedis
+import HoldfastRuntime
+
+/// The run's side of a user's application: it runs the commands beside the workers, and reads what became of the runs.
+actor ApplicationDriver: WorkloadDriver {
+    private typealias Standings = [String: (status: RunStatus, standing: ApplicationCheck.Standing)]
+
+    private static let quotedLines: Int = 20
+
+    private let application: Application
+    private let command: @Sendable (_ line: String, _ name: String) -> Command
+    private let drain: Duration
+    private let directory: String
+    private let store: RedisClient
+    private let runs: AgentRuns
+    private let history: HistoryWriter
+    private let runtime: any Runtime
+    private let guardian: GroupGuard = GroupGuard()
+    private var reader: HistoryReader
+    /// What the processes have recorded: how many locks they got, and how often each call of each run began.
+    private var grants: Int = 0
+    private var begun: [String: [String: Int]] = [:]
+    private var load: ChildProcess?
+    /// Set when the load has ended. Runs that are due later count as waiting.
+    private var horizon: WallTime?
+    /// The runs that had not ended when all had settled. One of them may wake while the workers stop.
+    private var settled: Standings?
+
+    init(
+        _ application: Application, drain: Duration, seed: UInt64, ground: Ground, directory: String,
+        history: HistoryWriter, runtime: any Runtime
+    ) throws {
+        self.application = application
+        command = {
+            application.command($0, as: $1, run: directory, nodes: ground.nodeURLs, store: ground.store, seed: seed)
+        }
+        self.drain = drain
+        self.directory = directory
+        store = try ChaosStore(url: ground.store, mutant: nil).client(
+            scripts: JobScripts.all + AgentRuns.scripts, runtime: runtime)
+        runs = AgentRuns(store)
+        self.history = history
+        self.runtime = runtime
+        reader = HistoryReader(directory: "\(directory)/history")
+    }
+
+    func prepare() async throws {
+        guard let line = application.setup else { return }
+        let status: ExitStatus? = try await complete(line, as: "setup")
+        if status?.isSuccess == true { return }
+        let end: String = status.map { "has failed (\($0))" } ?? "did not end within the budget's 'drain'"
+        throw ChaosError("the application's setup \(end)").quoting(log: log("setup"))
+    }
+
+    func produce(until deadline: Instant) async throws {
+        while runtime.now < deadline {
+            // A fault may make the load fail, so its exit status says nothing.
+            if let line = application.load, load?.isRunning != true {
+                await end(load.take(), grace: .zero)
+                load = try await guardian.start(command(line, "load"))
+            }
+            try await runtime.sleep(for: .milliseconds(100))
+        }
+    }
+
+    func isDone() async throws -> Bool {
+        if horizon == nil {
+            await end(load.take(), grace: .seconds(5))
+            horizon = runtime.wallTime.advanced(by: drain / 2)
+        }
+        guard try await runs.list([.queued, .running], limit: 1).isEmpty else { return false }
+        let live: Standings = try await standings()
+        if live.values.contains(where: { $0.standing == .unfinished }) { return false }
+        settled = live
+        return true
+    }
+
+    func testify() async throws {
+        try readHistory()
+        let live: Standings = if let settled { settled } else { try await standings() }
+        let all: [RunInfo] = try await list([])
+        guard !all.isEmpty || grants > 0 else {
+            let name: String = application.load == nil ? "w1.1" : "load"
+            throw ChaosError(
+                "the application started no run and took no lock. Its commands must take the servers from "
+                    + "HOLDFAST_NODES and HOLDFAST_STORE"
+            ).quoting(log: log(name))
+        }
+        for run in all {
+            let other: ApplicationCheck.Standing = run.status.isOver ? .ended : settled == nil ? .unfinished : .waits
+            let (status, standing) = live[run.id] ?? (run.status, other)
+            history.note(
+                .witness, HistoryFunction.standing, [.text(run.id), .text(status.rawValue), .text(standing.rawValue)])
+            try await noteClearances(of: run.id)
+        }
+        var status: HistoryValue = .null
+        if case .exited(let code)? = try await complete(application.check, as: Application.checkName) {
+            status = .number(Int64(code))
+        }
+        let output: String = String(
+            decoding: FileManager.default.contents(atPath: log(Application.checkName)) ?? Data(), as: UTF8.self)
+        let lines: [HistoryValue] = output.split(whereSeparator: \.isNewline).suffix(Self.quotedLines)
+            .map { .text(String($0.prefix(500))) }
+        history.note(.witness, HistoryFunction.checked, ["check", status, .list(lines)])
+    }
+
+    func progress() async throws -> WorkloadProgress {
+        try readHistory()
+        let (done, failed): (Int, Int) = (
+            try await count([.completed]), try await count([.failed, .stopped, .cancelled])
+        )
+        let waiting: Int = try await count([.pending, .queued, .running, .waiting])
+        let asked: Int = done + failed + waiting
+        // An application without runs works under locks.
+        if asked == 0 { return WorkloadProgress(asked: grants, applied: grants) }
+        return WorkloadProgress(asked: asked, applied: done, waiting: waiting, failed: failed)
+    }
+
+    func close() async {
+        await end(load.take(), grace: .zero)
+        await store.close()
+    }
+
+    // MARK: - Commands
+
+    private func log(_ name: String) -> String { "\(directory)/logs/\(name).log" }
+
+    /// - Returns: Nil if the command had to be ended.
+    private func complete(_ line: String, as name: String) async throws -> ExitStatus? {
+        let process: ChildProcess = try await guardian.start(command(line, name))
+        let deadline: Instant = runtime.now.advanced(by: drain)
+        while process.isRunning, runtime.now < deadline, !Task.isCancelled {
+            try? await runtime.sleep(for: .milliseconds(10))
+        }
+        let status: ExitStatus? = process.exitStatus
+        await end(process, grace: .zero)
+        try Task.checkCancellation()
+        return status
+    }
+
+    private func end(_ process: ChildProcess?, grace: Duration) async {
+        guard let process else { return }
+        await process.terminateGroup(grace: grace, runtime: runtime)
+        await guardian.release(process)
+        process.releaseGroup()
+    }
+
+    // MARK: - Runs
+
+    private func readHistory() throws {
+        for event in try reader.next() {
+            if event.f == HistoryFunction.granted { grants += 1 }
+            if event.f == HistoryFunction.began, let run = event.value[0].text, let place = event.value[1].text {
+                begun[run, default: [:]][place, default: 0] += 1
+            }
+        }
+    }
+
+    private func noteClearances(of run: String) async throws {
+        let repeated: [CallPlace] = (begun[run] ?? [:]).filter { $0.value > 1 }.keys.compactMap { CallPlace($0) }
+        if repeated.isEmpty { return }
+        let journal: JournalReading = JournalReading(entries: try await runs.entries(of: run))
+        for place in repeated {
+            for reason in journal.clearances(of: place) {
+                history.note(.witness, HistoryFunction.cleared, [.text(run), .text("\(place)"), .text(reason)])
+            }
+        }
+    }
+
+    /// Where the runs are that have not ended.
+    private func standings() async throws -> Standings {
+        let live: [RunInfo] = try await list([.pending, .queued, .running, .waiting])
+        let ids: Set<String> = Set(live.map(\.id))
+        let activeThreads: Set<String> = Set(live.filter { $0.status != .pending }.compactMap(\.thread))
+        let isAnyAsking: Bool = try await !runs.approvals(limit: 1).isEmpty
+        var standings: Standings = [:]
+        for run in live {
+            var standing: ApplicationCheck.Standing = .unfinished
+            if run.status == .pending, run.thread.map(activeThreads.contains) == true { standing = .waits }
+            if run.status == .waiting {
+                standing = JournalReading(entries: try await runs.entries(of: run.id))
+                    .standing(horizon: horizon ?? runtime.wallTime, live: ids, isAnyAsking: isAnyAsking)
+            }
+            standings[run.id] = (run.status, standing)
+        }
+        return standings
+    }
+
+    private func list(_ statuses: Set<RunStatus>) async throws -> [RunInfo] {
+        var filter: RunFilter = RunFilter()
+        filter.statuses = statuses
+        var (found, cursor): ([RunInfo], String?) = ([], nil)
+        repeat {
+            let page: RunPage = try await runs.find(filter, before: cursor, limit: 500)
+            found += page.runs.map(\.info)
+            cursor = page.next
+        } while cursor != nil
+        return found
+    }
+
+    private func count(_ statuses: Set<RunStatus>) async throws -> Int {
+        var filter: RunFilter = RunFilter()
+        filter.statuses = statuses
+        return try await runs.find(filter, limit: 1).count ?? 0
+    }
+}

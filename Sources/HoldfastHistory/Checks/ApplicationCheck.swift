@@ -1,0 +1,99 @@
+/// Judges a user's application: its own check of its data, and Holdfast's promises about its runs.
+///
+/// The processes record the runs that were accepted and the calls that began. So a store that forgets cannot hide
+/// either. A promise that the application does not use gets no verdict. Complexity: O(n log n) for n events.
+package enum ApplicationCheck {
+    /// Where a run is after the test.
+    package enum Standing: String, Sendable {
+        case ended
+        /// It needs a person.
+        case asks
+        /// It waits for an event, a later time, or another run that is judged itself.
+        case waits
+        /// It should have gone on.
+        case unfinished
+    }
+
+    package static let data: String = "the application's data is right"
+    package static let runs: String = "each accepted run ends or asks"
+    package static let calls: String = "no unprotected call begins twice"
+
+    package static func judge(_ history: History) -> [Judgement] {
+        [judgeData(history), judgeRuns(history), judgeCalls(history)].compactMap(\.self)
+    }
+
+    private static func judgeData(_ history: History) -> Judgement {
+        var judgement: Judgement = Judgement(data)
+        guard let check = history.witnessed(HistoryFunction.checked).last else {
+            judgement.doubt("the check was not run")
+            return judgement
+        }
+        let lines: [String] = (check.value[2].list ?? []).compactMap(\.text)
+        let words: String = lines.last.map { ": \($0)" } ?? ""
+        switch check.value[1].number {
+        case 0: break
+        case 1:
+            var violation: Violation = Violation("the check has failed\(words)", totals: [check], in: history)
+            violation.operations = Array(lines.dropLast())
+            judgement.accuse(violation)
+        case let status?: judgement.doubt("the check ended with \(status), and not with 0 or 1\(words)")
+        case nil: judgement.doubt("the check was killed, or did not end within the budget's 'drain'\(words)")
+        }
+        return judgement
+    }
+
+    private static func judgeRuns(_ history: History) -> Judgement? {
+        let accepted: [String: [HistoryEvent]] = byRun(HistoryFunction.admitted, in: history)
+        let standings: [String: [HistoryEvent]] = byRun(HistoryFunction.standing, in: history)
+        if accepted.isEmpty, standings.isEmpty { return nil }
+        var judgement: Judgement = Judgement(runs)
+        var counts: [String: Int] = [:]
+        for run in Set(accepted.keys).union(standings.keys).sorted() {
+            let seen: [HistoryEvent] = Array((accepted[run] ?? []).prefix(1)) + (standings[run] ?? [])
+            let status: String = standings[run]?.first?.value[1].text ?? "lost"
+            switch standings[run]?.first?.value[2].text.flatMap(Standing.init) {
+            case .ended: counts[status, default: 0] += 1
+            case .asks: counts["ask a person", default: 0] += 1
+            case .waits: counts["wait", default: 0] += 1
+            case .unfinished:
+                counts["unfinished", default: 0] += 1
+                let sentence: String =
+                    "the run \(run) is still \(status): let a worker serve its workflow, or give the budget a 'drain' "
+                    + "that is longer than the worker's lease and the backlog"
+                judgement.accuse(Violation(sentence, witnesses: seen, in: history))
+            case nil:
+                counts[status, default: 0] += 1
+                let sentence: String =
+                    "the run \(run) was accepted, and the store does not have it: the store has lost writes, or the "
+                    + "application deletes its runs"
+                judgement.accuse(Violation(sentence, witnesses: seen, in: history).unfinished(in: history))
+            }
+        }
+        for (name, count) in counts.sorted(by: { $0.key < $1.key }) { judgement.count(name, count) }
+        return judgement
+    }
+
+    private static func judgeCalls(_ history: History) -> Judgement? {
+        let begun: [String: [HistoryEvent]] = byCall(HistoryFunction.began, in: history)
+        if begun.isEmpty { return nil }
+        let cleared: [String: [HistoryEvent]] = byCall(HistoryFunction.cleared, in: history)
+        var judgement: Judgement = Judgement(calls)
+        for (call, seen) in begun.sorted(by: { $0.key < $1.key }) {
+            let allowed: Int = 1 + (cleared[call]?.count ?? 0)
+            guard seen.count > allowed else { continue }
+            let sentence: String = "the call \(call) began \(seen.count) times, but its journal allows \(allowed)"
+            judgement.accuse(Violation(sentence, witnesses: seen, in: history))
+        }
+        judgement.count("calls", begun.count)
+        judgement.count("begun again", begun.values.count { $0.count > 1 })
+        return judgement
+    }
+
+    private static func byRun(_ f: String, in history: History) -> [String: [HistoryEvent]] {
+        Dictionary(grouping: history.witnessed(f)) { $0.value[0].text ?? "" }
+    }
+
+    private static func byCall(_ f: String, in history: History) -> [String: [HistoryEvent]] {
+        Dictionary(grouping: history.witnessed(f)) { "\($0.value[0].text ?? ""):\($0.value[1].text ?? "")" }
+    }
+}
