@@ -143,6 +143,17 @@ witness-none         | long  | once       | -DA=2 -DSTORE_FORGETS=1 -DNO_MARKS
 witness-minority     | long  | once       | -DA=2 -DSTORE_FORGETS=1 -DMINORITY
 witness-read-at-take | short | once       | -DA=2 -DSTORE_FORGETS=1 -DREAD_AT_TAKE
 witness-mark-first   | long  | quiet      | -DA=2 -DMARK_FIRST
+store                | short | holds      | -DLOSSES=2
+store-move           | long  | holds      | -DLOSSES=2 -DMOVE
+store-no-wait        | short | exclusive  | -DNO_WAIT
+store-from-start     | long  | exclusive  | -DFROM_START
+store-no-clock       | long  | monotone   | -DNO_CLOCK
+store-trust-data     | long  | exclusive  | -DTRUST_DATA
+store-any-nodes      | long  | exclusive  | -DANY_NODES
+store-clock-behind   | long  | monotone   | -DBEHIND
+store-move-no-wait   | long  | exclusive  | -DMOVE -DMOVE_NO_WAIT
+store-move-no-floor  | long  | monotone   | -DMOVE -DMOVE_NO_FLOOR
+store-move-unchecked | long  | exclusive  | -DMOVE -DMOVE_UNCHECKED
 lookup               | short | holds      | -DA=3
 lookup-fences        | long  | holds      | -DA=3 -DFENCES
 lookup-trust-lease   | short | once       | -DA=2 -DTRUST_LEASE
@@ -225,6 +236,7 @@ model() { # name of a variant
     unsynced*) echo unsynced.pml ;;
     versions*) echo versions.pml ;;
     witness*) echo witness.pml ;;
+    store*) echo store.pml ;;
     lookup*) echo lookup.pml ;;
     *) echo holdfast.pml ;;
     esac
