@@ -84,7 +84,10 @@ public struct ClusterConfiguration: Sendable, Hashable {
             }
         let isSharded: Bool = role == .store && shards > 0
         let sharding: [ServerSetting] = isSharded ? ShardedStore.settings(failureTimeout: failureTimeout) : []
-        return standard + sharding + ServerSetting.local + (extraSettings[name] ?? [])
+        // As a lock node it needs no wait after a restart, if its name proves that the data are its own.
+        let isLockNode: Bool = role == .store && nodes == 0 && replicas == 0 && shards == 0
+        let naming: [ServerSetting] = isLockNode ? [ServerSetting.name("store")] : []
+        return standard + sharding + naming + ServerSetting.local + (extraSettings[name] ?? [])
     }
 }
 

@@ -14,6 +14,7 @@ public final class RedisClient: Sendable {
     let leases: LeasePool
     /// Whether the server is known to let this client use transactions.
     let mayTransact = Atomic<Bool>(false)
+    let evictionGuard: Mutex<EvictionGuard> = Mutex(EvictionGuard())
     let routing: Mutex<Routing> = Mutex(Routing())
 
     /// Creates a client, which begins to connect immediately. To wait for the connection, call ``ready(within:)``.

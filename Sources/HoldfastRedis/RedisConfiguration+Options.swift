@@ -44,15 +44,18 @@ extension RedisConfiguration {
         case "sentinel_username", "sentinel_password":
             guard sentinels != nil else { return "\(name) needs the scheme redis+sentinel" }
             if name == "sentinel_password" { sentinels?.password = value } else { sentinels?.username = value }
+        case "eviction" where value == "accept": acceptsEviction = true
         case "eviction", "failover":
-            guard value == "never" else { return "\(name) can only be never" }
+            guard value == "never" else {
+                return "\(name) can only be never" + (name == "eviction" ? " or accept" : "")
+            }
             if name == "eviction" { neverEvicts = true } else { neverFailsOver = true }
         case "socket_connect_timeout", "socket_timeout", "timeout", "health_check_interval":
             return take(time: name, value)
         case "ssl_cert_reqs", "ssl_check_hostname": return Self.refusal(ofCheck: name, value)
         case "ssl_ca_certs", "ssl_ca_path", "ssl_certfile", "ssl_keyfile":
             return "\(name) is not read from a URL; give the file with --tls-ca, --tls-cert or --tls-key, "
-                + "or to RedisTLS in Swift"
+                + "in a variable such as HOLDFAST_TLS_CA, as Client(tls_ca=…) in Python, or to RedisTLS in Swift"
         case let name where Self.optionsOfRedisPy.contains(name): break
         default: return "the option \(name) is unknown"
         }

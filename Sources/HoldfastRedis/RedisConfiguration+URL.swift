@@ -17,8 +17,9 @@ extension RedisConfiguration {
     /// ``failoverTimeout``.
     ///
     /// All forms accept the query items `db` and `client_name`. For lock nodes they also accept `eviction=never` and
-    /// `failover=never`: see ``neverEvicts`` and ``neverFailsOver``. Options of redis-py's URLs are accepted if they
-    /// have a meaning here: see `take(option:_:)`.
+    /// `failover=never`: see ``neverEvicts`` and ``neverFailsOver``. For a store, `eviction=accept` sets
+    /// ``acceptsEviction``. Options of redis-py's URLs are accepted if they have a meaning here: see
+    /// `take(option:_:)`.
     ///
     /// - Throws: ``RedisError`` with `invalidConfiguration`. The message names the wrong part and never contains the
     ///   password.

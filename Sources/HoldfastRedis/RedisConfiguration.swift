@@ -36,6 +36,8 @@ public struct RedisConfiguration: Sendable, Hashable {
     /// The operator guarantees that the server never evicts a key. This is for lock nodes that do not report their
     /// `maxmemory-policy`. If a server reports a policy, the report counts.
     public var neverEvicts = false
+    /// The operator accepts that the store evicts keys. It then gets no warning, and takes new work while it evicts.
+    public var acceptsEviction: Bool = false
     /// The operator guarantees that no replica ever takes the server's place. This is for lock nodes that cannot prove
     /// after a restart that their data is their own.
     public var neverFailsOver = false

@@ -9,6 +9,8 @@ public struct ServerInfo: Sendable, Hashable {
     public var uptime: Duration
     /// `standalone`, `cluster` or `sentinel`.
     public var mode: String
+    /// Nil if the server does not tell.
+    var memory: ServerMemory?
 
     /// Parses the reply to `INFO server`; nil if it contains no run id.
     public init?(info text: String) {
@@ -24,6 +26,7 @@ public struct ServerInfo: Sendable, Hashable {
         uptime = .seconds(fields["uptime_in_seconds"].flatMap { Int64($0) } ?? 0)
         // Valkey 8 and later call it `server_mode`.
         mode = fields["redis_mode"] ?? fields["server_mode"] ?? "standalone"
+        memory = fields["maxmemory_policy"] == nil ? nil : ServerMemory(fields: fields)
     }
 
     /// Reads the reply to `HELLO 2`, which has no run id.

@@ -108,6 +108,7 @@ extension AgentRuns {
             let exit: RunExit = try await work(on: attachment, service, isStopping: begun.isStopping)
             if case .over = exit { return }
             if begun.isStopping() || Task.isCancelled { throw CancellationError() }
+            if exit == .waiting { try await checkLockNodes(for: begun.id) }
             if exit == .waiting, try await !awaitWake(of: begun.id) { return }
             // A worker may be the first to take a run that has waited. The caller then waits for that worker.
             next = try await attach(

@@ -21,6 +21,7 @@ extension AgentRuns.Service {
             return try await proceed(with: run, in: store, owner, opening)
         } catch RunError.store(let error) {
             if Task.isCancelled { throw CancellationError() }
+            ServerWaits.note(.store, "\(error)", store.client.runtime)
             // If the job failed, no worker would continue the run. So the job is retried: when the store works again,
             // any worker can continue from the journal.
             throw RetryLater(after: .seconds(1), maximum: .max, "\(error)")

@@ -89,8 +89,13 @@ extension AgentRuns {
     /// - Throws: ``RunError``
     @discardableResult
     public func adoptOrphans() async throws(RunError) -> [String] {
-        try await store.partitions.concurrentMap { part throws(RunError) in
-            try await part.takeOver(OwnerScripts.adopt, [20, 15_000], afterOutage: Self.attachedLease)
+        try await store.partitions.concurrentMap { part throws(RunError) -> RedisReply? in
+            // For an idle worker one command is enough.
+            let sets: [RedisArgument] = ["attached", "runs:queued", "runs:running"].map {
+                RedisArgument("\(part.keys.prefix):hf:\($0)")
+            }
+            guard try await part.send(RedisCommand("EXISTS", arguments: sets)).integer != 0 else { return nil }
+            return try await part.takeOver(OwnerScripts.adopt, [20, 15_000], afterOutage: Self.attachedLease)
         }.flatMap { $0?.array ?? [] }.compactMap(\.text)
     }
 

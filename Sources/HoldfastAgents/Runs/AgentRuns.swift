@@ -136,6 +136,8 @@ public struct AgentRuns: Sendable {
         webhook: String?,
         reservation: String
     ) async throws(RunError) -> Begun {
+        // A run that has begun needs its children to end.
+        do { if request.parent == nil { try await store.client.checkEviction() } } catch { throw .store(error) }
         let secrets: String = request.context.secrets.isEmpty ? "" : JSONValue(texts: request.context.secrets).text
         var request: RunRequest = request
         if request.startedBy == nil, !by.isEmpty { request.startedBy = by }

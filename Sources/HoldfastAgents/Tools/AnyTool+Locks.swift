@@ -32,6 +32,9 @@ extension AnyTool {
             access.findings.withLock { ($0.lease, $0.hasEntered, $0.versions) = (lease, true, versions) }
             return try await body(arguments, context)
         }
+        do { if access.isDurable, !names.reads.isEmpty { try await cluster.awaitVersions() } } catch {
+            throw Postponement.of(context, after: nil, because: error.sentence, cluster.runtime)
+        }
         if names.locked.isEmpty { return try await entered(nil) }
         do {
             if let kept = context.keptLease { return try await kept.run(entered) }

@@ -1,5 +1,5 @@
 package import HoldfastAgents
-import HoldfastJobs
+package import HoldfastJobs
 package import HoldfastLocks
 import HoldfastRedis
 import Synchronization
@@ -10,6 +10,14 @@ package final class BridgeServers: Sendable {
     private let connectLocks: @Sendable () async throws -> LockCluster
     private let connectRuns: @Sendable () async throws -> AgentRuns
     private let witness: @Sendable (AgentRuns, BridgeServers) async throws -> AgentRuns
+    /// Runs a worker, and serves its health and metrics meanwhile.
+    package typealias Monitor =
+        @Sendable (
+            _ worker: Worker, _ runs: AgentRuns, _ host: String, _ port: Int,
+            _ announce: @escaping @Sendable (String) -> Void
+        ) async throws -> Void
+
+    let monitor: Monitor
     private let cluster: LazyConnection<LockCluster> = LazyConnection()
     private let store: LazyConnection<AgentRuns> = LazyConnection()
     private let witnessed: Mutex<AgentRuns?> = Mutex(nil)
@@ -18,8 +26,10 @@ package final class BridgeServers: Sendable {
     package init(
         locks: @escaping @Sendable () async throws -> LockCluster,
         runs: @escaping @Sendable () async throws -> AgentRuns,
-        witness: @escaping @Sendable (AgentRuns, BridgeServers) async throws -> AgentRuns
+        witness: @escaping @Sendable (AgentRuns, BridgeServers) async throws -> AgentRuns,
+        monitor: @escaping Monitor
     ) {
+        self.monitor = monitor
         (connectLocks, connectRuns, self.witness) = (locks, runs, witness)
     }
 

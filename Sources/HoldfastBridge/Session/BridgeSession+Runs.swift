@@ -25,6 +25,7 @@ extension BridgeSession {
         var report: [String: JSONValue] = Self.report(run, name: info.agent, thread: info.thread, info.status, end)
         if info.status == .waiting { report["questions"] = try await questions(of: run) }
         report["unserved"] = .bool(await !runs.unserved(among: [info]).isEmpty)
+        if !info.status.isOver { report["obstacle"] = .text(try await runs.obstacle(of: run)) }
         return .object(report)
     }
 
@@ -36,6 +37,7 @@ extension BridgeSession {
             "reason": .text(end?.reason), "result": .text(end?.text), "changed": .bool(end?.isChanged == true),
             "not_undone": .array(end?.notUndone.map { .string($0) } ?? []), "questions": [], "unserved": false,
             "unused": .array(end?.unused.map { .string($0) } ?? []),
+            "obstacle": .null,
         ]
     }
 

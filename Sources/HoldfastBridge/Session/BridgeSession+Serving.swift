@@ -1,5 +1,6 @@
 import HoldfastAgents
 import HoldfastJobs
+import HoldfastLocks
 import HoldfastRuntime
 
 /// The client as a worker.
@@ -18,6 +19,13 @@ extension BridgeSession {
             queues: [runs.queue], client: runs.client, handlers: try handlers(for: request, runs),
             configuration: configuration, keys: runs.keys
         ) { [self] in report($0, to: request) }
+        let port: Int64? = try fields.optionalInteger("metrics_port")
+        let host: String = try fields.optionalText("metrics_host") ?? "127.0.0.1"
+        guard (0...65_535).contains(port ?? 0) else { throw BridgeError(.invalid, "metrics_port must be 0 to 65535") }
+        if fields.flag("reports") {
+            ServerWaits.listen(as: request.id) { [self] in report("trouble", ["message": .string($0)], to: request) }
+        }
+        defer { ServerWaits.listen(as: request.id, nil) }
         request.hold(for: configuration.lease)
         try await withThrowingTaskGroup(of: Void.self) { [runtime] group in
             group.addTask {
@@ -33,7 +41,10 @@ extension BridgeSession {
                 try? await scheduler.run()
             }
             defer { group.cancelAll() }
-            try await worker.run()
+            guard let port else { return try await worker.run() }
+            try await servers.monitor(worker, runs, host, Int(port)) { [self] url in
+                report("metrics", ["url": .string(url)], to: request)
+            }
         }
         return .null
     }

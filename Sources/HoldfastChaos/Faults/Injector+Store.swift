@@ -187,7 +187,7 @@ extension Injector {
         try await runtime.sleep(for: span)
         if restart == .cut, truncate(file, size) != 0 { throw ChaosError("its append-only file could not be cut") }
         if restart == .snapshot, let reason = Self.restore(store) { throw ChaosError(reason) }
-        try await store.restart()
+        try await store.restart(empty: restart == .empty)
         confirm(entry, "the process ended, and another one answers")
         heal(entry)
     }

@@ -65,6 +65,10 @@ public struct ChaosRun: Sendable {
         }
         // Otherwise a store that is killed may lose writes, and the application would be blamed for that.
         if scenario.application != nil { configuration.storeFsync = .always }
+        if scenario.topology.nodes == 0, scenario.workload.kind != .jobs, scenario.topology.replicas == 0 {
+            // A managed server has no CONFIG, so nothing proves that it has kept its data.
+            configuration.extraSettings["store-1"] = [ServerSetting("rename-command CONFIG", "")]
+        }
         let tools = try await prepare(&configuration, in: directory)
         do {
             let outcome = try await stand(directory, configuration, tools)

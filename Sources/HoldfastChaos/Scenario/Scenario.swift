@@ -3,7 +3,8 @@ public import HoldfastHistory
 /// The definition of a chaos run, as a file in `chaos/` declares it.
 public struct Scenario: Sendable, Hashable {
     public struct Topology: Sendable, Hashable {
-        /// The number of lock nodes, 0 to 9. There is always one store in addition.
+        /// The number of lock nodes, 0 to 9. There is always one store in addition, which is the lock node if there
+        /// is no other.
         public var nodes = 5
         /// The number of worker processes, 1 to 32.
         public var workers = 4

@@ -99,8 +99,8 @@ extension Scenario {
         if faults.contains(where: { $0.kind == .killProgram }), workload.kind != .jobs {
             throw fields.complaint("faults", "kill-program needs the workload jobs: only its workers run programs")
         }
-        if topology.nodes == 0, workload.kind != .jobs {
-            throw fields.complaint("topology", "only the workload jobs can run without lock nodes")
+        if topology.nodes == 0, topology.shards > 0, workload.kind != .jobs {
+            throw fields.complaint("topology", "on a Redis Cluster only the workload jobs can run without lock nodes")
         }
         try fields.finish()
     }
@@ -223,7 +223,8 @@ extension FaultSpec {
             throw fields.complaint("fault", "\(kind.rawValue) needs replicas: write 'replicas: 2' into the topology")
         }
         if points != [nil] { throw fields.complaint("points", "only workers come to points") }
-        let possible: [Restart] = topology.replicas > 0 ? [.data, .empty] : [.data, .cut, .snapshot]
+        let possible: [Restart] =
+            topology.replicas > 0 ? [.data, .empty] : [.data, .cut, .snapshot] + (topology.nodes == 0 ? [.empty] : [])
         guard restarts.allSatisfy(possible.contains) else {
             throw fields.complaint(
                 "restart", "this store restarts with: \(possible.map(\.rawValue).joined(separator: ", "))")

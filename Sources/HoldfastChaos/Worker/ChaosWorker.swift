@@ -104,13 +104,21 @@ public struct ChaosWorker: Sendable {
         }
     }
 
+    private func storeAsNode(_ settings: WorkerSettings) throws -> LockClusterConfiguration {
+        var store: RedisConfiguration = try RedisConfiguration(url: settings.store)
+        if settings.mutant == .barrierOff { store.replicas = 0 }
+        var configuration: LockClusterConfiguration = LockClusterConfiguration(store: store)
+        configuration.usualTTL = .milliseconds(settings.lockTTL)
+        return configuration
+    }
+
     private func connect(
         _ settings: WorkerSettings, _ history: HistoryWriter, _ runtime: any Runtime, _ log: Logger
     ) async throws -> LockCluster? {
-        if nodes.isEmpty { return nil }
+        if nodes.isEmpty, settings.workload == .jobs { return nil }
         let recorder = LockRecorder(history: history)
         let thief = settings.mutant == .releaseWithoutCompare ? try BlindRelease(nodes, runtime: runtime) : nil
-        var configuration = try LockClusterConfiguration(urls: nodes)
+        var configuration = try nodes.isEmpty ? storeAsNode(settings) : LockClusterConfiguration(urls: nodes)
         // Both ways of asking, beside each other: they are promised to be as good.
         configuration.asks = number % 2 == 0 ? .all : .majority
         return try await LockCluster.connect(

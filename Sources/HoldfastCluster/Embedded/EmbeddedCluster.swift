@@ -21,6 +21,15 @@ package struct EmbeddedCluster: Sendable {
         try ClusterState.load(from: LocalCluster.absolute(directory)).map { $0.isOnDemand == true }
     }
 
+    /// Whether a directory is missing or empty, or another process is just creating an embedded cluster in it.
+    package static func mayBeCreated(in directory: String) -> Bool {
+        let path: String = LocalCluster.absolute(directory)
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: path) else {
+            return !directory.isEmpty && !FileManager.default.fileExists(atPath: path)
+        }
+        return names.isEmpty || names.contains("keeper.lock") && (try? isIn(directory)) != false
+    }
+
     /// Returns when the servers answer. Creates or starts the cluster if necessary.
     ///
     /// - Parameter keeper: Makes the command that runs an ``EmbeddedKeeper`` for a directory.

@@ -11,7 +11,7 @@ import Synchronization
 package struct EmbeddedKeeper {
     private let directory: String
     private let idleTime: Duration
-    private let prepare: (LocalCluster) async throws -> Void
+    private let prepare: (LocalCluster, _ isNew: Bool) async throws -> Void
     private let runtime: any Runtime
     private let locks: EmbeddedLocks
 
@@ -20,7 +20,7 @@ package struct EmbeddedKeeper {
     /// - Parameter prepare: Runs after each start of the servers, before users may join.
     package init(
         directory: String, idleTime: Duration, runtime: any Runtime = LiveRuntime(),
-        prepare: @escaping (LocalCluster) async throws -> Void
+        prepare: @escaping (LocalCluster, _ isNew: Bool) async throws -> Void
     ) throws(ClusterError) {
         self.directory = LocalCluster.absolute(directory)
         (self.idleTime, self.runtime, self.prepare) = (idleTime, runtime, prepare)
@@ -45,9 +45,10 @@ package struct EmbeddedKeeper {
             guard isResponsible(try ClusterState.load(from: directory), hasStarted: cluster != nil) else { return }
             if cluster?.members.contains(where: { $0.pid == nil }) ?? true {
                 locks.release(.ready)
+                let isNew: Bool = try ClusterState.load(from: directory) == nil
                 if let started = try await start(hasStarted: cluster != nil) {
                     cluster = started
-                    try await prepare(started)
+                    try await prepare(started, isNew)
                     _ = try locks.take(.ready)
                     idleSince = runtime.now
                 }
@@ -82,8 +83,9 @@ package struct EmbeddedKeeper {
             if hasStarted { return nil }
             try? Data("*\n".utf8).write(to: URL(filePath: directory + "/.gitignore"), options: .withoutOverwriting)
         }
-        // More lock nodes would not help: they would fail together with this machine.
-        var configuration: ClusterConfiguration = ClusterConfiguration(nodes: 1, stores: 1, directory: directory)
+        // The store is its own lock node, as in the smallest production set-up. Clusters of 0.2.0 keep their node.
+        let nodes: Int = state?.members.count { $0.role == .lockNode } ?? 0
+        var configuration: ClusterConfiguration = ClusterConfiguration(nodes: nodes, stores: 1, directory: directory)
         (configuration.storeFsync, configuration.isOnDemand) = (.always, true)
         return try await LocalCluster.start(
             configuration, lifetime: .detached, binary: try ServerBinary.find(for: state), in: directory, holding: lock,

@@ -19,7 +19,7 @@ struct AgentServers {
     @_optimize(none)
     func withHost<Value>(_ body: (AgentHost) async throws -> Value) async throws -> Value {
         if connection.names(somewhere: Environment.variable) {
-            let nodes = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
+            let nodes = try connection.lockConfiguration()
             let store = try connection.storeConfiguration()
             return try await withHost(nodes, store, try connection.transport(to: nodes.nodes + [store]), body)
         }
@@ -60,7 +60,7 @@ extension AgentHost {
         _ nodes: LockClusterConfiguration, _ store: RedisClient, _ transport: NIOTransport,
         _ body: (AgentHost) async throws -> Value
     ) async throws -> Value {
-        let locks = try await LockCluster.connect(nodes, transport: transport)
+        let locks = try await LockCluster.open(nodes, transport: transport).registered(with: store)
         let http = HTTPClient(Self.httpConfiguration)
         let result: Result<Value, any Error>
         do {

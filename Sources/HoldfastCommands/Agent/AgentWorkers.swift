@@ -18,7 +18,7 @@ extension ConnectionOptions {
         guard options.agents else {
             return try await withJobsClient(outlastsFailover: !options.burst) { try await body($0, handlers) }
         }
-        let nodes = LockClusterConfiguration(nodes: try nodeConfigurations())
+        let nodes = try lockConfiguration()
         let transport = try transport(to: nodes.nodes)
         try await withJobsClient(scripts: AgentRuns.scripts, outlastsFailover: !options.burst) { client in
             try await AgentHost.with(nodes, client, transport) { host in

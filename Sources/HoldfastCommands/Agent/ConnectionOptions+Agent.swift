@@ -30,7 +30,7 @@ extension ConnectionOptions {
     /// - Throws: `CommandFailure` when the servers of the run are not given.
     func requireServers() throws {
         guard names(somewhere: Environment.variable) else {
-            throw CommandFailure("no servers given for the run: use --dir, or --nodes and --store", code: .unavailable)
+            throw CommandFailure("no servers given for the run: use --dir or --store", code: .unavailable)
         }
     }
 

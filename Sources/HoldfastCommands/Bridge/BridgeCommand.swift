@@ -6,6 +6,7 @@ import HoldfastChaos
 import HoldfastCluster
 import HoldfastJobs
 import HoldfastLocks
+import HoldfastMetrics
 import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
@@ -23,10 +24,11 @@ struct BridgeCommand: AsyncParsableCommand {
             when it is paused. This command ends with its input, and ignores SIGTERM so that the parent can stop in \
             order.
 
-            If nothing names servers, the first request starts the embedded cluster in .holdfast.
+            If nothing names servers, the first request starts the embedded cluster in the project's .holdfast.
 
             Examples:
               holdfast bridge --dir ./cluster
+              holdfast bridge --store redis://s
               holdfast bridge --nodes redis://a,redis://b,redis://c --store redis://s --keep-for 7d
             """)
 
@@ -60,12 +62,14 @@ struct BridgeCommand: AsyncParsableCommand {
     }
 
     private func servers(on loop: any EventLoop, _ runtime: any Runtime, forLocks: any Runtime) -> BridgeServers {
-        BridgeServers { [connection] in
+        // A worker may ask for them long after the first meters were made.
+        let metrics: PrometheusMetrics = .bootstrapped()
+        return BridgeServers { [connection] in
             try await Self.joinEmbeddedCluster(connection)
-            let nodes: [RedisConfiguration] = try Self.explained { try connection.nodeConfigurations() }
-            return try await LockCluster.connect(
-                LockClusterConfiguration(nodes: nodes),
-                transport: NIOTransport(tls: try connection.tls.provider(for: nodes), group: loop), runtime: forLocks)
+            let nodes: LockClusterConfiguration = try Self.explained { try connection.lockConfiguration() }
+            return try await connection.openLocks(nodes, runtime: forLocks) {
+                NIOTransport(tls: try connection.tls.provider(for: $0), group: loop)
+            }
         } runs: { [connection, retention = retention.retention] in
             try await Self.joinEmbeddedCluster(connection)
             let store: RedisConfiguration = try Self.explained { try connection.storeConfiguration() }
@@ -81,9 +85,14 @@ struct BridgeCommand: AsyncParsableCommand {
             runs.workerRetention = retention
             return runs
         } witness: { [connection] runs, servers in
-            let hasNodes: Bool = try Self.explained { try connection.knownServers().nodes != nil }
+            let hasNodes: Bool = try Self.explained { try connection.canLock() }
             let locks: LockCluster? = hasNodes ? try await servers.locks() : nil
             return try Self.explained { try runs.witnessed(by: locks) }
+        } monitor: { worker, runs, host, port, announce in
+            do {
+                try await MetricsEndpoint(metrics: metrics, host: host, port: port)
+                    .serve(worker, runs.client, locks: runs.locks, announce: announce) { try await worker.run() }
+            } catch let failure as CommandFailure { throw BridgeError(.unavailable, failure.sentence) }
         }
     }
 

@@ -6,7 +6,7 @@ struct ClusterCommand: AsyncParsableCommand {
         abstract: "Run Redis servers on this machine; set up and check lock clusters.",
         discussion: """
             'up' starts servers on this machine. Their data, logs and configuration are in one directory, which \
-            identifies the cluster. 'init', 'doctor' and 'admit' work with lock nodes anywhere.
+            identifies the cluster. 'init', 'doctor', 'admit' and 'move' work with servers anywhere.
 
             Examples:
               holdfast cluster up
@@ -17,7 +17,7 @@ struct ClusterCommand: AsyncParsableCommand {
             """,
         subcommands: [
             ClusterUp.self, ClusterInit.self, ClusterStatusCommand.self, ClusterDoctor.self, ClusterAdmit.self,
-            ClusterMigrate.self, ClusterDown.self, ClusterKeep.self,
+            ClusterMove.self, ClusterMigrate.self, ClusterDown.self, ClusterKeep.self,
         ])
 }
 
@@ -26,7 +26,7 @@ struct ClusterDirectoryOption: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The cluster's directory. Default: HOLDFAST_DIR, else \(ConnectionOptions.defaultDirectory).",
+            "The cluster's directory. Default: HOLDFAST_DIR, else the project's \(ProjectDirectory.name).",
             valueName: "dir"), completion: .directory)
     var dir: String?
 }

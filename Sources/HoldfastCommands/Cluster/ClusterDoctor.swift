@@ -14,8 +14,8 @@ struct ClusterDoctor: AsyncParsableCommand {
             is one.
 
             It also checks the store's replicas, Sentinels, disk and memory, and says what this set-up promises. With \
-            --store and without lock nodes it checks only the store. On a Redis Cluster it finds partitions whose move \
-            has stopped, and jobs that say 'queued' and are in no queue.
+            --store and without lock nodes it checks only the store, and says what lock nodes would add. On a Redis \
+            Cluster it finds partitions whose move has stopped, and jobs that say 'queued' and are in no queue.
 
             Exit status: 0 no problems, 1 warnings or errors (with --fail-on error: only errors), 69 fewer than a \
             majority of the nodes answer, or the store does not.
@@ -49,8 +49,11 @@ struct ClusterDoctor: AsyncParsableCommand {
         if let store { ofStore = await StoreDiagnosis.examine(store, transport: transport) }
         var gap: String?
         if let store { gap = await ofStore?.examineJobs(in: store, transport: transport) }
+        var advice: [String] = []
+        if let store { advice = await ofStore?.examineLocks(of: store, nodes: ofNodes, transport: transport) ?? [] }
         try show(
-            ofNodes, ofStore, suffix: connection.repeated(hasSecrets: (nodes ?? []).contains { $0.password != nil }))
+            ofNodes, ofStore, advice: advice,
+            suffix: connection.repeated(hasSecrets: (nodes ?? []).contains { $0.password != nil }))
         if let gap { try Output.error.line("Not all jobs were checked: \(gap.visible)") }
         if let ofNodes, ofNodes.reachable < ofNodes.majority {
             throw CommandFailure(
@@ -69,15 +72,16 @@ struct ClusterDoctor: AsyncParsableCommand {
         }
     }
 
-    private func show(_ nodes: Diagnosis?, _ store: StoreDiagnosis?, suffix: String) throws {
+    private func show(_ nodes: Diagnosis?, _ store: StoreDiagnosis?, advice: [String], suffix: String) throws {
         if output.json {
             if let nodes { return try Output.standard.json(DiagnosisReport(nodes, store: store, suffix: suffix)) }
-            return try Output.standard.json(store.map { StoreReport(severity: $0.severity, store: $0) })
+            return try Output.standard.json(
+                store.map { StoreReport(severity: $0.severity, store: $0, locks: advice.joined(separator: " ")) })
         }
         let palette: Palette = Palette(for: .standard)
         let parts: [[String]?] = [
             nodes.map { DiagnosisText($0, suffix: suffix, showsAll: all, isBrief: output.quiet).lines(palette) },
-            output.quiet ? nil : store?.summary(palette), store?.problemLines(palette),
+            output.quiet ? nil : store?.summary(palette), output.quiet ? nil : advice, store?.problemLines(palette),
         ]
         for line in parts.compactMap(\.self).filter({ !$0.isEmpty }).joined(separator: [""]) {
             try Output.standard.line(line)

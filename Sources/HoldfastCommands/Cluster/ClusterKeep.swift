@@ -1,6 +1,5 @@
 import ArgumentParser
 import HoldfastCluster
-import HoldfastLocks
 
 struct ClusterKeep: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
@@ -16,8 +15,8 @@ struct ClusterKeep: AsyncParsableCommand {
 
     func run() async throws {
         guard let idleTime = try EmbeddedSetting.idleTime() else { throw EmbeddedSetting.refusal }
-        try await EmbeddedKeeper(directory: directory.path, idleTime: idleTime) { cluster in
-            _ = try await LockCluster.initialize(LockClusterConfiguration(urls: cluster.nodeURLs))
+        try await EmbeddedKeeper(directory: directory.path, idleTime: idleTime) { cluster, isNew in
+            try await cluster.prepareLocks(isNew: isNew)
         }.run()
     }
 }

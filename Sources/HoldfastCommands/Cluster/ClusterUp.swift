@@ -1,6 +1,5 @@
 public import ArgumentParser
 public import HoldfastCluster
-import HoldfastLocks
 import HoldfastRuntime
 
 struct ClusterUp: AsyncParsableCommand {
@@ -10,7 +9,8 @@ struct ClusterUp: AsyncParsableCommand {
             A directory that has a cluster gets the same cluster again, with its data and ports. Options that are not \
             given then stay as they were. If the cluster is already running, only servers that are down are started.
 
-            An odd number of lock nodes is best: of four, one may fail, no more than of three.
+            An odd number of lock nodes is best: of four, one may fail, no more than of three. With --nodes 0 \
+            the store is its own lock node.
 
             With --replicas 2 the store survives the death of any one of its servers: three Sentinels promote a \
             replica, and no write is acknowledged before a replica has it. An existing store can get replicas too.
@@ -64,10 +64,7 @@ struct ClusterUp: AsyncParsableCommand {
         configuration.nodeFsync = nodeFsync.or(existing?.nodeFsync)
         configuration.storeFsync = storeFsync.or(existing?.storeFsync)
         let cluster = try await LocalCluster.start(configuration, lifetime: .detached)
-        if !cluster.nodes.isEmpty {
-            // Idempotent: nodes that are a lock cluster already stay what they are.
-            _ = try await LockCluster.initialize(LockClusterConfiguration(urls: cluster.nodeURLs))
-        }
+        try await cluster.prepareLocks(isNew: existing == nil)
         let status = cluster.status
         if output.json { return try Output.standard.json(ClusterReport(status, adopted: cluster.adopted)) }
         if output.quiet { return }

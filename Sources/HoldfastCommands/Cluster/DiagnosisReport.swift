@@ -78,6 +78,8 @@ struct DiagnosisReport: Encodable {
 struct StoreReport: Encodable {
     var severity: Diagnosis.Severity
     var store: StoreDiagnosis
+    /// What its locks promise, and what the next rung would add.
+    var locks: String
 }
 
 extension StoreDiagnosis {

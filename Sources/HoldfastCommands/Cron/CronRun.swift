@@ -28,10 +28,13 @@ struct CronRun: AsyncParsableCommand {
 
     func run() async throws {
         try await connection.withJobsClient { client in
-            guard connection.namesNodes else { return try await obey(client, nil) }
-            let configuration = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
+            guard connection.namesNodes, try connection.canLock() else { return try await obey(client, nil) }
+            let configuration = try connection.lockConfiguration()
+            // No tick needs a leader, so none should wait for a store's old leases.
+            guard !configuration.isStore else { return try await obey(client, nil) }
             let locks = try await LockCluster.connect(
-                configuration, transport: try connection.transport(to: configuration.nodes))
+                configuration, transport: try connection.transport(to: configuration.nodes)
+            ).registered(with: client)
             let outcome: Result<Void, any Error>
             do { outcome = .success(try await obey(client, locks)) } catch { outcome = .failure(error) }
             await locks.close()

@@ -1,4 +1,3 @@
-import CoreMetrics
 import HoldfastAgents
 import HoldfastCluster
 import HoldfastJobs
@@ -20,12 +19,11 @@ struct ServeServers {
     /// Whether the servers end with this process.
     var areTemporary: Bool { isAlone && !connection.names(somewhere: Environment.variable) }
 
-    /// - Parameter needsLocks: Whether a store alone is not enough.
+    /// - Parameter needsLocks: Whether a Redis Cluster without lock nodes is not enough.
     func with(needsLocks: Bool, _ body: Body) async throws {
         guard areTemporary else {
             let store = try connection.storeConfiguration()
-            let isNamed = needsLocks || connection.namesNodes || connection.storeURL() == nil
-            let nodes = try isNamed ? LockClusterConfiguration(nodes: connection.nodeConfigurations()) : nil
+            let nodes = try needsLocks || connection.canLock() ? connection.lockConfiguration() : nil
             let transport = try connection.transport(to: (nodes?.nodes ?? []) + [store])
             return try await Self.use(store, nodes, transport, body)
         }
@@ -50,7 +48,7 @@ struct ServeServers {
             if var nodes {
                 // A renewal over HTTP needs a majority of the nodes that granted the lock.
                 nodes.asks = .all
-                locks = try await LockCluster.connect(nodes, transport: transport)
+                locks = try await LockCluster.open(nodes, transport: transport).registered(with: client)
             }
             do { result = .success(try await body(client, locks, transport)) } catch { result = .failure(error) }
             await locks?.close()
@@ -62,8 +60,7 @@ struct ServeServers {
     /// Begins to collect metrics.
     /// - Returns: a function that writes them in Prometheus' format.
     static func metrics() -> @Sendable () async -> String {
-        let metrics = PrometheusMetrics()
-        MetricsSystem.bootstrap(metrics)
+        let metrics = PrometheusMetrics.bootstrapped()
         return { metrics.text() }
     }
 }

@@ -10,10 +10,9 @@ extension ConnectionOptions {
         let cluster: LazyConnection<LockCluster> = LazyConnection()
         var handlers: HandlerRegistry = handlers
         handlers.connectLocks = {
-            guard let nodes = try? nodeConfigurations() else { return nil }
+            guard let nodes = try? lockConfiguration(), !nodes.isStore else { return nil }
             return try await cluster.value {
-                try await LockCluster.connect(
-                    LockClusterConfiguration(nodes: nodes), transport: try transport(to: nodes))
+                try await LockCluster.connect(nodes, transport: try transport(to: nodes.nodes))
             }
         }
         var failure: (any Error)?

@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import HoldfastLocks
 import HoldfastProcess
+import HoldfastRedis
 import HoldfastRuntime
 
 struct LockCommand: AsyncParsableCommand {
@@ -117,7 +118,7 @@ struct LockCommand: AsyncParsableCommand {
         let words = GivenArguments.command
         // Without an executable command there is no reason to wait for the lock.
         _ = try Executable.find(words[0])
-        var configuration = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
+        var configuration = try connection.lockConfiguration()
         if let label { configuration.label = label }
         configuration.expectsContention = true
         // A new process has not measured the nodes yet, and would take usual answers for slow ones.
@@ -128,9 +129,11 @@ struct LockCommand: AsyncParsableCommand {
         let child = LockedChild(words, limit: holdAtMost?.duration, killAfter: killAfter.duration)
         let began = runtime.now
         let usual = Duration.seconds(5)
+        let store: RedisClient? = try connection.storeClient(beside: configuration, transport: connection.transport)
         let locks = try await LockCluster.connect(
             configuration, patience: wait.map { max($0.duration ?? .seconds(1_000_000_000), usual) } ?? usual,
-            transport: try connection.transport(to: configuration.nodes), runtime: runtime, observe: child.observe)
+            transport: try connection.transport(to: configuration.nodes), runtime: runtime, observe: child.observe
+        ).registered(with: store)
         let outcome: Result<HoldfastProcess.ExitStatus, any Error>
         do {
             let patience = wait?.lockWait(after: began.duration(to: runtime.now)) ?? .none

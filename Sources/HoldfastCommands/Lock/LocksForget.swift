@@ -49,7 +49,7 @@ struct LocksForget: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let configuration = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
+        let configuration = try connection.lockConfiguration()
         let view = SweepView(configuration.nodes.map(\.address.description), isShown: !output.json && !output.quiet)
         let sweep = try await LockCluster.forgetIdle(
             configuration, olderThan: idle.duration, dryRun: dryRun,

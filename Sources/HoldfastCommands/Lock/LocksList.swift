@@ -60,7 +60,7 @@ struct LocksList: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let configuration = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
+        let configuration = try connection.lockConfiguration()
         let held = try await LockCluster.held(
             configuration, limit: limit, transport: try connection.transport(to: configuration.nodes))
         if output.json {

@@ -20,7 +20,7 @@ struct MCPCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "What to offer.", discussion: "Locks need the lock nodes, jobs need the store, all needs both."))
+            "What to offer.", discussion: "Jobs need the store. Locks need lock nodes, or else the store."))
     var tools = OfferedTools.all
 
     @OptionGroup var jobs: JobGuardOptions
@@ -38,9 +38,8 @@ struct MCPCommand: AsyncParsableCommand {
     /// - Parameter body: Gets nil if locks are not offered.
     private func withLocks(_ body: (LockCluster?) async throws -> Void) async throws {
         guard tools != .jobs else { return try await body(nil) }
-        let configuration = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
-        let locks = try await LockCluster.connect(
-            configuration, transport: try connection.transport(to: configuration.nodes))
+        let configuration = try connection.lockConfiguration()
+        let locks = try await connection.openLocks(configuration, transport: connection.transport)
         let result: Result<Void, any Error>
         do { result = .success(try await body(locks)) } catch { result = .failure(error) }
         await locks.close()

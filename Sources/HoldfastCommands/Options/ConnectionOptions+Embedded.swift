@@ -13,9 +13,11 @@ extension ConnectionOptions {
 
     static var usesEmbeddedCluster: Bool { joined.withLock { $0 != nil } }
 
-    /// Whether nothing names servers, and the default directory has no cluster of `holdfast cluster up`.
+    /// Whether nothing names servers, and the default directory has no cluster of `holdfast cluster up`, or the named
+    /// one is new.
     var defaultsToEmbeddedCluster: Bool {
-        guard namedDirectory() == nil, !namesOtherServers() else { return false }
+        guard !namesOtherServers() else { return false }
+        if let directory = namedDirectory() { return EmbeddedCluster.mayBeCreated(in: directory) }
         do { return try EmbeddedCluster.isIn(Self.defaultDirectory) != false } catch { return false }
     }
 

@@ -7,12 +7,14 @@ import HoldfastRuntime
 
 /// Where the servers are: their URLs, or the directory of a cluster that `holdfast cluster up` started.
 struct ConnectionOptions: ParsableArguments {
-    static let defaultDirectory = ".holdfast"
+    static let defaultDirectory: String = ProjectDirectory.find(
+        from: FileManager.default.currentDirectoryPath, home: Environment.variable("HOME"))
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The URLs of the lock nodes, separated by commas. Default: HOLDFAST_NODES, else the lock nodes of --dir.",
+            "The URLs of the lock nodes, separated by commas. Default: HOLDFAST_NODES, else the lock nodes of --dir, "
+                + "else the store.",
             valueName: "url,url,…"))
     var nodes: String?
 
@@ -27,7 +29,7 @@ struct ConnectionOptions: ParsableArguments {
         name: .long,
         help: ArgumentHelp(
             "The directory of a cluster that 'holdfast cluster up' started. Default: HOLDFAST_DIR, else "
-                + "\(defaultDirectory).", valueName: "dir"), completion: .directory)
+                + "the project's \(ProjectDirectory.name).", valueName: "dir"), completion: .directory)
     var dir: String?
 
     @OptionGroup var tls: TLSOptions
@@ -46,6 +48,7 @@ struct ConnectionOptions: ParsableArguments {
         let all = [("HOLDFAST_NODES", nodes), ("HOLDFAST_STORE", storeURL()), ("HOLDFAST_DIR", dir)]
         return Dictionary(uniqueKeysWithValues: all.compactMap { name, value in value.map { (name, $0) } })
             .merging(passwords.store.variables) { $1 }.merging(passwords.nodes.variables) { $1 }
+            .merging(tls.variables) { $1 }
     }
 
     /// Whether an option or a variable says where the lock nodes are.
@@ -53,6 +56,9 @@ struct ConnectionOptions: ParsableArguments {
         let variable = GivenVariable.text
         return given(nodes, "HOLDFAST_NODES", variable) != nil || given(dir, "HOLDFAST_DIR", variable) != nil
     }
+
+    /// The list of lock nodes from the option or the variable.
+    func namedNodes() -> String? { given(nodes, "HOLDFAST_NODES", GivenVariable.text) }
 
     /// The lock nodes.
     ///
@@ -128,7 +134,7 @@ struct ConnectionOptions: ParsableArguments {
         return variable(name).flatMap { $0.isEmpty ? nil : $0 }
     }
 
-    private func runningCluster(
+    func runningCluster(
         _ wanted: String, option: String, _ variable: (String) -> String?
     ) throws -> ClusterStatus {
         let directory = namedDirectory(variable: variable) ?? Self.defaultDirectory

@@ -4,7 +4,7 @@ import HoldfastRuntime
 enum EmbeddedSetting {
     static let refusal: CommandFailure = CommandFailure(
         "no servers are named, and HOLDFAST_EMBEDDED=off forbids the embedded cluster; "
-            + "set HOLDFAST_NODES and HOLDFAST_STORE", code: .unavailable)
+            + "set HOLDFAST_STORE", code: .unavailable)
 
     /// - Returns: nil if the embedded cluster is forbidden.
     static func idleTime(variable: (String) -> String? = GivenVariable.text) throws(CommandFailure) -> Duration? {

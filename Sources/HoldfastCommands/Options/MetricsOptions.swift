@@ -1,8 +1,10 @@
 import ArgumentParser
 import CoreMetrics
 import HoldfastJobs
+import HoldfastLocks
 import HoldfastMetrics
 import HoldfastRedis
+import HoldfastRuntime
 import Logging
 
 /// Where Prometheus finds a worker's metrics.
@@ -21,9 +23,17 @@ struct MetricsOptions: ParsableArguments {
     /// Starts to collect the metrics of this process; nil without --metrics-port. Call it once per process.
     func endpoint() -> MetricsEndpoint? {
         guard let metricsPort else { return nil }
-        let metrics = PrometheusMetrics()
+        return MetricsEndpoint(metrics: .bootstrapped(), host: metricsHost, port: Int(metricsPort))
+    }
+}
+
+extension PrometheusMetrics {
+    /// Starts to collect the metrics of this process. Call it once per process.
+    static func bootstrapped() -> PrometheusMetrics {
+        let metrics: PrometheusMetrics = PrometheusMetrics()
         MetricsSystem.bootstrap(metrics)
-        return MetricsEndpoint(metrics: metrics, host: metricsHost, port: Int(metricsPort))
+        ServerWaits.publish()
+        return metrics
     }
 }
 
@@ -36,7 +46,8 @@ struct MetricsEndpoint: Sendable {
     /// - Parameter announce: Told the URL once it is served.
     /// - Throws: `CommandFailure` when it cannot be served, and what `body` throws.
     func serve(
-        _ worker: Worker, _ client: RedisClient, announce: @escaping @Sendable (String) throws -> Void,
+        _ worker: Worker, _ client: RedisClient, locks: LockCluster? = nil,
+        announce: @escaping @Sendable (String) throws -> Void,
         while body: @escaping @Sendable () async throws -> Void
     ) async throws {
         let store = try StoreMeters(metrics, queues: worker.queues, keys: .configured())
@@ -56,18 +67,28 @@ struct MetricsEndpoint: Sendable {
         server.failure = { worker.failure?.description }
         server.degradation = {
             let missing: [MissingShard] = await client.missingShards(promptly: true)
-            return missing.isEmpty ? nil : missing.map(\.description).joined(separator: "; ")
+            let lacks: [String] = missing.map(\.description) + (locks?.obstacle.map { ["no locks: \($0)"] } ?? [])
+            return lacks.isEmpty ? nil : lacks.joined(separator: "; ")
         }
+        let listening: WakeUp = WakeUp()
         try await withThrowingTaskGroup(of: Void.self) { [server] group in
             group.addTask {
                 do {
-                    try await server.run { port in try? announce("http://\(host):\(port)/metrics") }
+                    try await server.run { port in
+                        try? announce("http://\(host):\(port)/metrics")
+                        listening.signal()
+                    }
                 } catch {
                     throw CommandFailure(
                         "metrics cannot be served on \(host):\(port): \(error)", code: .unavailable)
                 }
             }
-            group.addTask(operation: body)
+            group.addTask {
+                // A port that is taken must end the worker before it takes any work.
+                await listening.wait()
+                try Task.checkCancellation()
+                try await body()
+            }
             // The server ends only when it fails, or is cancelled because the work is done.
             do { try await group.next() } catch {
                 group.cancelAll()

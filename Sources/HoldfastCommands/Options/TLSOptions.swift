@@ -1,4 +1,5 @@
 import ArgumentParser
+import Foundation
 import HoldfastRedis
 import HoldfastRedisTLS
 
@@ -6,17 +7,21 @@ import HoldfastRedisTLS
 struct TLSOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "For rediss:// URLs: a PEM file with the certificate authorities to trust. Default: the system's.",
+            "For rediss:// URLs: a PEM file with the certificate authorities to trust. Default: HOLDFAST_TLS_CA, "
+                + "else the system's.",
             valueName: "file"), completion: .file())
     var tlsCa: String?
 
     @Option(
-        help: ArgumentHelp("For rediss:// URLs: a PEM file with this client's certificate.", valueName: "file"),
+        help: ArgumentHelp(
+            "For rediss:// URLs: a PEM file with this client's certificate. Default: HOLDFAST_TLS_CERT.",
+            valueName: "file"),
         completion: .file())
     var tlsCert: String?
 
     @Option(
-        help: ArgumentHelp("For rediss:// URLs: a PEM file with the key of --tls-cert.", valueName: "file"),
+        help: ArgumentHelp(
+            "For rediss:// URLs: a PEM file with the key of --tls-cert. Default: HOLDFAST_TLS_KEY.", valueName: "file"),
         completion: .file())
     var tlsKey: String?
 
@@ -26,13 +31,28 @@ struct TLSOptions: ParsableArguments {
 
     /// What protects connections to these servers; nil when none of them wants it.
     ///
-    /// - Throws: `RedisError` that names a certificate's file.
+    /// - Throws: `RedisError` that names a certificate's file, or lacks one.
     func provider(for servers: [RedisConfiguration]) throws -> NIOTransport.TLSProvider? {
         guard servers.contains(where: \.secure) else { return nil }
         var tls: RedisTLS = RedisTLS()
-        if let tlsCa { tls.trust = .authorities(file: tlsCa) }
-        if let tlsCert, let tlsKey { tls.identity = .init(certificateFile: tlsCert, keyFile: tlsKey) }
+        if let file = tlsCa ?? Self.file("HOLDFAST_TLS_CA") { tls.trust = .authorities(file: file) }
+        switch (tlsCert ?? Self.file("HOLDFAST_TLS_CERT"), tlsKey ?? Self.file("HOLDFAST_TLS_KEY")) {
+        case (let certificate?, let key?): tls.identity = .init(certificateFile: certificate, keyFile: key)
+        case (nil, nil): break
+        default:
+            throw RedisError(.invalidConfiguration, .notSent, "set HOLDFAST_TLS_CERT and HOLDFAST_TLS_KEY together")
+        }
         return try tls.makeProvider()
+    }
+
+    private static func file(_ variable: String) -> String? {
+        GivenVariable.text(variable).flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    /// These options as variables, for a program that a worker starts.
+    var variables: [String: String] {
+        ["HOLDFAST_TLS_CA": tlsCa, "HOLDFAST_TLS_CERT": tlsCert, "HOLDFAST_TLS_KEY": tlsKey]
+            .compactMapValues { $0.map { URL(filePath: $0).path } }
     }
 
     /// These options again, for a process of this program.

@@ -135,9 +135,10 @@ public struct Gateway: Sendable {
     /// Keeps the index of runs fresh, so that no request has much to catch up on.
     private func updateIndex(_ services: GatewayServices) async {
         // A failure shows in the next request that needs the index.
+        var isBusy: Bool
         repeat {
-            try? await services.runs.updateIndex()
-        } while (try? await services.runtime.sleep(for: .seconds(5))) != nil
+            isBusy = (try? await services.runs.updateIndex()) == true
+        } while (try? await services.runtime.sleep(for: .seconds(isBusy ? 5 : 30))) != nil
     }
 
     /// Ends streams whose token was revoked, within a second.

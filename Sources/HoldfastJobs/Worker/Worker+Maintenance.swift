@@ -11,12 +11,16 @@ extension Worker {
         // A burst has begun with a pass of its own.
         var hasMore: Bool = configuration.burst ? false : await maintainQueues(in: partition)
         var round: Int = 0
+        let turns: Int = partitions.count > 1 ? partitions.count : Self.idleRounds
         while hasMore ? !Task.isCancelled : await pauseMaintenance() {
             state.withLock { $0.machine.returnStalled(client.runtime.now) }
             loopWakeUp.signal()
             round += 1
             // The partitions are cleaned up in turn, so an idle worker does not visit each queue in each of them.
-            if !hasMore, round % partitions.count != partition.index, await isIdle(partition) { continue }
+            let maySkip: Bool = !hasMore && round % turns != partition.index
+            let isIdle: Bool = maySkip ? await self.isIdle(partition) : false
+            state.withLock { $0.partitions[partition.index].isIdle = isIdle }
+            if isIdle { continue }
             // Nothing else wakes the loop for paused queues, and for those beyond the watched ones.
             checkQueues(in: partition)
             hasMore = await maintainQueues(in: partition)
@@ -24,12 +28,16 @@ extension Worker {
         await limits
     }
 
-    /// Whether no job of the worker's queues waits, runs or is scheduled in a partition. It takes one command.
+    /// An idle worker of a single store cleans up once in so many rounds.
+    private static let idleRounds: Int = 40
+
+    /// Whether no job of the worker's queues waits, runs or is scheduled in a partition, and it has no limits. It takes
+    /// one command.
     private func isIdle(_ partition: WorkerPartition) async -> Bool {
         guard state.withLock({ $0.partitions[partition.index].lostTakes.isEmpty }) else { return false }
         let names: [String] =
-            ["hf:wakes", "hf:batches"]
-            + allQueues.flatMap { queue in ["queue", "wip", "scheduled"].map { "\($0):\(queue)" } }
+            ["hf:wakes", "hf:batches", "hf:staged", "rl-keys"]
+            + allQueues.flatMap { queue in ["queue", "wip", "lease", "ready", "scheduled"].map { "\($0):\(queue)" } }
         let command: RedisCommand = RedisCommand(
             "EXISTS", arguments: names.map { RedisArgument("\(partition.keys.prefix):\($0)") })
         return (try? await partition.client.send(command.idempotent))?.integer == 0
@@ -45,7 +53,9 @@ extension Worker {
 
     private func keepRefilling(_ partition: WorkerPartition) async {
         if !configuration.burst { await maintainLimits(in: partition) }
-        while await pauseMaintenance() { await maintainLimits(in: partition) }
+        while await pauseMaintenance() {
+            if !state.withLock({ $0.partitions[partition.index].isIdle }) { await maintainLimits(in: partition) }
+        }
     }
 
     /// - Returns: false if the worker ends.

@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastLocks
 import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
@@ -11,6 +12,8 @@ extension Worker {
         do {
             try await partitions[0].keys.checkServer(of: client)
             try await client.recordLayout()
+            // This warns of a store that may evict. A worker still finishes the work of one that does.
+            try? await partitions[0].client.checkEviction()
             left = try await sendRegistration(to: partitions[0])
         } catch {
             throw JobsError(error)
@@ -32,6 +35,7 @@ extension Worker {
             ("queues", queues.map(\.text).joined(separator: ",")), ("pid", String(process.processIdentifier)),
             ("hostname", host), ("ip_address", host), ("version", "holdfast"), ("python_version", "Swift 6"),
             ("state", "idle"), ("successful_job_count", "0"), ("failed_job_count", "0"), ("total_working_time", "0"),
+            (EarlierRelease.absentField, "1"),
         ]
         var arguments = [
             RedisArgument(name), RedisArgument(instanceID), RedisArgument(WorkerConfiguration.staysListed),

@@ -13,7 +13,7 @@ extension Worker {
         let found: Set<String>
         do {
             let connected: LockCluster? = handlers.locks == nil ? try await handlers.connectLocks?() : handlers.locks
-            guard var log = connected.map(marks.log) else { return }
+            guard var log = (connected?.asWitness).map(marks.log) else { return }
             found = try await log.append([own])
         } catch {
             throw RetryLater(after: .seconds(10), maximum: .max, "the lock nodes cannot record it: \(error)")

@@ -1,3 +1,4 @@
+import HoldfastLocks
 public import HoldfastRedis
 import HoldfastRuntime
 public import Logging
@@ -110,6 +111,7 @@ public final class Worker: Sendable {
         state.withLock { $0.counters.count(event) }
         if configuration.logsEvents { log(event) }
         metrics.count(event)
+        if case .troubled = event { ServerWaits.count(.store, client.runtime) }
         observe(event)
     }
 

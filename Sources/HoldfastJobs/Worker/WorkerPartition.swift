@@ -13,6 +13,8 @@ struct WorkerPartition: Sendable {
         var roundTripFailure: RedisError?
         /// Whether the last take has found jobs that wait for ``JobScripts/wake`` or ``JobScripts/settle``.
         var areJobsAside: Bool = false
+        /// Whether the last maintenance has found no job and no limit.
+        var isIdle: Bool = false
         var lostTakes: Set<TakeRequest.Lost> = []
         var repairPause: RepairPause = RepairPause()
     }

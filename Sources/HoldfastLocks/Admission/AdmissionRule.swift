@@ -84,8 +84,10 @@ enum AdmissionRule {
     /// How long a node must have forgotten nothing: longer than any attempt can last. Uptime counts whole seconds, and
     /// clocks may differ by one percent.
     static func neededMemory(in cluster: ClusterDescriptor) -> Duration {
-        cluster.maximumTTL + cluster.maximumTTL / 100 + .seconds(1)
+        neededMemory(forLeasesOf: cluster.maximumTTL)
     }
+
+    static func neededMemory(forLeasesOf ttl: Duration) -> Duration { ttl + ttl / 100 + .seconds(1) }
 
     /// - Parameter otherHighs: See ``marks(for:among:in:)``.
     static func judge(_ node: Node, cluster: ClusterDescriptor, otherHighs: [Int64]) -> Verdict {

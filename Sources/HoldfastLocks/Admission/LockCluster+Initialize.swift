@@ -18,6 +18,7 @@ extension LockCluster {
         transport: any ByteTransport = NIOTransport(), runtime: any Runtime = LiveRuntime()
     ) async throws(LockError) -> ClusterDescriptor {
         try configuration.validate()
+        guard !configuration.isStore else { throw .invalid("a store that is its own lock node needs no initialising") }
         guard maximumTTL >= .milliseconds(10), maximumTTL <= .seconds(86_400) else {
             throw .invalid("a maximum TTL of \(maximumTTL) is not between 10 ms and a day")
         }

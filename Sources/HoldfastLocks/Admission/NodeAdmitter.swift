@@ -5,7 +5,7 @@ import Synchronization
 
 /// Checks each node after its connection was made: reads its record, and admits the node when ``AdmissionRule`` allows
 /// it. Every client does so, and two clients at the same time do no harm.
-final class NodeAdmitter: Sendable {
+final class NodeAdmitter: Admitter {
     private let nodes: [LockNode]
     private let keys: LockKeys
     private let runtime: any Runtime
@@ -13,6 +13,8 @@ final class NodeAdmitter: Sendable {
     private let descriptor = Mutex<ClusterDescriptor?>(nil)
     /// The run ids of servers that were seen with a policy that evicts keys, by the nodes' places.
     private let evicting = Mutex<[Int: String]>([:])
+    /// Why this client must use none of its nodes.
+    private let refusal: Mutex<String?> = Mutex(nil)
 
     init(_ nodes: [LockNode], keys: LockKeys, runtime: any Runtime, logger: Logger) {
         self.nodes = nodes
@@ -24,7 +26,14 @@ final class NodeAdmitter: Sendable {
     /// The cluster's descriptor; nil until a majority of nodes has shown it.
     var cluster: ClusterDescriptor? { descriptor.withLock { $0 } }
 
-    /// Checks the nodes after each of `changes`, and again soon while a node is waiting to be admitted.
+    var isRefused: Bool { refusal.withLock { $0 != nil } }
+
+    /// Takes the vote from all nodes, for this client. Nil gives it back.
+    func refuse(_ reason: String?) {
+        guard refusal.withLock({ exchange(&$0, with: reason) }) != reason else { return }
+        for node in nodes { node.requestCheck() }
+    }
+
     func run(_ changes: AsyncStream<Void>, afterCheck: @Sendable () -> Void) async {
         var changes = changes.makeAsyncIterator()
         while !Task.isCancelled {
@@ -92,7 +101,7 @@ final class NodeAdmitter: Sendable {
         let client = checked.node.client
         let marks = AdmissionRule.marks(for: checked.facts, among: all, in: cluster)
         switch AdmissionRule.judge(checked.facts, cluster: cluster, otherHighs: marks) {
-        case .voting: settle(checked, voting(checked.facts.runID))
+        case .voting: settle(checked, .voting(runID: checked.facts.runID))
         case .foreign(let reason): settle(checked, .foreign(reason))
         case .wait(let reason): settle(checked, .waiting(reason))
         case .notice:
@@ -102,7 +111,7 @@ final class NodeAdmitter: Sendable {
             let arguments = LockScripts.admitArguments(checked.facts, cluster, floor: floor)
             if await run(LockScripts.admit, arguments, on: checked) == 1 {
                 logger.info("admitted a lock node", metadata: ["node": "\(client.server)", "floor": "\(floor)"])
-                settle(checked, voting(checked.facts.runID))
+                settle(checked, .voting(runID: checked.facts.runID))
             }
         }
     }
@@ -122,16 +131,17 @@ final class NodeAdmitter: Sendable {
         }
     }
 
-    private func voting(_ runID: String) -> LockNode.Standing {
-        .voting(runID: runID, encoded: RedisCommand.encodeArgument(RedisArgument(runID)))
-    }
-
     private func settle(_ checked: CheckedNode, _ standing: LockNode.Standing) {
+        if let reason = refusal.withLock({ $0 }) {
+            return checked.node.settle(.waiting(reason), runID: checked.facts.runID)
+        }
         if case .foreign(let reason) = standing, checked.node.current != standing {
             logger.error(
                 "a lock node is not used", metadata: ["node": "\(checked.node.client.server)", "why": "\(reason)"])
         }
         checked.node.settle(standing, runID: checked.facts.runID)
+        // A refusal may have come in between.
+        if isRefused { checked.node.requestCheck() }
     }
 
     /// Reads the records of all connected nodes at the same time.

@@ -73,6 +73,11 @@ extension LockCluster {
         try check(request.ttl)
         let began = runtime.now
         let outcome = await spans.acquire(request) {
+            do throws(LockError) {
+                try await awaitStore(for: request.text, ttl: request.ttl, wait: wait, isDurable: request.waiter != nil)
+                // A store tells its maximum only now.
+                try check(request.ttl)
+            } catch { return .failure(error) }
             if wait == .none { return await onlyAttempt(request, attempt) }
             // It may have an older rank than the other tasks of this process, so it does not queue behind them.
             if request.waiter != nil { return await attemptAndWait(request, wait, began, attempt) }

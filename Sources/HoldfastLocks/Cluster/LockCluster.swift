@@ -27,7 +27,11 @@ public final class LockCluster: Sendable {
     let spans: LockSpans
     /// What follows the random part of every owner value.
     let ownerSuffix: String
-    private let admitter: NodeAdmitter
+    /// Set if the store is the lock node, and ``nodeAdmitter`` otherwise.
+    let storeAdmitter: StoreAdmitter?
+    let nodeAdmitter: NodeAdmitter?
+    let choiceWatch: Mutex<OwnedTask?> = Mutex(nil)
+    private let admitter: any Admitter
     private let admission: OwnedTask
     private let turnListener: OwnedTask
     private let nodeChanges: AsyncStream<Void>.Continuation
@@ -35,7 +39,8 @@ public final class LockCluster: Sendable {
 
     /// Connects to the nodes, and waits until a majority of them may vote.
     /// - Parameters:
-    ///   - patience: How long to wait for that majority.
+    ///   - patience: How long to wait for that majority. The wait of a new store does not count; see
+    ///     ``LockClusterConfiguration/init(store:)``.
     ///   - observe: Receives every acquisition, loss and release. Called on the task that caused it; must return
     ///     quickly.
     /// - Throws: ``LockError/invalid(_:)``, or ``LockError/unavailable(name:nodes:)`` with each node's reason.
@@ -46,15 +51,21 @@ public final class LockCluster: Sendable {
         observe: @escaping @Sendable (LockEvent) -> Void = { _ in }
     ) async throws(LockError) -> LockCluster {
         try configuration.validate()
-        if configuration.nodes.count == 1 {
+        if configuration.nodes.count == 1, !configuration.isStore {
             logger.notice("a lock cluster of one node tolerates no failure: for development only")
         }
         let cluster = LockCluster(configuration, transport, runtime, logger, telemetry, observe)
+        do throws(LockError) {
+            try await cluster.awaitStore(for: "any lock", ttl: .zero, wait: .upTo(patience), isDurable: false)
+        } catch {
+            await cluster.close()
+            throw error
+        }
         let deadline = runtime.now.advanced(by: patience)
         var reminder = runtime.now.advanced(by: .seconds(5))
         while cluster.votingNodes < cluster.quorum.majority {
             guard runtime.now < deadline, !Task.isCancelled else {
-                let report = cluster.report()
+                let report = cluster.report(for: "any lock")
                 await cluster.close()
                 throw Task.isCancelled ? .cancelled(name: "the lock cluster") : report
             }
@@ -67,6 +78,19 @@ public final class LockCluster: Sendable {
         }
         if configuration.expectsContention { await cluster.waitForOtherNodes() }
         return cluster
+    }
+
+    /// Like `connect`, but a store that is its own lock node is not waited for. So work that takes no lock goes on
+    /// while the store waits for old leases, and also if the store works with other lock nodes.
+    package static func open(
+        _ configuration: LockClusterConfiguration, transport: any ByteTransport = NIOTransport(),
+        runtime: any Runtime = LiveRuntime()
+    ) async throws(LockError) -> LockCluster {
+        guard configuration.isStore else {
+            return try await connect(configuration, transport: transport, runtime: runtime)
+        }
+        try configuration.validate()
+        return LockCluster(configuration, transport, runtime, Logger(label: "holdfast.locks"), .system) { _ in }
     }
 
     /// Gives the remaining nodes a moment to connect, so that clients that start together ask the same nodes.
@@ -113,7 +137,12 @@ public final class LockCluster: Sendable {
         let turns = TurnChannel(name: keys.turns(of: runtime.randomHex(bytes: 12)))
         self.turns = turns
         turnListener = runtime.own { await turns.run(releases, on: strand) }
-        let admitter = NodeAdmitter(nodes, keys: keys, runtime: runtime, logger: logger)
+        let admitter: any Admitter =
+            configuration.isStore
+            ? StoreAdmitter(nodes[0], configuration, keys: keys, runtime: runtime, wake: nodeChanges)
+            : NodeAdmitter(nodes, keys: keys, runtime: runtime, logger: logger)
+        storeAdmitter = admitter as? StoreAdmitter
+        nodeAdmitter = admitter as? NodeAdmitter
         self.admitter = admitter
         admission = runtime.own {
             await admitter.run(changes) {
@@ -149,6 +178,7 @@ public final class LockCluster: Sendable {
 
     /// Closes the connections. Leases that are still held expire at the nodes.
     public func close() async {
+        await choiceWatch.withLock { $0.take() }?.end()
         nodeChanges.finish()
         await admission.end()
         await turnListener.end()
@@ -161,7 +191,7 @@ public final class LockCluster: Sendable {
 
     func notify(_ event: LockEvent) { observe(event) }
 
-    private func report() -> LockError {
+    func report(for name: String) -> LockError {
         let outcomes = nodes.map { node -> NodeOutcome in
             if let error = node.connectionError { return .unreachable(error) }
             switch node.current {
@@ -171,6 +201,6 @@ public final class LockCluster: Sendable {
                 return .failed(RedisError(.unexpectedReply, .answered, reason, server: node.client.server))
             }
         }
-        return .unavailable(name: "any lock", nodes: outcomes)
+        return .unavailable(name: name, nodes: outcomes)
     }
 }

@@ -54,6 +54,27 @@ public struct LockClusterConfiguration: Sendable, Hashable {
     /// process.
     public var label = Self.processLabel
 
+    /// Whether the only node is the store; see ``init(store:)``.
+    public private(set) var isStore: Bool = false
+    /// A store that may have lost data waits at least for leases of this TTL, whether or not it knows of any. It must
+    /// be the same for all clients.
+    package var usualTTL: Duration = .seconds(10)
+    /// The caller has just created the store, so no lease can be out.
+    package var isNewStore: Bool = false
+
+    /// Makes the store its own lock node. It needs no initialising, and may have replicas and Sentinels.
+    ///
+    /// If the store is new or may have lost data, it grants nothing until the old leases have ended: for 11 s, or
+    /// longer if clients use TTLs above 10 s. Its tokens then go on above a floor from its clock. A store that works
+    /// with other lock nodes refuses; see ``LockCluster/register(with:)``.
+    public init(store: RedisConfiguration) {
+        nodes = [store]
+        nodes[0].maximumBackoff = min(store.maximumBackoff, .milliseconds(500))
+        isStore = true
+        // No other node could answer in its place, and it also does the work of jobs and runs.
+        nodeTimeout = .seconds(2)
+    }
+
     public init(nodes: [RedisConfiguration]) {
         self.nodes = nodes
         for index in self.nodes.indices {
@@ -81,10 +102,13 @@ public struct LockClusterConfiguration: Sendable, Hashable {
         guard !nodes.isEmpty, nodes.count <= 99 else {
             throw .invalid("a lock cluster has 1 to 99 nodes, not \(nodes.count)")
         }
+        guard !isStore || nodes.count == 1 && nodes[0].partition == nil else {
+            throw .invalid("a Redis Cluster cannot be its own lock node: name lock nodes in HOLDFAST_NODES")
+        }
         guard Set(nodes.map(\.address)).count == nodes.count else {
             throw .invalid("a lock node is listed twice: every node must be a server of its own")
         }
-        guard nodes.allSatisfy({ $0.sentinels == nil && $0.replicas == 0 }) else {
+        guard isStore || nodes.allSatisfy({ $0.sentinels == nil && $0.replicas == 0 }) else {
             throw .invalid("Sentinels and replicas are for the store: a lock node is one server that never fails over")
         }
         guard nodes.allSatisfy({ $0.partition == nil }) else {

@@ -16,6 +16,7 @@ package struct DetachedLeases: Sendable {
     /// - Parameter owner: The owner value of the lock.
     /// - Returns: how long the lock is valid now. Nil if no majority holds it any more.
     package func renew(_ name: LockName, owner: String, token: FencingToken, ttl: Duration) async -> Duration? {
+        try? await cluster.awaitStore(for: name.text, ttl: ttl, wait: .none, isDurable: false)
         let validity = Validity(start: cluster.runtime.now, ttl: ttl)
         let requests = OwnerRequests(LockRequest(name, ttl: ttl), owner: owner, keys: cluster.keys)
         let verdict = await ask(RenewalMachine(cluster.quorum), requests.keep(token))

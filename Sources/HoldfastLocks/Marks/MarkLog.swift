@@ -19,7 +19,7 @@ package struct MarkLog: Sendable {
     /// Returns: {the number of entries that are left out, {the other entries, the new ones included}}. None are left
     /// out if the list is no longer the one that the caller has read.
     /// Atomic: of two callers, the later one reads the marks of the earlier one.
-    private static let script: RedisScript = RedisScript(
+    static let script: RedisScript = RedisScript(
         name: "mark",
         """
         local from = tonumber(ARGV[2])
@@ -64,7 +64,10 @@ package struct MarkLog: Sendable {
                 outcomes[node] = error.outcome == .answered ? .failed(error) : .unreachable(error)
                 failures += 1
             }
-            if failures > cluster.quorum.tolerated { throw .unavailable(name: "the marks of \(name)", nodes: outcomes) }
+            if failures > cluster.quorum.tolerated {
+                cluster.noteOutage()
+                throw .unavailable(name: "the marks of \(name)", nodes: outcomes)
+            }
             if answers == cluster.quorum.majority {
                 cursors = moved
                 return found
@@ -86,8 +89,7 @@ package struct MarkLog: Sendable {
             let arguments: [RedisArgument] =
                 [RedisArgument(max(1, lifetime.milliseconds)), RedisArgument(cursor.count), RedisArgument(cursor.last)]
                 + marks.map { RedisArgument($0) }
-            // The source is short, and then no node can have forgotten the script.
-            return Self.script.encodeCall(keys: [key], arguments: arguments, bySource: true)
+            return ScriptCall(script: Self.script, keys: [key], arguments: arguments)
         }.stream
     }
 

@@ -22,6 +22,7 @@ package final class LockKeys: Sendable {
         channelPrefix = "\(prefix)released:"
         channelHead = Array(channelPrefix.utf8)
         node = "\(prefix)node"
+        choice = "\(prefix)locks"
     }
 
     /// The key of a lock's owner value. It has a TTL.
@@ -47,7 +48,9 @@ package final class LockKeys: Sendable {
     }
 
     /// The key of the open claims on a name; see ``WriteClaim``.
-    func claims(_ name: LockName) -> RedisArgument { RedisArgument("\(prefix)claims:\(name.text)") }
+    func claims(_ name: LockName) -> RedisArgument { RedisArgument(claimPrefix + name.text) }
+
+    var claimPrefix: String { "\(prefix)claims:" }
 
     /// The name that stands for a semaphore where a line needs a lock's key. There is no such key.
     func slots(of semaphore: LockName) -> RedisArgument { RedisArgument(ownerPrefix + semaphore.text + "\tslots") }
@@ -87,7 +90,17 @@ package final class LockKeys: Sendable {
     /// - `server`: the server's own name when it was admitted.
     /// - `blank_run`, `blank_since`, on a node that is blank or has evicted keys: the run id, and the uptime in s, when
     ///   that was noticed.
+    /// - `promoted`, `evicted`, on a store: see ``LockScripts/hasForgotten``.
     package let node: RedisArgument
+
+    /// The key of a store's ``LockChoice``, a hash with these fields:
+    ///
+    /// - `nodes`: `store`, `moving`, or the id of a lock cluster; `servers`: that cluster's addresses.
+    /// - `longest`: the longest lease in ms that can be out.
+    /// - `term`, `evicted`, `since`, while the store waits for such leases: the server that waits, its evictions so far,
+    ///   and its time in ms when the wait began.
+    /// - `move`: the name of the move that is under way.
+    let choice: RedisArgument
 
     /// The channel on which a release is announced.
     func channel(_ name: LockName) -> String { channelPrefix + name.text }

@@ -13,6 +13,10 @@ final class LockNode: Sendable {
         case waiting(String)
         /// The node belongs to another cluster or another place, and is never used.
         case foreign(String)
+
+        static func voting(runID: String) -> Standing {
+            .voting(runID: runID, encoded: RedisCommand.encodeArgument(RedisArgument(runID)))
+        }
     }
 
     let index: Int

@@ -37,6 +37,7 @@ extension LockScripts {
         elseif vote and ARGV[#ARGV] ~= '' and string.sub(vote, 48) == ARGV[#ARGV] then
             local isRead, problem = pcall(read)
             refusal = not isRead and errorReply(problem) or nil
+            if \(isOfStore) and \(hasForgotten) then refusal = {-1, 0} end
         end
         local function grant(key, argument)
             \(grantStep)

@@ -17,7 +17,10 @@ package import HoldfastRedis
 /// The usual answer is a single integer, which stands for {1, integer}. Creating an array costs the node as much as a
 /// small command.
 package enum LockScripts {
-    static let all = exclusive + shared + line + nextToken + [vacant, keep, withdraw] + admission
+    static let all =
+        exclusive + shared + line + nextToken + [vacant, keep, withdraw] + admission + versions + [
+            admitStore, MarkLog.script,
+        ]
     static let exclusive = [grant, confirm, extend, release, together]
 
     /// Grants free locks to one owner, and raises their counters above the node's floor.
@@ -203,6 +206,7 @@ package enum LockScripts {
     static let checkVote = """
         local vote = redis.call('HGET', KEYS[#KEYS], 'vote')
         if not vote or string.sub(vote, 48) ~= ARGV[#ARGV] then return {-1, 0} end
+        if \(isOfStore) and \(hasForgotten) then return {-1, 0} end
         local floor, high, maximum
         \(readVote)
         """

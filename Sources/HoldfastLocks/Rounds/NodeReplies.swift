@@ -1,4 +1,5 @@
 import HoldfastRedis
+import Synchronization
 
 /// The replies of the nodes to a script that is not a step of a lock, in the order in which they arrive.
 final class NodeReplies: ReplySink {
@@ -7,17 +8,34 @@ final class NodeReplies: ReplySink {
     let stream: AsyncStream<Reply>
     private let continuation: AsyncStream<Reply>.Continuation
     private let servers: [String]
+    /// By node: sends the call again with the script's source.
+    private let repeats: Mutex<[Int: @Sendable (NodeReplies) -> Void]> = Mutex([:])
 
     init(servers: [String]) {
         self.servers = servers
         (stream, continuation) = AsyncStream.makeStream()
     }
 
+    /// Sends a call by its digest, and once more with its source if the node has forgotten the script.
+    func send(_ call: ScriptCall, to node: LockNode, onlyTo runID: String?) {
+        @Sendable func submit(bySource: Bool, to replies: NodeReplies) {
+            let encoded: [UInt8] = call.script.encodeCall(
+                keys: call.keys, arguments: call.arguments, bySource: bySource)
+            node.client.submit(encoded, onlyTo: runID, to: replies, tag: node.index)
+        }
+        repeats.withLock { $0[node.index] = { submit(bySource: true, to: $0) } }
+        submit(bySource: false, to: self)
+    }
+
     func receive(_ outcome: ReplyOutcome, tag: Int) {
         switch outcome {
         case .failed(let error): continuation.yield((tag, .failure(error)))
         case .reply(let cursor) where cursor.kind == .error:
-            continuation.yield((tag, .failure(RedisError(.server, .answered, cursor.text, server: servers[tag]))))
+            let error: RedisError = RedisError(.server, .answered, cursor.text, server: servers[tag])
+            if error.serverPrefix == "NOSCRIPT", let again = repeats.withLock({ $0.removeValue(forKey: tag) }) {
+                return again(self)
+            }
+            continuation.yield((tag, .failure(error)))
         case .reply(let cursor): continuation.yield((tag, .success(cursor.materialized())))
         }
     }
@@ -26,10 +44,17 @@ final class NodeReplies: ReplySink {
     func finish() { continuation.finish() }
 }
 
+/// A call of a script for ``NodeReplies``.
+struct ScriptCall: Sendable {
+    let script: RedisScript
+    let keys: [RedisArgument]
+    let arguments: [RedisArgument]
+}
+
 extension LockCluster {
     /// Sends a command to each node that may vote, and only to that incarnation. The other nodes fail at once.
-    /// - Parameter command: Encodes the command for a node's index and run id.
-    func sendToVoters(_ command: (Int, String) -> [UInt8]) -> NodeReplies {
+    /// - Parameter call: Makes the call for a node's index and run id.
+    func sendToVoters(_ call: (Int, String) -> ScriptCall) -> NodeReplies {
         let replies: NodeReplies = NodeReplies(servers: nodes.map(\.client.server))
         for node in nodes {
             guard let runID = node.votingRunID?.text else {
@@ -38,7 +63,7 @@ extension LockCluster {
                     .failed(RedisError(.unreachable, .notSent, reason, server: node.client.server)), tag: node.index)
                 continue
             }
-            node.client.submit(command(node.index, runID), onlyTo: runID, to: replies, tag: node.index)
+            replies.send(call(node.index, runID), to: node, onlyTo: runID)
         }
         return replies
     }

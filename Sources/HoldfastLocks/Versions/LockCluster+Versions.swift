@@ -30,6 +30,7 @@ extension LockCluster {
             LockScripts.claim, about: names, [claim.id, claim.holder, modes], claim: claim
         ) { states in expected.allSatisfy { states.versions[$0.key]?.matches($0.value) == true } }
         guard round.answers >= quorum.majority else {
+            noteOutage()
             throw .unavailable(name: names.map(\.text).joined(separator: ", "), nodes: round.outcomes)
         }
         return round.states
@@ -43,10 +44,11 @@ extension LockCluster {
         let arguments: [RedisArgument] =
             [RedisArgument(writer ?? ""), RedisArgument(Self.versionLifetime.milliseconds)]
             + ids.map { RedisArgument($0) }
-        let call: [UInt8] = LockScripts.closeClaims.encodeCall(
-            keys: names.flatMap { [keys.version($0), keys.claims($0)] }, arguments: arguments, bySource: true)
+        let call: ScriptCall = ScriptCall(
+            script: LockScripts.closeClaims, keys: names.flatMap { [keys.version($0), keys.claims($0)] },
+            arguments: arguments)
         let replies: NodeReplies = NodeReplies(servers: nodes.map(\.client.server))
-        for node in nodes { node.client.submit(call, to: replies, tag: node.index) }
+        for node in nodes { replies.send(call, to: node, onlyTo: nil) }
     }
 
     /// - Parameter isEnough: Whether the answers of a majority so far make it needless to wait long for the others.
@@ -62,13 +64,14 @@ extension LockCluster {
         var runIDs: [String] = Array(repeating: "", count: nodes.count)
         let replies: NodeReplies = sendToVoters { node, runID in
             runIDs[node] = runID
-            return script.encodeCall(keys: named, arguments: arguments + [RedisArgument(runID)], bySource: true)
+            return ScriptCall(script: script, keys: named, arguments: arguments + [RedisArgument(runID)])
         }
         var round: VersionRound = VersionRound(names, claim: claim, runIDs: runIDs)
         var limit: OwnedTask = end(replies, after: configuration.nodeTimeout)
         var isDecided: Bool = false
         for await (node, result) in replies.stream {
             round.receive(result, from: node)
+            if round.outcomes[node] == .notAdmitted { nodes[node].requestCheck() }
             if round.silent.isEmpty { break }
             guard round.answers >= quorum.majority, isDecided || isEnough(round.states) else { continue }
             if !round.silent.contains(where: { nodes[$0].isPrompt(at: runtime.now) }) { return round }

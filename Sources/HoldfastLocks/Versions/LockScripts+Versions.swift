@@ -10,6 +10,8 @@ import HoldfastRedis
 /// A plain holder of the lock, unlike one that makes claims, may write at any moment. So its grant deletes V, and the
 /// name has no stamp while it holds the lock.
 extension LockScripts {
+    static let versions: [RedisScript] = [readVersions, claim, closeClaims]
+
     /// The first letter of the owner value of a holder that announces its writes with claims. Other values begin with a
     /// hexadecimal digit.
     static let claimingMark: String = "v"

@@ -43,6 +43,7 @@ struct LockWaiter: Sendable {
         var step = waiting.first
         var isQueued = false
         var standing: StandingRequest?
+        var outageSince: Instant?
         func withdraw() {
             if let standing = standing.take() { cluster.withdraw(standing, with: ticket, for: request) }
         }
@@ -69,6 +70,7 @@ struct LockWaiter: Sendable {
                 case .failure(let error): step = waiting.attemptFailed(error, at: runtime.now)
                 }
             case .listen(let pause):
+                outageSince = nil
                 guard let pause = limited(pause) else { break steps }
                 if listeners.isEmpty, began.duration(to: runtime.now) >= LockTicket.renewal {
                     listenToReleases(&listeners)
@@ -85,6 +87,7 @@ struct LockWaiter: Sendable {
                 withdraw()
                 if isQueued { cluster.submit(requests.leave(wakesNext: true), to: all) }
                 isQueued = false
+                if case .unavailable = waiting.failure, !bears(outageSince: &outageSince) { break steps }
                 guard let pause = limited(runtime.jitter(upTo: pause)) else { break steps }
                 try? await runtime.sleep(for: pause)
                 step = waiting.afterLeaving
@@ -93,6 +96,16 @@ struct LockWaiter: Sendable {
         withdraw()
         if isQueued { await cluster.submitAndWait(requests.leave(wakesNext: true), to: all) }
         return .failure(Task.isCancelled ? .cancelled(name: request.text) : waiting.failure)
+    }
+
+    /// Reports an outage that lasts.
+    /// - Returns: False if the caller is a durable call that has waited long enough.
+    private func bears(outageSince since: inout Instant?) -> Bool {
+        let now: Instant = cluster.runtime.now
+        let span: Duration = (since ?? now).duration(to: now)
+        since = since ?? now
+        if span >= .seconds(1) { cluster.noteOutage() }
+        return request.waiter == nil || span < LockCluster.outagePatience
     }
 
     /// The part of a pause that the caller's time allows; nil if that time is over.

@@ -55,7 +55,7 @@ struct Handshake {
             commands += [RESPEncoder.encode("WAIT", [0, 1]), CommitBarrier.write(configuration)]
         }
         steps.append(.info)
-        commands.append(RESPEncoder.encode("INFO", ["server"]))
+        commands.append(RESPEncoder.encode("INFO", []))
         for script in scripts {
             steps.append(.script(script))
             commands.append(RESPEncoder.encode("SCRIPT", ["LOAD", RedisArgument(script.source)]))

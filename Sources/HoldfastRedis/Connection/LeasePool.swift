@@ -99,7 +99,9 @@ private final class SingleConnection: @unchecked Sendable {
                 parent.shakeHands(on: pipeline, scripts: []) { [self] info in
                     timer?.cancel()
                     // Whoever asked may be gone; then nobody else would ever end this connection.
-                    if !opening.resolve(.success(Link.ReadyConnection(pipeline: pipeline, info: info))) {
+                    let connection: Link.ReadyConnection = .init(
+                        pipeline: pipeline, info: info, since: parent.runtime.now)
+                    if !opening.resolve(.success(connection)) {
                         pipeline.end(RedisError(.closed, .notSent, "nobody waits for it", server: parent.server))
                     }
                 }

@@ -34,12 +34,15 @@ final class Link: @unchecked Sendable {
     final class ReadyConnection: Sendable {
         let pipeline: Pipeline
         let info: ServerInfo
+        /// When it was made.
+        let since: Instant
         /// When it was made, if the link had lost a connection or had found no server before.
         let outageEnd: Instant?
 
-        init(pipeline: Pipeline, info: ServerInfo, outageEnd: Instant? = nil) {
+        init(pipeline: Pipeline, info: ServerInfo, since: Instant, outageEnd: Instant? = nil) {
             self.pipeline = pipeline
             self.info = info
+            self.since = since
             self.outageEnd = outageEnd
         }
     }
@@ -233,7 +236,8 @@ final class Link: @unchecked Sendable {
         timer?.cancel()
         readySince = runtime.now
         prepare(pipeline)
-        let connection = ReadyConnection(pipeline: pipeline, info: info, outageEnd: hasSeenOutage ? readySince : nil)
+        let connection = ReadyConnection(
+            pipeline: pipeline, info: info, since: runtime.now, outageEnd: hasSeenOutage ? readySince : nil)
         let waiting = shared.withLock { shared -> [Promise<ReadyConnection>]? in
             guard case .connecting = shared.phase else { return nil }
             shared.phase = .ready(connection)

@@ -88,7 +88,8 @@ extension StoreDiagnosis {
     ) async {
         server = primary.address.description
         switch await Self.ask(primary, transport, runtime, Self.settings) {
-        case .success(let settings): judge(settings, promotion ?? PromotionOrder())
+        case .success(let settings):
+            judge(settings, promotion ?? PromotionOrder(), acceptsEviction: primary.acceptsEviction)
         case .failure(let error):
             failure = error.message
             add(error: "it does not answer (\(error.message))", "start it, or check its URL")

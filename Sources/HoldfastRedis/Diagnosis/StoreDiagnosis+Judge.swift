@@ -43,7 +43,9 @@ extension StoreDiagnosis {
     }
 
     /// - Parameter settings: The fields of INFO, and `appendfsync`.
-    mutating func judge(_ settings: [String: String], _ promotion: PromotionOrder = PromotionOrder()) {
+    mutating func judge(
+        _ settings: [String: String], _ promotion: PromotionOrder = PromotionOrder(), acceptsEviction: Bool = false
+    ) {
         version = settings["valkey_version"] ?? settings["redis_version"]
         // A user who may not call INFO is no problem of the store.
         guard version != nil else { return }
@@ -60,7 +62,7 @@ extension StoreDiagnosis {
         judgeReplication(promotion)
         judgePromotion(promotion)
         judgeDisk(settings)
-        judgeMemory(settings)
+        judgeMemory(settings, acceptsEviction)
         promise =
             switch fsync {
             case _ where requiredReplicas > 0: promotion.isComplete ? .replicated : .unknown
@@ -133,9 +135,10 @@ extension StoreDiagnosis {
         }
     }
 
-    private mutating func judgeMemory(_ settings: [String: String]) {
+    private mutating func judgeMemory(_ settings: [String: String], _ acceptsEviction: Bool) {
         guard let limit = settings["maxmemory"].flatMap({ Int64($0) }), limit > 0 else { return }
         if let policy = settings["maxmemory_policy"], policy != "noeviction" {
+            if acceptsEviction { return }
             add(error: "it deletes keys when its memory is full (\(policy))", "set maxmemory-policy noeviction")
         }
         let used: Int64 = settings["used_memory"].flatMap { Int64($0) } ?? 0

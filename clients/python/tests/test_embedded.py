@@ -148,7 +148,7 @@ def test_killed_servers_come_back_for_a_running_user(project):
     assert count_in(user) == 1
     for pid in (killed := project.servers()):
         os.kill(pid, signal.SIGKILL)
-    eventually(lambda: len(set(project.servers()) - set(killed)) == 2)
+    eventually(lambda: len(set(project.servers()) - set(killed)) == 1)
     assert (project.count(), count_in(user)) == (2, 3)
 
 
@@ -209,7 +209,7 @@ def test_named_servers_that_do_not_answer_stay_an_error(project, silent):
         project.python(lock, HOLDFAST_NODES=silent),
         project.python(f"hf.Client(store={silent!r}).read('a')"),
         project.python(lock, HOLDFAST_STORE=silent),
-        project.python(read, HOLDFAST_DIR=".holdfast"),
+        project.python(read, HOLDFAST_DIR=".."),
     ]:
         assert ".errors.Unavailable" in ended(child).stderr, child.args
     assert project.holdfast(*project.agent(), "--nodes", silent, "--store", silent).returncode != 0
@@ -223,7 +223,28 @@ def test_other_commands_do_not_create_it(project):
 
 def test_its_lock_node_never_guards_a_named_store(project, silent):
     project.count()
-    assert "is not used beside other servers" in ended(project.python(HOLDFAST_STORE=silent)).stderr
+    outcome = ended(project.python("with hf.lock('a', wait=0): pass", HOLDFAST_STORE=silent))
+    assert ".errors.Unavailable" in outcome.stderr
+
+
+def test_a_subfolder_finds_it_and_a_named_new_folder_gets_another(project):
+    assert project.count() == 1
+    with contextlib.closing(Project(project.path / "scripts")) as below:
+        assert (below.count(), below.directory.exists()) == (2, False)
+        below.directory = below.path / "new" / "data"
+        assert below.count(HOLDFAST_DIR="new/data") == 1
+        assert below.holdfast("cluster", "down", "--dir", "new/data").returncode == 0
+        below.directory = below.path / ".holdfast"
+
+
+def test_one_with_a_lock_node_keeps_it(project):
+    assert project.holdfast("cluster", "up", "--nodes", "1", "--store-fsync", "always").returncode == 0
+    assert project.count() == 1
+    project.holdfast("cluster", "down")
+    # Release 0.2.0 wrote this.
+    file = project.directory / "cluster.json"
+    file.write_text(json.dumps(json.loads(file.read_text()) | {"isOnDemand": True}))
+    assert (project.count(), len(project.servers())) == (2, 2)
 
 
 def test_the_child_of_a_command_with_servers_starts_no_others(project, cluster):

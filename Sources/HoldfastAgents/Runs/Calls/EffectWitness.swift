@@ -6,7 +6,8 @@ import HoldfastRuntime
 /// commit barrier, or a restore from a backup.
 ///
 /// Before a call with an effect begins, its worker leaves a mark on a majority of the lock nodes. If they have marks
-/// that the run's journal lacks, the call waits for a person. While no majority answers, such calls wait.
+/// that the run's journal lacks, the call waits for a person. While no majority answers, such calls wait. A store
+/// that is its own lock node has no witness.
 public struct EffectWitness: Sendable {
     /// The lock nodes for the marks. Nil means those of the worker's `HandlerRegistry`, if it has any.
     public var locks: LockCluster?
@@ -20,16 +21,18 @@ public struct EffectWitness: Sendable {
 
     /// - Parameter workersLocks: Used if the witness has no lock nodes of its own.
     func marks(of run: String, in store: RunStore, workersLocks: LockCluster? = nil) -> MarkLog? {
-        (locks ?? workersLocks).map { MarkLog(name(of: run, in: store), on: $0, lifetime: lifetime) }
+        nodes(workersLocks).map { MarkLog(name(of: run, in: store), on: $0, lifetime: lifetime) }
     }
 
     /// If the store forgets even that the run was created, the run's own marks raise the question.
     func work(of record: RunRecord, in store: RunStore, workersLocks: LockCluster?) -> WorkWitness? {
-        (locks ?? workersLocks).map {
+        nodes(workersLocks).map {
             let run: String = "\(name(of: record.run, in: store))@\(record.created.microseconds)"
             return WorkWitness(run: run, nodes: $0, lifetime: lifetime)
         }
     }
+
+    private func nodes(_ workersLocks: LockCluster?) -> LockCluster? { (locks ?? workersLocks)?.asWitness }
 
     /// A run that the store has forgotten may come back in another partition.
     private func name(of run: String, in store: RunStore) -> String {

@@ -64,8 +64,10 @@ extension AgentRuns {
     }
 
     /// Lets the index catch up with the runs that have changed. The first call on a store reads all of them.
-    package func updateIndex() async throws(RunError) {
-        _ = try await store.partitions.gather { part throws(RunError) in try await part.updateIndex() }
+    /// - Returns: Whether that took more than one call in some partition.
+    @discardableResult
+    package func updateIndex() async throws(RunError) -> Bool {
+        try await store.partitions.gather { part throws(RunError) in try await part.updateIndex() }.contains(true)
     }
 }
 
@@ -87,7 +89,12 @@ extension RunStore {
         }
     }
 
-    func updateIndex() async throws(RunError) { while try await call(RunIndexScript.update, []).integer == 1 {} }
+    @discardableResult
+    func updateIndex() async throws(RunError) -> Bool {
+        var wasBehind: Bool = false
+        while try await call(RunIndexScript.update, []).integer == 1 { wasBehind = true }
+        return wasBehind
+    }
 
     func indexKey(_ name: String) -> RedisArgument { RedisArgument(key("index", name)) }
 

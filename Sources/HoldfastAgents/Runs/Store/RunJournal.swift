@@ -1,4 +1,5 @@
 import HoldfastJobs
+import HoldfastLocks
 import HoldfastRedis
 import HoldfastRuntime
 
@@ -233,6 +234,7 @@ struct RunJournal: Sendable {
                 let pause = runtime.jitter(upTo: .milliseconds(min(20 << min(failures, 6), 1000)))
                 // A result that is given up here needs a person, or a second call.
                 if !error.isWorthRetrying || runtime.now.advanced(by: pause) >= activation.leaseEnd() { throw error }
+                if failures > 1 { ServerWaits.note(.store, "\(error)", runtime) }
                 try? await runtime.sleep(for: pause)
             }
         }

@@ -1,4 +1,5 @@
 import HoldfastJobs
+import HoldfastLocks
 import HoldfastRedis
 
 /// The scripts that change durable runs in the store. Each is atomic, so a crash never leaves a change half done.
@@ -93,6 +94,7 @@ enum RunScripts {
             call('HSET', run(id), 'digest', digest, 'stem', ARGV[4], 'queue', ARGV[6], 'home', ARGV[6],
               'keep', ARGV[7], 'thread', name, 'parent', parent, 'agent', ARGV[11], 'created', micros,
               'trace', ARGV[14], 'webhook', ARGV[15])
+            call('HSET', run(id), '\(EarlierRelease.absentField)', '1')
             if ARGV[17] ~= '' then call('HSET', run(id), 'secrets', ARGV[17]) end
             -- An earlier release deletes a run without its stream.
             call('DEL', stream(id))

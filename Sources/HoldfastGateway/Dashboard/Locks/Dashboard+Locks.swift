@@ -11,7 +11,7 @@ extension Dashboard {
                 .locks, .none, "This gateway has no lock nodes",
                 "<p class=\"lead\">Start it with --nodes to see them here.</p>")
         }
-        let diagnosis = report.diagnosis
+        guard let diagnosis = report.diagnosis else { return storeLocks(report.held) }
         let findings = diagnosis.findings.filter { $0.severity > .ok }.sorted { $1.severity < $0.severity }
         let (tone, headline) = Self.verdict(diagnosis)
         let passed = diagnosis.findings.filter { $0.severity == .ok }
@@ -27,6 +27,19 @@ extension Dashboard {
             <h2>Checks</h2>
             <details><summary>\(passed.count.of("check")) passed</summary>
             <ul>\(Markup(passed) { "<li>\(Self.place($0, diagnosis)): \(NodeName.told($0.what))</li>" })</ul></details>
+            """)
+    }
+
+    private func storeLocks(_ held: HeldLocks) -> Page {
+        let obstacle: String? = services.locks?.obstacle
+        return Page(
+            .locks, obstacle == nil ? .good : .bad, obstacle == nil ? "The store holds the locks" : "Locks do not work",
+            refresh: 3,
+            """
+            <p class="lead">\(obstacle ?? "It is its own lock node. 'holdfast cluster doctor' says what that promises.")</p>
+            <h2>Held locks</h2>
+            \(Self.table(held))
+            \(.when(!held.waiters.isEmpty, "<h2>Waiting</h2>\(Self.table(held.waiters))"))
             """)
     }
 

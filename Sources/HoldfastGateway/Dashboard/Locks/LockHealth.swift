@@ -7,7 +7,8 @@ import Synchronization
 /// few seconds.
 final class LockHealth: Sendable {
     struct Report: Sendable {
-        var diagnosis: Diagnosis
+        /// Nil if the store is the lock node, because other rules hold for it.
+        var diagnosis: Diagnosis?
         var held: HeldLocks
         var at: Instant
     }
@@ -31,7 +32,8 @@ final class LockHealth: Sendable {
     func read() async throws -> Report? {
         guard let configuration else { return nil }
         if let known = report.withLock({ $0 }), known.at.duration(to: runtime.now) < Self.freshness { return known }
-        async let diagnosis = LockCluster.diagnose(configuration, transport: transport, runtime: runtime)
+        async let diagnosis: Diagnosis? =
+            configuration.isStore ? nil : LockCluster.diagnose(configuration, transport: transport, runtime: runtime)
         let held = try await LockCluster.held(
             configuration, limit: Self.mostLocks, transport: transport, runtime: runtime)
         let fresh = Report(diagnosis: try await diagnosis, held: held, at: runtime.now)

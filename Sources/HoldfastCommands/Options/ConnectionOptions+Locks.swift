@@ -1,0 +1,74 @@
+import HoldfastCluster
+import HoldfastLocks
+import HoldfastRedis
+import HoldfastRuntime
+
+extension ConnectionOptions {
+    /// The lock nodes that are named or belong to the local cluster; otherwise the store, as its own lock node.
+    ///
+    /// - Throws: `RedisError` for an invalid URL, `CommandFailure` when no server is given.
+    func lockConfiguration() throws -> LockClusterConfiguration {
+        guard try hasSeparateNodes() else { return LockClusterConfiguration(store: try storeConfiguration()) }
+        let nodes: [RedisConfiguration] = try nodeConfigurations()
+        // Before 0.3.0 this was the way to run on one server.
+        if nodes.count == 1, storeURL() != nil, let store = try? storeConfiguration(),
+            store.isSameDatabase(as: nodes[0])
+        {
+            var both: RedisConfiguration = store
+            both.neverFailsOver = store.neverFailsOver || nodes[0].neverFailsOver
+            return LockClusterConfiguration(store: both)
+        }
+        return LockClusterConfiguration(nodes: nodes)
+    }
+
+    /// False for a Redis Cluster without lock nodes.
+    func canLock() throws -> Bool { try hasSeparateNodes() || storeConfiguration().partition == nil }
+
+    /// Connects to the lock nodes, and checks that they are the store's, if a store is known.
+    /// - Parameter transport: Says how to reach some servers.
+    func openLocks(
+        _ configuration: LockClusterConfiguration, runtime: any Runtime = LiveRuntime(),
+        transport: ([RedisConfiguration]) throws -> NIOTransport
+    ) async throws -> LockCluster {
+        let store: RedisClient? = try storeClient(beside: configuration, transport: transport)
+        return try await LockCluster.open(configuration, transport: try transport(configuration.nodes), runtime: runtime)
+            .registered(with: store)
+    }
+
+    /// A client with which lock nodes register; nil if no store is known, or if it is the lock node itself.
+    func storeClient(
+        beside locks: LockClusterConfiguration, transport: ([RedisConfiguration]) throws -> NIOTransport
+    ) throws -> RedisClient? {
+        guard !locks.isStore, storeURL() != nil || namedNodes() == nil, let store = try? storeConfiguration() else {
+            return nil
+        }
+        return RedisClient(store, transport: try transport([store]))
+    }
+
+    private func hasSeparateNodes() throws -> Bool {
+        if namedNodes() != nil { return true }
+        if let url = storeURL(), namedDirectory() == nil {
+            // The default directory may hold a cluster that has nothing to do with that store.
+            guard let local = try? LocalCluster.status(of: Self.defaultDirectory) else { return false }
+            return local.storeURLs.contains(url) && (try? nodeURLs()) != nil
+        }
+        return try !runningCluster("lock nodes", option: "--nodes or --store", GivenVariable.text).nodeURLs.isEmpty
+    }
+}
+
+extension LockCluster {
+    /// Registers with a store, and closes this cluster if the store has other lock nodes.
+    func registered(with store: RedisClient?) async throws(LockError) -> LockCluster {
+        do { if let store { try await register(with: store) } } catch {
+            await close()
+            throw error
+        }
+        return self
+    }
+}
+
+extension RedisConfiguration {
+    fileprivate func isSameDatabase(as other: RedisConfiguration) -> Bool {
+        sentinels == nil && partition == nil && address == other.address && database == other.database
+    }
+}

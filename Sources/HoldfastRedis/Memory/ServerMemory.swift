@@ -1,0 +1,23 @@
+/// What a server's `INFO` says about its memory.
+package struct ServerMemory: Sendable, Hashable {
+    /// The `maxmemory-policy` under which the server deletes keys at its limit; nil if it never does, or does not tell.
+    package let evictionPolicy: String?
+    /// How many keys it has deleted so since its start.
+    package let evictedKeys: Int64
+    private let used: Int64
+    private let limit: Int64
+
+    package init(fields: [String: String]) {
+        used = fields["used_memory"].flatMap { Int64($0) } ?? 0
+        limit = fields["maxmemory"].flatMap { Int64($0) } ?? 0
+        evictedKeys = fields["evicted_keys"].flatMap { Int64($0) } ?? 0
+        let policy: String? = fields["maxmemory_policy"]
+        evictionPolicy = limit > 0 && policy != "noeviction" ? policy : nil
+    }
+
+    /// Whether it refuses writes for lack of memory. A write's own buffers count, so that begins just below the limit.
+    package var isFull: Bool { limit > 0 && used >= limit / 100 * 98 && evictionPolicy == nil }
+
+    /// A server that evicts stays just below its limit.
+    var isNearLimit: Bool { limit > 0 && used >= limit / 10 * 9 }
+}
