@@ -138,6 +138,7 @@ nav:
           - Fenced resources: reference/resources.md
       - Operation:
           - Redis servers: reference/servers.md
+          - One server: reference/one-server.md
           - Cluster commands: reference/cluster.md
           - reference/partitions.md
           - The gateway: reference/gateway.md

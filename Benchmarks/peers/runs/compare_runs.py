@@ -23,7 +23,8 @@ WORKS: dict[str, str] = {
 
 def contestants(options: argparse.Namespace, stack: ExitStack) -> dict[str, Callable[[], Figures]]:
     """Each turn is a new process, so that an idle contestant takes no processor time from the others."""
-    cluster = stack.enter_context(local_servers.holdfast(options.holdfast))
+    shape: tuple[str, ...] = ("--nodes", "0", "--store-fsync", "always") if options.one_server else ()
+    cluster = stack.enter_context(local_servers.holdfast(options.holdfast, *shape))
     urls: list[str] = [stack.enter_context(local_servers.postgresql()), cluster.store, *cluster.nodes]
     if options.delay:
         urls = stack.enter_context(local_servers.delayed(options.holdfast, options.delay, urls))
@@ -47,6 +48,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=2, help="of each work of each contestant in each round")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--delay", help="add this time to each round trip to a server, for example 1ms")
+    parser.add_argument("--one-server", action="store_true", help="use one Redis that syncs every write, as DBOS does")
     parser.add_argument("--json", type=Path, help="also write the table's cells to this file")
     options = parser.parse_args()
     if not 0.1 <= options.seconds <= 600:

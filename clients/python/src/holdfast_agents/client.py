@@ -17,6 +17,7 @@ from ._client.records import _RecordRequests
 from ._client.requests import Delay
 from ._client.requests import OnBusy as OnBusy
 from ._client.schedules import _ScheduleRequests
+from ._client.settings import Settings
 from ._program import find_program
 from ._values.encoding import from_text, to_json
 from .costs import Budget, Price
@@ -28,15 +29,12 @@ from .maps import AsyncMap, Map
 from .reports import Question, RunInfo
 from .streams import StreamEvent
 
-_SERVERS = ("HOLDFAST_NODES", "HOLDFAST_STORE", "HOLDFAST_DIR")
-_PASSWORDS = tuple(f"HOLDFAST_{of}_PASSWORD_{kind}" for of in ("STORE", "NODES") for kind in ("FILE", "COMMAND"))
-
 
 class _Child:
     """Starts `holdfast bridge` when it is first needed, and again after its end or a fork."""
 
-    def __init__(self, program: str | os.PathLike[str] | None, servers: dict[str, str], options: list[str]) -> None:
-        self._program, self._servers, self._options = program, servers, options
+    def __init__(self, program: str | os.PathLike[str] | None, settings: Settings, options: list[str]) -> None:
+        self._program, self._settings, self._options = program, settings, options + settings.options
         self._connection: Connection | None = None
         self._starting: dict[int, threading.Lock] = {}
 
@@ -49,9 +47,8 @@ class _Child:
         # A fork inherits a lock in whatever state it has, so each process takes its own.
         with self._starting.setdefault(os.getpid(), threading.Lock()):
             if self._connection is None or not self._connection.is_open:
-                ignored = _SERVERS + _PASSWORDS if self._servers else ()
-                environment = {name: value for name, value in os.environ.items() if name not in ignored}
-                self._connection = Connection(find_program(self._program), environment | self._servers, self._options)
+                environment: dict[str, str] = self._settings.environment(os.environ)
+                self._connection = Connection(find_program(self._program), environment, self._options)
                 # At the exit, the end of the process does the same, and later handlers can still use the child.
                 weakref.finalize(self, self._connection.release).atexit = False
             return self._connection
@@ -70,14 +67,6 @@ def _retention_options(keep_for: float | None, keep_runs: int | None) -> list[st
             raise Invalid(f"{name} must be a number from 1 to 1,000,000,000, not {value!r}")
         options += ["--" + name.replace("_", "-"), f"{math.ceil(value)}{unit}"]
     return options
-
-
-def _password_options(servers: str, file: str | os.PathLike[str] | None, command: str | None) -> list[str]:
-    if file is not None and command is not None:
-        raise Invalid(f"give only one of {servers}_password_file and {servers}_password_command")
-    if file is not None:
-        return [f"--{servers}-password-file={os.path.abspath(file)}"]
-    return [] if command is None else [f"--{servers}-password-command={command}"]
 
 
 class AsyncClient(_RecordRequests, _ScheduleRequests, _JobRequests):
@@ -265,13 +254,14 @@ class Client:
     """The way to one cluster. The whole process may use it concurrently, and it survives a fork.
 
     Without `nodes`, `store` and `directory`, the servers are those of HOLDFAST_NODES, HOLDFAST_STORE and HOLDFAST_DIR,
-    or of the cluster in `.holdfast`. If there is none, the first request starts the embedded cluster there, unless
-    HOLDFAST_EMBEDDED is `off`.
+    or of the cluster in the project's `.holdfast`. If there is none, the first request starts the embedded cluster
+    there, unless HOLDFAST_EMBEDDED is `off`. The passwords and the TLS files have variables too, such as
+    HOLDFAST_TLS_CA.
 
     Args:
-        nodes: The URLs of the lock nodes, as a list or separated by commas.
+        nodes: The URLs of the lock nodes, as a list or separated by commas. Without them, the store holds the locks.
         store: The URL of the store.
-        directory: The folder of a local cluster, instead of URLs.
+        directory: The folder of a local cluster, instead of URLs. A new folder gets an embedded cluster.
         program: The path of `holdfast`, if it is not that of HOLDFAST_PROGRAM, the wheel or PATH.
         keep_for: For how many seconds the runs that this process ends are kept; 30 days by default.
         keep_runs: The most ended runs to keep of each workflow in each state.
@@ -282,6 +272,9 @@ class Client:
         store_password_command: Instead of the file, a shell command that prints the password.
         nodes_password_file: Like `store_password_file`, for the lock nodes.
         nodes_password_command: Like `store_password_command`, for the lock nodes.
+        tls_ca: For `rediss://` URLs, a PEM file with the certificate authorities to trust instead of the system's.
+        tls_cert: A PEM file with this client's certificate, if the servers ask for one.
+        tls_key: A PEM file with the key of `tls_cert`.
     """
 
     def __init__(
@@ -298,14 +291,18 @@ class Client:
         store_password_command: str | None = None,
         nodes_password_file: str | os.PathLike[str] | None = None,
         nodes_password_command: str | None = None,
+        tls_ca: str | os.PathLike[str] | None = None,
+        tls_cert: str | os.PathLike[str] | None = None,
+        tls_key: str | os.PathLike[str] | None = None,
     ) -> None:
         self._prices: dict[str, Price] = dict(prices or {})
         urls = nodes if nodes is None or isinstance(nodes, str) else ",".join(nodes)
-        given = (urls, store, None if directory is None else os.path.abspath(directory))
-        servers = {name: value for name, value in zip(_SERVERS, given, strict=True) if value}
-        passwords = _password_options("store", store_password_file, store_password_command)
-        passwords += _password_options("nodes", nodes_password_file, nodes_password_command)
-        self._child = _Child(program, servers, _retention_options(keep_for, keep_runs) + passwords)
+        settings: Settings = Settings(
+            nodes=urls, store=store, directory=directory, tls_ca=tls_ca, tls_cert=tls_cert, tls_key=tls_key,
+            store_password_file=store_password_file, store_password_command=store_password_command,
+            nodes_password_file=nodes_password_file, nodes_password_command=nodes_password_command,
+        )  # fmt: skip
+        self._child = _Child(program, settings, _retention_options(keep_for, keep_runs))
         self._twin = AsyncClient(self._child, blocks=True)
         self.aio = AsyncClient(self._child, blocks=False)
 

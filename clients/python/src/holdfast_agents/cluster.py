@@ -20,7 +20,7 @@ class LocalCluster:
 
     Args:
         directory: Where the data stays. Without one, the data is deleted after the block.
-        nodes: The number of lock nodes.
+        nodes: The number of lock nodes. With 0, the store is its own lock node.
         program: The path of `holdfast`. By default it is `HOLDFAST_PROGRAM`, the wheel's own, or the one in PATH.
     """
 

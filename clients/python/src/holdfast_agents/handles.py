@@ -152,4 +152,4 @@ def _obstacle(info: RunInfo) -> str:
         return f"no worker serves {info.name}; start one with hf.serve"
     if info.questions:
         return f"it waits for a person's answer to {info.questions[0].id}"
-    return f"it is {info.status}, and goes on"
+    return info.obstacle or f"it is {info.status}, and goes on"

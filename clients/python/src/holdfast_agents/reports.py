@@ -33,6 +33,8 @@ class RunInfo:
     """Whether the run waits for a worker, and none serves its name."""
     unused: list[str] = field(default_factory=list)
     """In words: the events, approvals and steps that the run had accepted, and has ended without."""
+    obstacle: str | None = None
+    """Why the run gets no further, if its store is full, or if a step waits for a server, a lock or a service."""
 
     @property
     def result(self) -> Any:
@@ -54,6 +56,7 @@ class RunInfo:
             fields.get("changed", False),
             fields.get("unserved", False),
             fields.get("unused", []),
+            fields.get("obstacle"),
         )
 
 

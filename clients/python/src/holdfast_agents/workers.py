@@ -7,20 +7,26 @@ import signal
 import threading
 
 from ._blocking import refuse_running_loop
-from ._execution.worker import Worker, log
+from ._execution.worker import Worker
 from .client import Client
-from .errors import Error
-
-_RESTART_PAUSE: float = 1.0
 
 
 def serve(
-    *workflows: object, concurrency: int = 4, lease: float = 15.0, grace: float = 30.0, client: Client | None = None
+    *workflows: object,
+    concurrency: int = 4,
+    lease: float = 15.0,
+    grace: float = 30.0,
+    client: Client | None = None,
+    metrics_port: int | None = None,
+    metrics_host: str = "127.0.0.1",
 ) -> None:
     """Execute runs until SIGINT or SIGTERM, and log them to the logger `holdfast_agents`.
 
     The worker takes the runs that `start` and schedules begin. It also continues a run that another process began,
     after a crash, an approval or a cancelled caller.
+
+    A failure at the start is raised. After a later failure, such as the end of its child process, the worker logs it
+    and starts again.
 
     Args:
         *workflows: Workflows, and durable agents of the frameworks. Their names must differ.
@@ -28,6 +34,8 @@ def serve(
         lease: If this machine fails, other workers get its runs after so many seconds.
         grace: The seconds that running steps have to finish when the worker stops.
         client: The client to use instead of the default one.
+        metrics_port: Serve `/health`, `/health/live` and Prometheus' `/metrics` on this port; 0 takes any.
+        metrics_host: The address for `metrics_port`. There is no access control, so do not use a public one.
     """
     refuse_running_loop("hf.serve", "hf.serve_async")
 
@@ -36,7 +44,7 @@ def serve(
         if threading.current_thread() is threading.main_thread():
             for number in (signal.SIGINT, signal.SIGTERM):
                 asyncio.get_running_loop().add_signal_handler(number, stop.set)
-        await serve_async(*workflows, concurrency=concurrency, lease=lease, grace=grace, client=client, stop=stop)
+        await Worker(workflows, concurrency, lease, grace, client, metrics_host, metrics_port).run(stop)
 
     asyncio.run(main())
 
@@ -48,6 +56,8 @@ async def serve_async(
     grace: float = 30.0,
     client: Client | None = None,
     stop: asyncio.Event | None = None,
+    metrics_port: int | None = None,
+    metrics_host: str = "127.0.0.1",
 ) -> None:
     """Like `serve`, in the caller's event loop. Cancelling it hands the runs to other workers at once.
 
@@ -58,16 +68,22 @@ async def serve_async(
         grace: The seconds that running steps have to finish when the worker stops.
         client: The client to use instead of the default one.
         stop: Set it to stop the worker in order.
+        metrics_port: Serve `/health`, `/health/live` and Prometheus' `/metrics` on this port; 0 takes any.
+        metrics_host: The address for `metrics_port`. There is no access control, so do not use a public one.
     """
-    await Worker(workflows, concurrency, lease, grace, client).run(stop or asyncio.Event())
+    await Worker(workflows, concurrency, lease, grace, client, metrics_host, metrics_port).run(stop or asyncio.Event())
 
 
 def serving(
-    *workflows: object, concurrency: int = 100, lease: float = 15.0, grace: float = 30.0, client: Client | None = None
+    *workflows: object,
+    concurrency: int = 100,
+    lease: float = 15.0,
+    grace: float = 30.0,
+    client: Client | None = None,
+    metrics_port: int | None = None,
+    metrics_host: str = "127.0.0.1",
 ) -> Serving:
     """Like `serve`, beside an application: `FastAPI(lifespan=hf.serving(agent))`, or `async with hf.serving(agent):`.
-
-    A failure at the start is raised. After a later failure the worker logs it, and starts again.
 
     Args:
         *workflows: Workflows, and durable agents of the frameworks. Their names must differ.
@@ -75,8 +91,10 @@ def serving(
         lease: If this machine fails, other workers get its runs after so many seconds.
         grace: The seconds that running steps have to finish when the block ends.
         client: The client to use instead of the default one.
+        metrics_port: Serve `/health`, `/health/live` and Prometheus' `/metrics` on this port; 0 takes any.
+        metrics_host: The address for `metrics_port`. There is no access control, so do not use a public one.
     """
-    return Serving(Worker(workflows, concurrency, lease, grace, client))
+    return Serving(Worker(workflows, concurrency, lease, grace, client, metrics_host, metrics_port))
 
 
 class Serving:
@@ -91,7 +109,7 @@ class Serving:
 
     async def __aenter__(self) -> None:
         stop, settled = asyncio.Event(), asyncio.Event()
-        task = asyncio.create_task(self._keep_running(stop, settled))
+        task = asyncio.create_task(self._worker.run(stop, settled.set))
         task.add_done_callback(lambda _: settled.set())
         try:
             await settled.wait()
@@ -106,13 +124,3 @@ class Serving:
         stop, task = self._running.pop()
         stop.set()
         await task
-
-    async def _keep_running(self, stop: asyncio.Event, started: asyncio.Event) -> None:
-        while not stop.is_set():
-            try:
-                await self._worker.run(stop, started.set)
-            except Error as error:
-                if not started.is_set():
-                    raise
-                log.error("the worker has failed, and starts again: %s", error)
-                await asyncio.sleep(_RESTART_PAUSE)

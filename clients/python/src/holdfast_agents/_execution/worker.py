@@ -15,7 +15,7 @@ from .._bridge.connection import Message, Request, result
 from .._process import close_old_async_connections, worker_signals
 from ..client import Client, default_client
 from ..durable import execute, finish_leaving
-from ..errors import Invalid
+from ..errors import Error, Invalid
 from ..runs import Run
 from .execution import Execution
 from .threads import in_thread
@@ -25,11 +25,19 @@ log: logging.Logger = logging.getLogger("holdfast_agents")
 _LEVELS: dict[str, int] = {"failed": logging.ERROR, "stopped": logging.WARNING, "cancelled": logging.WARNING}
 # While the store is away, the engine reports the same trouble several times a second.
 _TROUBLE_PAUSE: float = 10.0
+_RESTART_PAUSE: float = 1.0
 
 
 class Worker:
     def __init__(
-        self, things: Sequence[object], concurrency: int, lease: float, grace: float, client: Client | None
+        self,
+        things: Sequence[object],
+        concurrency: int,
+        lease: float,
+        grace: float,
+        client: Client | None,
+        metrics_host: str,
+        metrics_port: int | None,
     ) -> None:
         self._workflows = {workflow.name: workflow for workflow in map(workflow_of, things)}
         if not things or len(self._workflows) < len(things):
@@ -43,21 +51,38 @@ class Worker:
             "concurrency": concurrency,
             "lease": lease,
             "grace": grace,
+            "metrics_host": metrics_host,
+            "metrics_port": metrics_port,
         }
         self._troubles: dict[str, float] = {}
 
     async def run(self, stop: asyncio.Event, started: Callable[[], None] = lambda: None) -> None:
         client = self._client or default_client()
+        has_started: asyncio.Event = asyncio.Event()
+
+        def note_start() -> None:
+            has_started.set()
+            started()
+
         with worker_signals(signal.SIGINT, signal.SIGTERM):
             while not stop.is_set():
-                request = client._child.connection().request("serve", independent=True, reports=True, **self._fields)
-                reply = await self._serve(request, client, stop, started)
-                if reply.get("error", {}).get("code") == "lease_lost":
-                    log.warning("this process was paused for longer than its lease, and has lost its runs")
-                else:
-                    result(reply)
+                try:
+                    await self._run_once(client, stop, note_start)
+                except Error as error:
+                    if not has_started.is_set():
+                        raise
+                    log.error("the worker has failed, and starts again: %s", error)
+                    await asyncio.sleep(_RESTART_PAUSE)
         await finish_leaving(self._fields["grace"])
         log.info("the worker has stopped")
+
+    async def _run_once(self, client: Client, stop: asyncio.Event, started: Callable[[], None]) -> None:
+        request = client._child.connection().request("serve", independent=True, reports=True, **self._fields)
+        reply = await self._serve(request, client, stop, started)
+        if reply.get("error", {}).get("code") == "lease_lost":
+            log.warning("this process was paused for longer than its lease, and has lost its runs")
+        else:
+            result(reply)
 
     async def _serve(
         self, request: Request, client: Client, stop: asyncio.Event, started: Callable[[], None]
@@ -74,6 +99,8 @@ class Worker:
                     _log_end(message)
                 elif message["event"] == "trouble":
                     self._log_trouble(message["message"])
+                elif message["event"] == "metrics":
+                    log.info("the worker's metrics are at %s", message["url"])
                 elif message["event"] == "serving":
                     log.info("the worker %s serves %s", message["worker"], ", ".join(self._workflows))
                     started()

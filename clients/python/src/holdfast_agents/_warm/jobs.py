@@ -7,6 +7,7 @@ import builtins
 import contextlib
 import functools
 import importlib
+import os
 import re
 import sys
 import time
@@ -115,11 +116,13 @@ class Jobs:
         user: dict[str, Any] = {"username": username, "password": unquote(url.password or "") or None}
         if provider := StorePassword.from_environment(username):
             user = {"credential_provider": provider}
+        is_secure = url.scheme.startswith("rediss")
+        files: dict[str, str] = {"ssl_ca_certs": "CA", "ssl_certfile": "CERT", "ssl_keyfile": "KEY"} if is_secure else {}
+        user |= {option: os.environ.get(f"HOLDFAST_TLS_{name}") or None for option, name in files.items()}
         if not url.scheme.endswith("+sentinel"):
             return redis.Redis.from_url(f"{url.scheme}://{place}{url.path}", **user)
         hosts = [urlsplit(f"//{host}") for host in place.split(",")]
         name, _, database = url.path.strip("/").partition("/")
-        is_secure = url.scheme.startswith("rediss")
         sentinels: Any = redis.Sentinel([(host.hostname, host.port or 26379) for host in hosts])  # type: ignore[no-untyped-call]
         primary: redis.Redis = sentinels.master_for(unquote(name), db=int(database or 0), ssl=is_secure, **user)
         return primary
