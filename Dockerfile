@@ -33,7 +33,7 @@ COPY scripts scripts
 ARG COMMIT
 RUN HOLDFAST_COMMIT="$COMMIT" scripts/install.sh .build/release/holdfast /usr/local /out
 
-FROM swift:6.3-bookworm-slim
+FROM swift:6.3-bookworm-slim AS program
 # redis-server is for `holdfast demo` and `holdfast cluster` inside the container; no service of it is started.
 # poppler-utils and uchardet read documents. tzdata has the time zones of cron entries.
 RUN apt-get update \
@@ -48,3 +48,22 @@ USER holdfast
 WORKDIR /home/holdfast
 ENTRYPOINT ["holdfast"]
 CMD ["--help"]
+
+# The chat example, and a pattern for your own Python application: docker build --target chat --tag holdfast-chat .
+FROM program AS chat
+USER root
+RUN apt-get update && apt-get install --yes --no-install-recommends python3-venv && rm -rf /var/lib/apt/lists/* \
+    && install --directory --owner=holdfast --group=holdfast /home/holdfast/bank
+COPY clients/python /src/clients/python
+# The package's version is a link to this file.
+COPY Sources/HoldfastCommands/VERSION /src/Sources/HoldfastCommands/VERSION
+COPY Examples/chat /opt/chat
+RUN python3 -m venv /opt/venv \
+    && /opt/venv/bin/pip install --no-cache-dir /src/clients/python --requirement /opt/chat/requirements.txt
+USER holdfast
+ENV HOLDFAST_EMBEDDED=off CHAT_LEDGER=/home/holdfast/bank/bank.db CHAT_DASHBOARD=http://127.0.0.1:7700
+ENTRYPOINT ["/opt/venv/bin/python", "/opt/chat/server.py"]
+CMD ["--host", "0.0.0.0"]
+
+# The last stage is the default one.
+FROM program

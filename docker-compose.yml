@@ -4,12 +4,16 @@
 #   docker compose up --detach --scale worker=8
 #   docker compose logs gateway                 # has the token for http://127.0.0.1:7700
 #
+# The chat example, at http://127.0.0.1:8000:
+#
+#   docker compose --profile chat up --build --detach
+#
 # With the profile `failover` the store has two replicas and three Sentinels, and starts empty (docs/store.md):
 #
 #   export STORE_URL='redis+sentinel://sentinel-1,sentinel-2,sentinel-3/holdfast?replicas=1'
 #   docker compose --profile failover up --build --detach
 #
-# Only the gateway is published, and only for this machine. The other services share a network of their own.
+# Only the gateway and the chat are published, and only for this machine. The others share a network of their own.
 # The settings are those of `holdfast cluster up`; a test compares the two.
 
 x-redis: &redis
@@ -202,7 +206,26 @@ services:
       locks: { condition: service_completed_successfully }
       store-1: { condition: service_healthy }
 
+  # A Python application that is its own worker. Set CHAT_MODEL and OPENAI_API_KEY for a real model.
+  chat:
+    profiles: ["chat"]
+    build: { context: ., target: chat }
+    init: true
+    restart: unless-stopped
+    # Running steps may finish.
+    stop_grace_period: 60s
+    ports: ["127.0.0.1:8000:8000"]
+    volumes: ["bank:/home/holdfast/bank"]
+    environment:
+      <<: *servers
+      CHAT_MODEL: "${CHAT_MODEL:-}"
+      OPENAI_API_KEY: "${OPENAI_API_KEY:-}"
+    depends_on:
+      locks: { condition: service_completed_successfully }
+      store-1: { condition: service_healthy }
+
 volumes:
+  bank:
   tokens:
   node-1:
   node-2:

@@ -36,8 +36,18 @@ struct ComposeTests {
         #expect(Set(standard.keys) == Set(Self.redis + ["locks", "worker", "gateway"]))
     }
 
-    @Test func oneServiceBuildsTheImage() {
-        #expect(services.filter { $0.value["build"] != nil }.map(\.key) == ["locks"])
+    @Test func oneServiceBuildsEachImage() throws {
+        #expect(Set(services.filter { $0.value["build"] != nil }.keys) == ["locks", "chat"])
+        let image = try String(contentsOfFile: Self.root + "/Dockerfile", encoding: .utf8)
+        let target = try #require((services["chat"]?["build"] as? [String: String])?["target"])
+        #expect(image.contains(" AS \(target)\n") && image.hasSuffix("FROM program\n"))
+    }
+
+    @Test func theChatUsesTheServersOfTheOthers() throws {
+        let (chat, worker) = (try #require(services["chat"]), try #require(services["worker"]))
+        let variables = try #require(chat["environment"] as? [String: String])
+        #expect(variables.filter { $0.key.hasPrefix("HOLDFAST_") } == worker["environment"] as? [String: String])
+        #expect(chat["ports"] as? [String] == ["127.0.0.1:8000:8000"])
     }
 
     @Test(arguments: ["replicated", "sentinel"]) func theProfileHasThreeServersOfEachKind(_ kind: String) throws {
@@ -83,7 +93,7 @@ struct ComposeTests {
     @Test func theGatewayIsPublishedForThisMachineOnly() throws {
         let gateway = try #require(services["gateway"])
         #expect(gateway["ports"] as? [String] == ["127.0.0.1:7700:7700"])
-        #expect(services.values.count { $0["ports"] != nil } == 1)
+        #expect(services.values.count { $0["ports"] != nil && $0["profiles"] == nil } == 1)
         let command = try #require((gateway["command"] as? [String])?.first)
         #expect(command.hasSuffix("exec holdfast serve --host 0.0.0.0 --tokens tokens/file"))
     }

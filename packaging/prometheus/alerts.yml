@@ -9,6 +9,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The gateway {{ $labels.instance }} cannot use its store."
+      - alert: HoldfastWaitsForServer
+        expr: sum by (server) (increase(holdfast_server_waits_total[1m])) > 0
+        # A store that is its own lock node pauses locks for up to a minute after a restart.
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Work waits for a server ({{ $labels.server }}). The workers' logs say why."
       - alert: HoldfastRunsFail
         expr: max by (agent) (increase(holdfast_runs_ended_total{state="failed"}[15m])) >= 3
         labels: {severity: warning}
