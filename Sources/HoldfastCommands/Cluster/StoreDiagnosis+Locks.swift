@@ -24,6 +24,7 @@ extension StoreDiagnosis {
             add(error: "it is its own lock node, so processes with these nodes are refused", Self.otherNodes)
         case (_, nil) where store.partition != nil:
             return ["A Redis Cluster needs lock nodes for locks, 'reads' and 'writes'."]
+        case (nil, nil): return Self.undecided + promisesAsLockNode
         case (_, nil): return promisesAsLockNode
         default: break
         }
@@ -32,11 +33,16 @@ extension StoreDiagnosis {
 
     private static let otherNodes: String = "correct HOLDFAST_NODES, or move the locks with 'holdfast cluster move'"
 
+    private static let undecided: [String] = [
+        "It has granted no lock yet. If a release before 0.3.0 has used it, it grants none until you run",
+        "'holdfast cluster move --to-store'.",
+    ]
+
     private var promisesAsLockNode: [String] {
         let replicas: String = "Next: replicas and ?replicas=1 would make acknowledged writes survive a failover."
         return [
-            "It is its own lock node. If it may have lost data, locks pause until the old leases have ended, and tokens",
-            "keep growing. Nothing notices the writes that it has lost, so an effect can happen again.",
+            "It is its own lock node. If it may have lost data, locks pause until the old leases have ended, and",
+            "tokens keep growing. Nothing notices the writes that it has lost, so an effect can happen again.",
         ] + (promise == .replicated ? [] : [replicas]) + [
             "Next: three lock nodes would keep locks through the loss of a server, and notice lost writes before an",
             "effect is repeated ('holdfast cluster move').",

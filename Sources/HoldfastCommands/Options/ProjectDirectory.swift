@@ -29,7 +29,7 @@ enum ProjectDirectory {
         FileManager.default.fileExists(atPath: folder.appending(path: path).path)
     }
 
-    /// Whether only this user or the owner of `start` may write there. They differ in a container with a mounted project.
+    /// Whether only this user or the owner of `start` may write there. They may differ in a container.
     private static func isPrivate(_ folder: String, to start: String) -> Bool {
         var (status, own): (stat, stat) = (stat(), stat())
         guard stat(folder, &status) == 0, stat(start, &own) == 0 else { return false }

@@ -9,6 +9,7 @@ import TestWorld
 struct OneServer {
     let cluster: LocalCluster
     let client: RedisClient
+    // The name is a constant and valid.
     let name = try! LockName("a")
 
     var member: ClusterMember { cluster.stores[0] }

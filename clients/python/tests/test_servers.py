@@ -85,6 +85,25 @@ def test_a_process_without_the_lock_nodes_of_its_store_is_refused():
         assert hf.run_sync("wrong", checked_write, id="wrong") == "2"
 
 
+def test_one_command_moves_a_working_system_to_lock_nodes(tmp_path):
+    def token(client):
+        with hf.lock("a", client=client) as lease:
+            return lease.token
+
+    with local(0) as (_, status), contextlib.ExitStack() as stack:
+        store, nodes = status["stores"][0], [stack.enter_context(server(tmp_path)) for _ in range(3)]
+        before = token(hf.default_client())
+        holdfast("cluster", "init", "--nodes", ",".join(nodes))
+        moved = stack.enter_context(contextlib.closing(hf.Client(store=store, nodes=nodes)))
+        with pytest.raises(hf.Invalid, match="cluster move"):
+            token(moved)
+        assert "Moved the locks" in holdfast("cluster", "move", "--store", store, "--nodes", ",".join(nodes))
+        assert token(moved) > before
+        assert hf.run_sync("moved", checked_write, client=moved) == "2"
+        with pytest.raises(hf.Unavailable, match="HOLDFAST_NODES"):
+            token(hf.default_client())
+
+
 def test_each_setting_has_an_option_a_variable_a_keyword_and_a_row():
     page = (Path(__file__).parents[3] / "docs/reference/servers.md").read_text()
     rows = re.findall(r"\| `(--[\w-]+)` \| `(\w+)` \| `(\w+)` \|", page)

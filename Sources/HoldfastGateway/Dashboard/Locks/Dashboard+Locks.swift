@@ -32,11 +32,12 @@ extension Dashboard {
 
     private func storeLocks(_ held: HeldLocks) -> Page {
         let obstacle: String? = services.locks?.obstacle
+        let lead: String = obstacle ?? "It is its own lock node. 'holdfast cluster doctor' says what that promises."
         return Page(
             .locks, obstacle == nil ? .good : .bad, obstacle == nil ? "The store holds the locks" : "Locks do not work",
             refresh: 3,
             """
-            <p class="lead">\(obstacle ?? "It is its own lock node. 'holdfast cluster doctor' says what that promises.")</p>
+            <p class="lead">\(lead)</p>
             <h2>Held locks</h2>
             \(Self.table(held))
             \(.when(!held.waiters.isEmpty, "<h2>Waiting</h2>\(Self.table(held.waiters))"))
