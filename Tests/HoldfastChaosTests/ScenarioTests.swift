@@ -58,7 +58,7 @@ import Testing
         ("workload: {kind: jobs}\nguarantees: [jobs]", "x.yml:1: about: is missing"),
         (minimal + "topology: {nodes: 10}", "x.yml:4: topology.nodes: a number from 0 to 9 is expected, not 10"),
         (minimal + "budget:\n  seconds: 5\n  minutes: 3", "x.yml:6: budget.minutes: there is no such field"),
-        (minimal + "topology: {nodes: 0}", "x.yml:4: topology: only the workload jobs"),
+        (minimal + "topology: {nodes: 0, shards: 3}", "x.yml:4: topology: on a Redis Cluster only"),
         (minimal + "faults:\n- {fault: kill, on: worker}", "x.yml:5: faults[0].every: say when"),
         (minimal + "faults:\n- {fault: kill, on: node-6, every: 1s}", "x.yml:5: faults[0].on: there is no node-6"),
         (minimal + "faults:\n- {fault: stall, on: worker, every: 1s}", "x.yml:5: faults[0].on: stall strikes links"),

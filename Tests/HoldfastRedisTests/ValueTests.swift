@@ -152,7 +152,7 @@ import Testing
 
     @Test func aUserWithoutTheRightToCallInfoIsServed() {
         var handshake = Handshake(RedisConfiguration(address: .unix(path: "/x")), scripts: [])
-        _ = handshake.receive(.error("NOPERM this user has no permissions to run the 'info' command"))
+        for _ in 0..<2 { _ = handshake.receive(.error("NOPERM this user has no permissions to run 'info'")) }
         let verdict = handshake.receive(.error("ERR unknown command 'HELLO'"))
         guard case .ready(let info, _) = verdict else { return #expect(Bool(false), "\(verdict)") }
         #expect(info.runID.isEmpty && info.version.isEmpty)
@@ -189,7 +189,7 @@ import Testing
     @Test func withoutInfoAnOldServerIsRefusedToo() {
         let script = RedisScript(name: "take", minimumVersion: "6.2", feature: "the job queue", "return 1")
         var handshake = Handshake(RedisConfiguration(address: .unix(path: "/x")), scripts: [script])
-        for reply in [RedisReply.error("NOPERM"), .status("d1")] { _ = handshake.receive(reply) }
+        for reply in [RedisReply.error("NOPERM"), .status("d1"), .error("NOPERM")] { _ = handshake.receive(reply) }
         let verdict = handshake.receive(.array(["server", "redis", "version", "6.0.16"].map { .status($0) }))
         #expect("\(verdict)".contains("has version 6.0.16"))
     }

@@ -97,8 +97,8 @@ package final class LockKeys: Sendable {
     ///
     /// - `nodes`: `store`, `moving`, or the id of a lock cluster; `servers`: that cluster's addresses.
     /// - `longest`: the longest lease in ms that can be out.
-    /// - `term`, `evicted`, `since`, while the store waits for such leases: the server that waits, its evictions so far,
-    ///   and its time in ms when the wait began.
+    /// - `term`, `evicted`, `since`, while the store waits for such leases: the server that waits, its evictions so
+    ///   far, and its time in ms when the wait began.
     /// - `move`: the name of the move that is under way.
     let choice: RedisArgument
 

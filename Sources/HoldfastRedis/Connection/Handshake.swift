@@ -27,6 +27,8 @@ struct Handshake {
     private var answered = 0
     private var info: ServerInfo?
     private var digests: [String] = []
+    /// Whether all sections of INFO were asked for. They tell of the memory too, but an ACL may allow only `server`.
+    private var asksForAll: Bool
 
     init(_ configuration: RedisConfiguration, scripts: [RedisScript]) {
         server = configuration.address.description
@@ -55,7 +57,9 @@ struct Handshake {
             commands += [RESPEncoder.encode("WAIT", [0, 1]), CommitBarrier.write(configuration)]
         }
         steps.append(.info)
-        commands.append(RESPEncoder.encode("INFO", []))
+        let asksForAll: Bool = !scripts.contains { $0.needsRunID }
+        self.asksForAll = asksForAll
+        commands.append(RESPEncoder.encode("INFO", asksForAll ? [] : ["server"]))
         for script in scripts {
             steps.append(.script(script))
             commands.append(RESPEncoder.encode("SCRIPT", ["LOAD", RedisArgument(script.source)]))
@@ -99,6 +103,7 @@ struct Handshake {
         // lock nodes need the run id.
         case (.info, .error(let text)) where text.hasPrefix("NOPERM") || text.hasPrefix("ERR unknown command"):
             info = .untold
+            if !text.hasPrefix("NOPERM") { asksForAll = false }
         case (.info, .error(let text)): return refuse("INFO was refused: \(text)")
         case (.info, _):
             guard let info = reply.text.flatMap({ ServerInfo(fields: ServerInfo.fields(of: $0)) }) else {
@@ -129,6 +134,11 @@ struct Handshake {
         guard answered == steps.count, let info else { return .pending }
         if case .hello = step { return .ready(info, scripts: digests) }
         guard info == .untold else { return .ready(info, scripts: digests) }
+        if asksForAll {
+            asksForAll = false
+            steps.append(.info)
+            return .asks(RESPEncoder.encode("INFO", ["server"]))
+        }
         // Every user may call HELLO, which tells the version and the mode.
         steps.append(.hello)
         return .asks(RESPEncoder.encode("HELLO", [2]))

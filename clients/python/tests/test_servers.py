@@ -167,7 +167,8 @@ def test_a_worker_says_that_its_lock_nodes_are_down_and_outlives_its_child(launc
     with local(1) as (cluster, status):
         worker = launch(sys.executable, "operated.py", HOLDFAST_DIR=cluster.directory)
         until_line(worker, "serves operated")
-        (child,) = {pid for file in Path(f"/proc/{worker.pid}/task").glob("*/children") for pid in file.read_text().split()}
+        files = Path(f"/proc/{worker.pid}/task").glob("*/children")
+        (child,) = {pid for file in files for pid in file.read_text().split()}
         os.kill(int(child), signal.SIGKILL)
         until_line(worker, "starts again")
         metrics = until_line(worker, "metrics are at").split()[-1]

@@ -98,6 +98,8 @@ def replay(program, file, is_exact):
     with ExitStack() as stack:
         environment = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
         environment["HOLDFAST_DIR"] = stack.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-"))
+        # A conversation begins without servers, and an empty folder would get an embedded cluster.
+        environment["HOLDFAST_EMBEDDED"] = "off"
 
         def cluster(*words):
             command = [program, "cluster", *words]

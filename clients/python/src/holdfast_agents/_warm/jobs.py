@@ -117,8 +117,9 @@ class Jobs:
         if provider := StorePassword.from_environment(username):
             user = {"credential_provider": provider}
         is_secure = url.scheme.startswith("rediss")
-        files: dict[str, str] = {"ssl_ca_certs": "CA", "ssl_certfile": "CERT", "ssl_keyfile": "KEY"} if is_secure else {}
-        user |= {option: os.environ.get(f"HOLDFAST_TLS_{name}") or None for option, name in files.items()}
+        if is_secure:
+            files: dict[str, str] = {"ssl_ca_certs": "CA", "ssl_certfile": "CERT", "ssl_keyfile": "KEY"}
+            user |= {option: os.environ.get(f"HOLDFAST_TLS_{name}") or None for option, name in files.items()}
         if not url.scheme.endswith("+sentinel"):
             return redis.Redis.from_url(f"{url.scheme}://{place}{url.path}", **user)
         hosts = [urlsplit(f"//{host}") for host in place.split(",")]
