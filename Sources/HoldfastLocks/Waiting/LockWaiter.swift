@@ -95,12 +95,14 @@ struct LockWaiter: Sendable {
         }
         withdraw()
         if isQueued { await cluster.submitAndWait(requests.leave(wakesNext: true), to: all) }
-        return .failure(Task.isCancelled ? .cancelled(name: request.text) : waiting.failure)
+        if Task.isCancelled { return .failure(.cancelled(name: request.text)) }
+        return .failure(cluster.refusal == nil ? waiting.failure : cluster.report(for: request.text))
     }
 
     /// Reports an outage that lasts.
-    /// - Returns: False if the caller is a durable call that has waited long enough.
+    /// - Returns: False if the caller is a durable call that has waited long enough, or if the locks were moved away.
     private func bears(outageSince since: inout Instant?) -> Bool {
+        if cluster.refusal != nil { return false }
         let now: Instant = cluster.runtime.now
         let span: Duration = (since ?? now).duration(to: now)
         since = since ?? now

@@ -100,8 +100,8 @@ def test_one_command_moves_a_working_system_to_lock_nodes(tmp_path):
         assert "Moved the locks" in holdfast("cluster", "move", "--store", store, "--nodes", ",".join(nodes))
         assert token(moved) > before
         assert hf.run_sync("moved", checked_write, client=moved) == "2"
-        with pytest.raises(hf.Unavailable, match="HOLDFAST_NODES"):
-            token(hf.default_client())
+        with pytest.raises(hf.Unavailable), hf.lock("a", wait=0):
+            pass
 
 
 def test_each_setting_has_an_option_a_variable_a_keyword_and_a_row():
