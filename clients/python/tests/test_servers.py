@@ -64,7 +64,8 @@ def calls(store):
     return {name[8:]: stats["calls"] for name, stats in store.info("commandstats").items()}
 
 
-def test_one_url_gives_checked_writes_and_locks(tmp_path):
+def test_one_url_gives_checked_writes_and_locks(tmp_path, monkeypatch):
+    monkeypatch.delenv("HOLDFAST_DIR", raising=False)
     with server(tmp_path) as url, contextlib.closing(hf.Client(store=url)) as client:
         assert hf.run_sync("first", checked_write, client=client) == "2"
         holdfast("lock", "--store", url, "a", "--", "true")
