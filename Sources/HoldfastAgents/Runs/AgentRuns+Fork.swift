@@ -42,7 +42,7 @@ extension AgentRuns {
         }
         request.context.secrets = try await secrets(of: run)
         request.reads = try await store.reads(ofCopy: state.calls, in: request.thread)
-        request.detach(from: run, of: nil)
+        request.detach()
         // Nobody has begun the run, so it has no messages yet. The copy begins as the run would.
         if state.loop.messages.isEmpty {
             request.input = [request.input, text ?? ""].filter { !$0.isEmpty }.joined(separator: "\n\n")

@@ -45,7 +45,9 @@ extension AgentRuns {
         (request.steps, request.history) = (copied, state.history.prefix(positions: step))
         let table: CallTable = CallTable(entries, positions: step)
         request.reads = try await store.holding(run).reads(ofCopy: table, in: request.thread)
-        request.detach(from: run, of: JournalKind(entries).stated)
+        request.originals.append(run)
+        (request.originalThread, request.kind) = (request.thread ?? request.originalThread, JournalKind(entries).stated)
+        request.detach()
         return Fork(request: request, calls: copied.flatMap { $0.map(\.wanted) })
     }
 }

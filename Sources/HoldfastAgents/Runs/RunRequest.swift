@@ -75,10 +75,7 @@ public struct RunRequest: Sendable, Hashable {
     }
 
     /// Makes the request independent of the thread, the parent and the person of its run, for a copy.
-    mutating func detach(from original: String, of kind: RunKind?) {
-        originals.append(original)
-        originalThread = thread ?? originalThread
-        self.kind = kind
+    mutating func detach() {
         (thread, parent, tokens, inherited, startedBy) = (nil, nil, nil, nil, nil)
         (isOfEarlierRelease, delay, forwardsEvents) = (false, nil, false)
     }

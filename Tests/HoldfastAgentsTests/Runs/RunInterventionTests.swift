@@ -19,8 +19,8 @@ import Testing
 
     @Test func aCallThatEndedInAnUnfinishedTurnKeepsItsResult() async throws {
         try await RunFixture.with { fixture in
-            let tools = [tool("mail", CallLog()), tool("pay", CallLog(), approval: .always)]
-            try await fixture.run(try .scripted(tools, .init(calls: [.init("mail"), .init("pay")])))
+            let tools = [tool("look", CallLog(), .pure), tool("pay", CallLog(), approval: .always)]
+            try await fixture.run(try .scripted(tools, .init(calls: [.init("look"), .init("pay")])))
             let copy = try await fixture.runs.fork("r", at: 1).request.opening
             #expect(copy?.contains(.tool(callID: "call_0_0", content: "done")) == true)
         }

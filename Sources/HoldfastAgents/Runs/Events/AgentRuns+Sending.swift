@@ -36,8 +36,10 @@ extension AgentRuns {
             } catch { throw .store(error) }
         }
         var reply: RedisReply = try await attempt(isChecked: false)
-        if reply.text == "check" {
-            try Self.check(thatRun: run, receives: name, try await store.entries(of: run))
+        if reply.text == "new" || reply.text == "framework" {
+            // The request of a run that has not begun says all, however many events follow it.
+            let entries: [RunEntry] = try await store.entries(of: run, limit: reply.text == "new" ? 1 : nil)
+            try Self.check(thatRun: run, receives: name, entries)
             reply = try await attempt(isChecked: true)
         }
         switch reply.text {
@@ -116,7 +118,7 @@ extension AgentRuns {
     /// - ARGV: prefix; id; kind and data of the entry; the digest of its name and key, or ''; 1 if the caller knows
     ///   that the run can receive it, or ''.
     /// - Returns: `ok`; `known` the run has this key; `none` the run does not exist; `over` it has ended; `full`;
-    ///   `check` it is, or may turn out to be, an agent of a framework.
+    ///   `framework` it is an agent of a framework; `new` it has not begun, and may be one.
     /// Atomic: either the run gets the event once, or the caller learns that it was too late.
     static let sendScript: RedisScript = RedisScript(
         name: "agent.send",
@@ -127,7 +129,8 @@ extension AgentRuns {
             if known[3] then return 'known' end
             if over[known[1]] then return 'over' end
             if tonumber(known[2]) >= \(RunJournal.longest) then return 'full' end
-            if ARGV[6] == '' and (not known[4] or decode(known[4]).framework) then return 'check' end
+            if ARGV[6] == '' and not known[4] then return 'new' end
+            if ARGV[6] == '' and decode(known[4]).framework then return 'framework' end
             if ARGV[5] ~= '' then call('HSET', run(id), key, '1') end
             write(id, ARGV[3], ARGV[4])
             wake(id)

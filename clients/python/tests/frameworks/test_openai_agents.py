@@ -270,7 +270,7 @@ def test_a_name_that_matches_no_tool_is_refused(scripted, name, pay, named):
 def test_a_misspelt_name_is_refused_when_a_plain_agent_shows_its_tools(scripted, name, pay, payments):
     scripted(delegating)
     agent = Agent("a", tools=[clerk_of(Agent("inner", tools=[function_tool(pay)]))])
-    with pytest.raises(UserError, match="names 'pays', but not the tool 'pay'"):
+    with pytest.raises(UserError, match="names 'pays', .* 'pay' was not called"):
         DurableRunner({"clerk": "delegate", "pays": {"approve": True}}).run_sync(agent, "Go.", id=name)
     assert payments == []
     tools = [function_tool(pay), function_tool(lambda: "", name_override="pays")]

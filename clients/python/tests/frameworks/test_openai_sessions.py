@@ -77,10 +77,10 @@ def test_the_next_run_learns_what_a_cancelled_one_has_done(scripted, client, nam
     inner = Agent("inner", tools=[function_tool(lambda: "sent", name_override="mail"), function_tool(fail)])
     tools = [function_tool(lambda: "done", name_override=tool) for tool in ("pay", "wire")]
     agent = Agent("a", tools=[*tools, function_tool(fail), inner.as_tool("clerk", "Mails.")])
-    calls = [{"tool": "pay"}, {"tool": "wire"}, {"tool": "fail"}, {"tool": "clerk", "arguments": {"input": "Mail."}}]
+    calls = [{"tool": "pay"}, {"tool": "fail"}, {"tool": "wire"}, {"tool": "clerk", "arguments": {"input": "Mail."}}]
     turns = {"Pay.": {"calls": calls}, "Mail.": {"calls": [{"tool": "mail"}]}, "sent": {"calls": [{"tool": "fail"}]}}
     model = scripted(lambda messages: turns.get(messages[-1].text, {"say": "Hello."}))
-    runner = DurableRunner({"wire": {"approve": True}}, on_busy="reject" if ends_by == "cancel" else "interrupt")
+    runner = DurableRunner(on_busy="reject" if ends_by == "cancel" else "interrupt")
     with pytest.raises(hf.RunWaiting):
         runner.run_sync(agent, "Pay.", id=name, session=session)
     if ends_by == "cancel":
@@ -89,7 +89,7 @@ def test_the_next_run_learns_what_a_cancelled_one_has_done(scripted, client, nam
         runner.run_sync(agent, "Hello.", id=f"{name}-2", session=session)
     for id in (f"{name}-2", f"{name}-3"):
         assert runner.run_sync(agent, "Hello.", id=id, session=session).final_output == "Hello."
-    paid, wired, failed, mailed = (message.text for message in model.requests[-1] if message.call_id)
+    paid, failed, wired, mailed = (message.text for message in model.requests[-1] if message.call_id)
     assert "succeeded" in paid and "no effect" in wired and "unknown" in failed
     assert "mail: The call was made and succeeded" in mailed and "fail: The run ended during this call" in mailed
     assert len(asyncio.run(session.get_items())) == 1 + 8 + 4
