@@ -31,8 +31,8 @@ def test_a_program_without_the_command_is_too_old(tmp_path):
         hf.Client(program=program).info("run")
 
 
-def test_a_missing_cluster_names_the_command_that_starts_one(tmp_path):
-    with hf.Client(directory=tmp_path) as client, pytest.raises(hf.Unavailable, match="holdfast cluster up"):
+def test_a_missing_cluster_names_the_next_step(tmp_path):
+    with hf.Client(directory=tmp_path) as client, pytest.raises(hf.Unavailable, match="set HOLDFAST_STORE"):
         client.info("run")
 
 

@@ -38,9 +38,6 @@ class _Child:
         self._connection: Connection | None = None
         self._starting: dict[int, threading.Lock] = {}
 
-    def names_servers(self) -> bool:
-        return bool(self._servers) or any(os.environ.get(name) for name in _SERVERS)
-
     def connection(self) -> Connection:
         if self._connection is not None and self._connection.is_open:
             return self._connection

@@ -16,6 +16,7 @@ import os
 import shlex
 import sys
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import Any
 
 from ._adapters.served import workflow_of
@@ -136,7 +137,8 @@ async def _require_runs(
 
 async def _live_runs(client: Client) -> list[_Run]:
     # Any request would start empty servers here.
-    if not client._child.names_servers() and not os.path.isdir(".holdfast"):
+    has_embedded = any((folder / ".holdfast").is_dir() for folder in (Path.cwd(), *Path.cwd().parents))
+    if not client._child._settings.names_servers and not has_embedded:
         raise Unavailable(
             "no store is named: set HOLDFAST_STORE, or check a file from 'holdfast agent export' with --exported"
         )

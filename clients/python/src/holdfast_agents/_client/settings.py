@@ -41,6 +41,10 @@ class Settings:
         """The options of the child process. It warns of a password that it does not use only if that is an option."""
         return [f"--{name.replace('_', '-')}={value}" for name, value in self._given.items() if name not in _SERVERS]
 
+    @property
+    def names_servers(self) -> bool:
+        return any(name in self._given or os.environ.get(VARIABLES[name]) for name in _SERVERS)
+
     def environment(self, inherited: Mapping[str, str]) -> dict[str, str]:
         """The variables of the child process. URLs may hold passwords, and everybody can read a command line."""
         servers: dict[str, str] = {VARIABLES[name]: self._given[name] for name in _SERVERS if name in self._given}
