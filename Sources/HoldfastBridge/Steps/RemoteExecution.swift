@@ -75,9 +75,7 @@ final class RemoteExecution: Sendable {
     func cleanUp(_ step: Fields, for request: Int64) {
         guard let order = order(step, for: request) else { return }
         let isTaken: Bool = state.withLock { state in
-            guard mode.cleansUp, step["kind"]?.string ?? "code" == "code", !state.hasLeft, state.end == nil else {
-                return false
-            }
+            guard mode.cleansUp, !state.hasLeft, state.end == nil else { return false }
             state.cleanups.append((request, order))
             state.open?.channel.news.signal()
             return true

@@ -31,8 +31,8 @@ extension ConnectionOptions {
         transport: ([RedisConfiguration]) throws -> NIOTransport
     ) async throws -> LockCluster {
         let store: RedisClient? = try storeClient(beside: configuration, transport: transport)
-        return try await LockCluster.open(configuration, transport: try transport(configuration.nodes), runtime: runtime)
-            .registered(with: store)
+        let link: NIOTransport = try transport(configuration.nodes)
+        return try await LockCluster.open(configuration, transport: link, runtime: runtime).registered(with: store)
     }
 
     /// A client with which lock nodes register; nil if no store is known, or if it is the lock node itself.

@@ -90,6 +90,17 @@ def test_code_that_swallows_a_cancellation_gets_no_further_step(client, name, ef
     assert effects.lines() == ["refused one", "refused two"]
 
 
+def test_a_wait_in_finally_is_listed_as_left_out(client, name):
+    def code(run):
+        try:
+            run.step(cancel)
+            run.sleep(3600)
+        finally:
+            run.child("notify", "ann")
+
+    assert cancelled(name, code).unused == ["the step notify, which would have waited after the cancellation"]
+
+
 def test_each_branch_cleans_up(client, name, effects):
     async def branch(run, machine):
         try:

@@ -52,8 +52,8 @@ extension AgentRuns {
 
     /// Sends an event to the active run of a thread, and starts `request` first if there is none.
     ///
-    /// If a workflow that was started in this way completes with events of a name that it has waited for, a new run gets
-    /// them. So its code can end when it is idle, and loses no event.
+    /// If a workflow that was started in this way completes with events of a name that it has waited for, a new run
+    /// gets them. So its code can end when it is idle, and loses no event.
     /// - Returns: the id of the run.
     /// - Throws: ``RunError``: `invalid` without a thread, `threadBusy` if the active run has another name, `store`.
     @discardableResult

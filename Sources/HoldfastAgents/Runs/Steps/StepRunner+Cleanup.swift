@@ -21,6 +21,10 @@ extension StepRunner {
             do { executor.apply(try await executor.journal.poll()) } catch { throw .failed(error) }
         }
         guard let cause = causeOfUndo(RunEnd(.completed, reason: "")), cause.status == .cancelled else { return nil }
+        if order.isQuestion || order.pause != nil || order.awaitedEvent != nil || order.tool.isDelegating {
+            leftOut.append("the step \(order.tool.name), which would have waited after the cancellation")
+            return nil
+        }
         var wanted: ToolCall = order.call(at: executor.runtime.wallTime)
         (wanted.isCleanup, wanted.isUndoable) = (true, false)
         if let earlier = begunStep(withKeyOf: wanted) { return StepResult(earlier) }

@@ -118,7 +118,7 @@ def test_a_completed_run_returns_its_typed_output_and_its_messages_again(name):
     assert again.usage == first.usage
 
 
-def test_the_calls_of_one_turn_run_at_the_same_time(name):
+def test_the_repeatable_calls_of_one_turn_run_at_the_same_time(name):
     begun = [asyncio.Event(), asyncio.Event()]
 
     async def first():
@@ -129,7 +129,8 @@ def test_the_calls_of_one_turn_run_at_the_same_time(name):
         begun[1].set()
         await begun[0].wait()
 
-    agent = Agent(AnyModel(), name="a", tools=[first, second], capabilities=[HoldfastDurability()])
+    durability = HoldfastDurability({"first": "pure", "second": "idempotent"})
+    agent = Agent(AnyModel(), name="a", tools=[first, second], capabilities=[durability])
     assert run_sync(agent, "Go.", id=name).output == '{"first":null,"second":null}'
 
 

@@ -156,6 +156,9 @@ class Execution:
         """Execute a step that has no function here: a question, a pause, a job or a run."""
         if (outer := calls.current.get()) is not None and outer.run == self.event["run"]:
             raise RuntimeError(f"{fields['name']} cannot wait inside the step {outer.name}: call it between steps")
+        if self.is_suspended and self._may_clean_up(fields):
+            # The engine refuses it, and lists it at the run's end.
+            await self.owner.connection.request("cleanup", execution=self.number, step=fields).reply(blocks)
         return await self._complete(None, fields, self._ask([fields], blocks)[0], blocks)
 
     async def end(self, fields: Message, blocks: bool) -> None:
