@@ -222,7 +222,8 @@ class _Attachment:
         if is_lost:
             request.cancel()
         reply = await request.reply(blocks)
-        if reply.get("error", {}).get("code") == "cancelled":
+        # Cancelling the request may cut off a command, which then fails as if the store were away.
+        if reply.get("error", {}).get("code") in (("cancelled", "unavailable") if is_lost else ("cancelled",)):
             what = "its run" if self._execution is None else f"the run {self._execution.event['run']}"
             raise LeaseLost(f"this process has lost {what}: call it again to take it up")
         return reply
