@@ -66,6 +66,15 @@ enum RouteScripts {
             end
             """)
 
+    /// Begins the scripts with which a run's worker passes it on.
+    private static let passing: String =
+        RunLua.prelude + lua + """
+            local id, queue, job, execution = unpack(ARGV, 2, 5)
+            local known = call('HMGET', run(id), 'job', 'home', 'agent')
+            \(RunScripts.ownerGuard)
+
+            """
+
     /// Passes a run from a worker that does not know its name to the subqueue of that name.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -74,10 +83,7 @@ enum RouteScripts {
     /// Atomic: the new job replaces the old one, and a cancellation that has just arrived still reaches any worker.
     static let forward: RedisScript = RedisScript(
         name: "agent.forward",
-        RunLua.prelude + lua + """
-            local id, queue, job, execution = unpack(ARGV, 2, 5)
-            local known = call('HMGET', run(id), 'job', 'home', 'agent')
-            \(RunScripts.ownerGuard)
+        passing + """
             local own = route(known[2], known[3])
             local target = activate(id, nil, ARGV[6] == '1' and own)
             if not isServed(known[2], known[3]) then return { 'unserved' } end
@@ -96,10 +102,7 @@ enum RouteScripts {
     /// Atomic: the new job replaces the old one.
     static let offer: RedisScript = RedisScript(
         name: "agent.offer",
-        RunLua.prelude + lua + """
-            local id, queue, job, execution = unpack(ARGV, 2, 5)
-            local known = call('HMGET', run(id), 'job', 'home', 'agent')
-            \(RunScripts.ownerGuard)
+        passing + """
             if (tonumber(call('ZSCORE', served(known[2]), known[3])) or 0) <= MS then return { 'unserved' } end
             activate(id, nil, route(known[2], known[3]))
             alarm(id, SEC + 10)
