@@ -1,6 +1,6 @@
 package import HoldfastAgents
 
-/// What a session does for its client, as a chaos run records it apart from the store.
+/// A session's action for its client. A chaos run records it apart from the store.
 package enum BridgeActivity: Sendable {
     /// The store has acknowledged the start of this run.
     case accepted(run: String)

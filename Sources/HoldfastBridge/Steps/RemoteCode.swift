@@ -1,6 +1,6 @@
 import HoldfastAgents
 
-/// What a client says about the code of one workflow.
+/// A client's description of one workflow's code.
 struct RemoteCode: Sendable {
     let kind: RunKind
     let formerModules: [String]

@@ -22,7 +22,7 @@ actor ApplicationDriver: WorkloadDriver {
     private let runtime: any Runtime
     private let guardian: GroupGuard = GroupGuard()
     private var reader: HistoryReader
-    /// What the processes have recorded: how many locks they got, and how often each call of each run began.
+    /// The records of the processes: how many locks they got, and how often each call of each run began.
     private var grants: Int = 0
     private var begun: [String: [String: Int]] = [:]
     private var load: ChildProcess?

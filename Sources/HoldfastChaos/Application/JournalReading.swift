@@ -2,7 +2,7 @@ import HoldfastAgents
 import HoldfastHistory
 import HoldfastRuntime
 
-/// What the journal of an application's run says about its end and its repeated calls.
+/// The end and the repeated calls of an application's run, read from its journal.
 struct JournalReading {
     let entries: [RunEntry]
 

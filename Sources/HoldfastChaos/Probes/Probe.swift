@@ -34,7 +34,7 @@ enum Probe: String, Sendable, CaseIterable {
     }
 }
 
-/// What a probe has found, with its usual repair.
+/// A mistake that a probe has found, with its usual repair.
 struct LockMistake: Error, Sendable {
     let what: String
     let repair: String

@@ -78,7 +78,7 @@ struct DiagnosisReport: Encodable {
 struct StoreReport: Encodable {
     var severity: Diagnosis.Severity
     var store: StoreDiagnosis
-    /// What its locks promise, and what the next rung would add.
+    /// The promises of its locks, and those that the next rung would add.
     var locks: String
 }
 

@@ -1,4 +1,4 @@
-/// What a server's `INFO` says about its memory.
+/// The memory figures in a server's `INFO`.
 package struct ServerMemory: Sendable, Hashable {
     /// The `maxmemory-policy` under which the server deletes keys at its limit; nil if it never does, or does not tell.
     package let evictionPolicy: String?

@@ -1,4 +1,4 @@
-/// What a journal says about the kind of its run.
+/// The kind of a run, as far as its journal shows it.
 enum JournalKind: Sendable, Hashable {
     /// No worker has made progress, so the next one records its own kind. The starter may have declared one.
     case open(declared: RunKind?)
