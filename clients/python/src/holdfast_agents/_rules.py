@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import inspect
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -12,11 +13,14 @@ from .errors import Invalid
 from .look_ups import LookUp
 from .retries import Retry
 
-Names = str | Sequence[str]
+NameFunction = Callable[..., str | Sequence[str]]
+"""Gives the names of a call. Its parameters are some of the tool's, and get their values."""
+Names = str | NameFunction | Sequence[str | NameFunction]
 Approve = bool | Mapping[str, Mapping[str, Any]]
 Recheck = bool | Sequence[str]
 
 _NAME_LISTS: tuple[str, ...] = ("lock", "reads", "writes")
+_PLACE: re.Pattern[str] = re.compile(r"\{(?!context\.)([^{}.]+)[^{}]*\}")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -32,6 +36,7 @@ class CallRules:
     writes: Names | None = None
     recheck: Recheck | None = None
     must_read: bool | None = None
+    commutative: bool | None = None
     turn: float | None = None
     attempts: int | None = None
     retry: Retry | None = None
@@ -73,11 +78,19 @@ class CallRules:
     @property
     def name_arguments(self) -> list[str]:
         """The arguments that names such as "order/{order}" need."""
-        names = self.names(*_NAME_LISTS)
-        return [argument for name in names for argument in re.findall(r"\{(?!context\.)([^{}]+)\}", name)]
+        places = (place for name in self.templates(*_NAME_LISTS) for place in _PLACE.findall(name))
+        return [*places, *self._function_inputs]
 
-    def names(self, *rules: str) -> list[str]:
+    @property
+    def _function_inputs(self) -> list[str]:
+        functions = filter(callable, self.names(*_NAME_LISTS))
+        return [argument for function in functions for argument in inspect.signature(function).parameters]
+
+    def names(self, *rules: str) -> list[str | NameFunction]:
         return [name for rule in rules for name in listed(getattr(self, rule) or ())]
+
+    def templates(self, *rules: str) -> list[str]:
+        return [name for name in self.names(*rules) if isinstance(name, str)]
 
     def overridden(self, other: CallRules) -> CallRules:
         return CallRules(**self.given | other.given)
@@ -100,19 +113,41 @@ class CallRules:
             if argument not in arguments:
                 raise Invalid(f"a rule of {name} names '{argument}', but its arguments are: {', '.join(arguments)}")
 
-    def fields(self) -> dict[str, Any]:
-        """The rules in the words of the protocol."""
+    def fields(self, values: Callable[[], Mapping[str, Any]] | None = None) -> dict[str, Any]:
+        """The rules in the words of the protocol. `values` gives the call's arguments as its function gets them."""
         fields: dict[str, Any] = {}
+        computed: dict[str, list[str]] = {}
         for rule, value in self.given.items():
             if rule in _NAME_LISTS:
-                fields["locks" if rule == "lock" else rule] = listed(value)
+                templates = [each for name in listed(value) for each in _templates(rule, name, values, computed)]
+                fields["locks" if rule == "lock" else rule] = templates
             else:
                 fields[rule] = value._fields() if isinstance(value, Retry | LookUp) else to_json(value, rule)
-        return fields
+        return fields | {"name_values": computed, "name_inputs": self._function_inputs} if computed else fields
+
+
+def _templates(
+    rule: str, name: str | NameFunction, values: Callable[[], Mapping[str, Any]] | None, computed: dict[str, list[str]]
+) -> list[str]:
+    """A function's names go into `computed`, because a template would read their braces as places."""
+    if isinstance(name, str):
+        return [name]
+    if values is None:
+        raise Invalid(f"a function cannot give the {rule} of this call: write a name such as 'order/{{order}}'")
+    given = values()
+    result = name(**{argument: given[argument] for argument in inspect.signature(name).parameters})
+    names = [result] if isinstance(result, str) else list(result)
+    if not all(isinstance(each, str) for each in names):
+        raise Invalid(f"the function in {rule} must return a text or a list of texts, not {result!r}")
+    prefixes = [each.removesuffix("/*") for each in names if rule == "reads" and each.endswith("/*")]
+    exact = [each for each in names if rule != "reads" or not each.endswith("/*")]
+    place = f"${len(computed)}"
+    computed |= {place: exact, f"{place}s": prefixes}
+    return [f"{{{place}}}", f"{{{place}s}}/*"] if prefixes else [f"{{{place}}}"]
 
 
 NO_RULES: CallRules = CallRules()
 
 
-def listed(names: Names) -> list[str]:
-    return [names] if isinstance(names, str) else list(names)
+def listed(names: Names) -> list[str | NameFunction]:
+    return [names] if isinstance(names, str) or callable(names) else list(names)

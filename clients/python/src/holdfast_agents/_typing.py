@@ -50,6 +50,7 @@ else:
         writes: Names | None
         recheck: Recheck | None
         must_read: bool | None
+        commutative: bool | None
         turn: float | None
         retry: Retry | None
         look_up: LookUp | None

@@ -35,6 +35,8 @@ class Call:
     _skips_rules: bool = field(default=False, repr=False, compare=False)
     """Whether the call has no approval and no names, so that a tool which it calls would lose its own."""
     _connect: Callable[[], Connection] | None = field(default=None, repr=False, compare=False)
+    _is_repeat: bool = field(default=False, repr=False, compare=False)
+    """Whether the call repeats a read to check a write. No model and no code gets its result."""
 
     def __getstate__(self) -> dict[str, Any]:
         """A copy in another process has no connection."""
@@ -64,6 +66,7 @@ class Call:
             locks=tuple(event.get("locks", ())),
             _skips_rules=skips_rules,
             _connect=connect,
+            _is_repeat="recheck" in event or "reread" in event,
         )
 
 

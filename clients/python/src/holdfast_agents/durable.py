@@ -287,7 +287,10 @@ def _completed(info: RunInfo, failure: Exception | None) -> RunInfo:
         raise RunWaiting(info.id, info.questions)
     if failure is None or info.status != "failed":
         raise RunFailed(info.id, info.status, info.reason)
-    if info.not_undone:
+    if info.overwriting:
+        overwritten = "the undo of %s in the run %r may have overwritten the write of another run"
+        logging.getLogger("holdfast_agents").warning(overwritten, ", ".join(info.overwriting), info.id)
+    if len(info.not_undone) > len(info.overwriting):
         # The caller must not take this for a failure that left nothing behind.
         rest = info.reason.rpartition(describe(failure)[-200:])[2].strip()
         raise RunFailed(info.id, info.status, f"{failure!r}. {rest}") from failure

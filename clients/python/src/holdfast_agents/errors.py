@@ -178,7 +178,8 @@ class Conflict(StepFailed):
 
     Attributes:
         cause: "changed" if somebody has written a name since the read, "recheck" if a repeated read gave another
-            result, "service" if the other side has refused, or "unread" if the step must read first.
+            result, "unknown" if Holdfast cannot tell and cannot repeat the read, "service" if the other side has
+            refused, or "unread" if the step must read first.
         names: The names to read again.
         readers: The steps that read them.
         writer: The run that wrote last, if that is known.

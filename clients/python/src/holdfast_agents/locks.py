@@ -149,7 +149,8 @@ class lock:
     async def _acquire(self, blocks: bool) -> Lease:
         if (call := calls.current.get()) is not None and (own := set(call.locks).intersection(self._names)):
             raise LockBusy(
-                f"{call.name} holds the lock {min(own)} already, and would wait for itself: use hf.call().token"
+                f"{call.name} holds the lock {min(own)} already, and would wait for itself: use hf.call().token, "
+                "or call postgres.guard without a lease"
             )
         connection = (self._client or default_client())._child.connection()
         request = connection.request("lock", names=self._names, ttl=self._ttl, wait=self._wait)

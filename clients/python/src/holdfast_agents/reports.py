@@ -26,7 +26,8 @@ class RunInfo:
     """The result as it is stored."""
     questions: list[Question]
     not_undone: list[str] = field(default_factory=list)
-    """The steps that should have been undone, but were not: an undo failed, or the step's outcome is unknown."""
+    """The steps that should have been undone, but were not: an undo failed, or the step's outcome is unknown. It also
+    has those of `overwriting`, because they too leave something for a person to check."""
     changed: bool = False
     """Whether the run has failed because its code does not fit its journal. Nothing was undone then."""
     unserved: bool = False
@@ -35,6 +36,8 @@ class RunInfo:
     """In words: the events, approvals and steps that the run had accepted, and has ended without."""
     obstacle: str | None = None
     """Why the run gets no further, if its store is full, or if a step waits for a server, a lock or a service."""
+    overwriting: list[str] = field(default_factory=list)
+    """The steps that rested on a read, and whose undo was made after another run had written the same name."""
 
     @property
     def result(self) -> Any:
@@ -57,6 +60,7 @@ class RunInfo:
             fields.get("unserved", False),
             fields.get("unused", []),
             fields.get("obstacle"),
+            fields.get("overwriting", []),
         )
 
 

@@ -55,10 +55,10 @@ def failure_answer(error: Exception, retry: Retry | None) -> dict[str, Any]:
     # A result that cannot be stored would be the same in another attempt.
     if is_excluded or isinstance(error, NotStorable):
         return answer | {"cause": "permanent"}
-    return answer | {"cause": "outage"} if _is_outage(error) else answer
+    return answer | {"cause": "outage"} if is_outage(error) else answer
 
 
-def _is_outage(error: BaseException) -> bool:
+def is_outage(error: BaseException) -> bool:
     """HTTP clients and SDKs raise classes of their own, but keep the error of the socket among the causes."""
     seen: set[int] = set()
     left: list[BaseException | None] = [error]

@@ -125,9 +125,9 @@ class Run(_View):
     async def step(self, function: Callable[..., Any], /, *args: Any, **keywords: Any) -> Any:  # type: ignore[misc]
         """Call a function once, and return its recorded result from then on.
 
-        If the function itself takes `reads`, `writes`, `recheck`, `must_read`, `turn`, `retry` or `look_up`, it gets
-        that keyword. If it takes the name of another option, the step keeps the keyword and warns. Use `perform` to
-        keep the two apart.
+        If the function itself takes `reads`, `writes`, `recheck`, `must_read`, `commutative`, `turn`, `retry` or
+        `look_up`, it gets that keyword. If it takes the name of another option, the step keeps the keyword and warns.
+        Use `perform` to keep the two apart.
 
         Args:
             function: A plain or `async` function. A tool brings its own rules.
@@ -231,6 +231,7 @@ class Run(_View):
         reads: Names = (),
         writes: Names = (),
         must_read: bool = False,
+        commutative: bool = False,
         turn: float | None = None,
         attempts: int | None = None,
         retry: Retry | None = None,
@@ -249,6 +250,7 @@ class Run(_View):
             writes: The names of shared state that the job changes. It does not start if one has changed since the run
                 read it.
             must_read: Whether a write of a name that the run has not read is refused.
+            commutative: Whether the write is right in any order. It is then compared with no read.
             turn: The seconds for which the run keeps the names after a conflict; 60 by default.
             attempts: The most attempts, if the effect allows more than one.
             retry: The pauses between attempts. It cannot name exceptions, since the job raises in another process.
@@ -267,7 +269,8 @@ class Run(_View):
         if rules.retry is not None and rules.retry._names_exceptions:
             raise Invalid(f"the job {name} raises in another process, so its retry cannot have 'on' or 'never'")
         keywords = to_json(arguments or {}, f"the arguments of {name}")
-        fields = rules.fields() | {"function": name, "arguments": keywords, "queue": queue, "held": held_locks()}
+        fields = rules.fields(lambda: arguments or {})
+        fields |= {"function": name, "arguments": keywords, "queue": queue, "held": held_locks()}
         return await self._wait("job", name[-200:], key, **fields)
 
     @overload
@@ -282,6 +285,7 @@ class Run(_View):
         reads: Names = (),
         writes: Names = (),
         must_read: bool = False,
+        commutative: bool = False,
         turn: float | None = None,
         returns: Any = None,
     ) -> Any: ...
@@ -294,6 +298,7 @@ class Run(_View):
         reads: Names = (),
         writes: Names = (),
         must_read: bool = False,
+        commutative: bool = False,
         turn: float | None = None,
         returns: Any = None,
         **keywords: Any,
@@ -311,6 +316,7 @@ class Run(_View):
             writes: The names of shared state that the child changes. It does not start if one has changed since the run
                 read it.
             must_read: Whether a write of a name that the run has not read is refused.
+            commutative: Whether the write is right in any order. It is then compared with no read.
             turn: The seconds for which the run keeps the names after a conflict; 60 by default.
             returns: With a name, the type to build from the result. Without it, the result is JSON.
             **keywords: The workflow's keyword arguments.
@@ -403,6 +409,7 @@ class SyncRun(_View):
         reads: Names = (),
         writes: Names = (),
         must_read: bool = False,
+        commutative: bool = False,
         turn: float | None = None,
         returns: Any = None,
     ) -> Any: ...

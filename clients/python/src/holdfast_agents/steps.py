@@ -22,7 +22,7 @@ from .calls import Call
 from .errors import Diverged, Invalid
 from .locks import held_locks
 from .look_ups import LookUp, look_up_answer
-from .retries import Retry, failure_answer
+from .retries import Retry, failure_answer, is_outage
 from .tools import Effect, Tool, rules_of
 
 P = ParamSpec("P")
@@ -30,7 +30,7 @@ P = ParamSpec("P")
 _TIMEOUT = 600
 _OWN_OPTIONS = ("name", "key", "arguments", "undo", "returns")
 # Earlier releases passed these keywords of `run.step` to the function, so a function that takes one still gets it.
-_LATER_OPTIONS = ("reads", "writes", "recheck", "must_read", "turn", "retry", "look_up")
+_LATER_OPTIONS = ("reads", "writes", "recheck", "must_read", "commutative", "turn", "retry", "look_up")
 # A function that takes any keyword probably means these in its own sense, as `requests.get` means `timeout`.
 _COMMON_WORDS = ("name", "key", "timeout")
 
@@ -51,6 +51,12 @@ class Step(Generic[T]):
     """Further fields for the protocol."""
     _wrap_found: Callable[[Any], Any] | None = None
     """Lets an adapter tell the result of a look-up from that of its own function."""
+    _values: Callable[[], Mapping[str, Any]] | None = None
+    """Gives the arguments for the functions in the rules, if the step's own function does not take them."""
+    _compared: Callable[[Any], Any] | None = None
+    """Gives the part of a read's result that is the same when nothing has changed."""
+    _reread: Callable[[str, Any], Step] | None = None
+    """Makes the step that repeats a read of another tool, from that tool's name and arguments."""
 
     @overload
     def __init__(self, function: Callable[P, Awaitable[T]], /, *args: P.args, **kwargs: P.kwargs) -> None: ...
@@ -82,14 +88,16 @@ class Step(Generic[T]):
         writes: Names | None = None,
         recheck: Recheck | None = None,
         must_read: bool | None = None,
+        commutative: bool | None = None,
         turn: float | None = None,
         retry: Retry | None = None,
         look_up: LookUp | None = None,
     ) -> Step[T]:
         """Return the step with these options. An option that you leave out keeps its value.
 
-        The names in `lock`, `reads` and `writes` may contain `{argument}` and `{context.name}`. The step fails if such
-        a value is missing or None.
+        The names in `lock`, `reads` and `writes` may contain `{argument}`, `{argument.field}` and `{context.name}`. A
+        list gives a name for each item. The step fails if such a value is missing or None. In place of a name you can
+        give a function of some of the arguments, such as `lambda email: f"customer/{email.lower()}"`.
 
         Args:
             name: The name in the journal; the function's by default.
@@ -113,12 +121,13 @@ class Step(Generic[T]):
             undo: Is called with the same arguments if the run later fails or is cancelled. It reads the step's result
                 from `hf.call().result`. Declare it with `@hf.tool` to give it an effect.
             returns: The type of the result; the function's return hint by default.
-            reads: The names of shared state that a pure step reads. For a step with an effect, further names that must
-                be unchanged.
+            reads: The names of shared state that a pure step reads; "order/*" stands for all names below "order/". For
+                a step with an effect, further names that must be unchanged.
             writes: The names that the step changes and locks. It raises `Conflict` if one has changed since the run
                 read it.
             recheck: Repeats this read before a write, and compares these fields of its result, or all of it if True.
             must_read: Whether a write of a name that the run has not read is refused.
+            commutative: Whether the write is right in any order, as "add 5" is. It is then compared with no read.
             turn: The seconds for which the run keeps the names after a conflict, to read and write again; 60 by
                 default.
             retry: The pauses between attempts, their total time, and the exceptions that they follow.
@@ -177,7 +186,10 @@ class Step(Generic[T]):
         arguments = to_json(options.get("arguments", named), f"the arguments of {name}", lenient=True)
         if has_rules and "arguments" not in options:
             self._rules.check_arguments(name, arguments)
-        fields = {"name": name, "arguments": arguments, **self._rules.fields(), **self._fields}
+        rules = self._rules.fields(self._values or (lambda: options.get("arguments", named)))
+        fields = {"name": name, "arguments": arguments, **rules, **self._fields}
+        if "name_values" in rules:
+            fields["name_values"] = fields["name_values"] | rules["name_values"]
         fields["timeout"] = self._rules.timeout or _TIMEOUT
         if has_rules:
             fields["held"] = held_locks()
@@ -253,11 +265,16 @@ class Step(Generic[T]):
         what = f"the result of {self.name}"
         # No code gets the result of an undo.
         data, shape = (to_json(value, what), None) if self._is_undo else record(value, self._hint, what)
-        return self._with_type({"ok": data}, {} if shape is None else {"shape": shape})
+        answer = {"ok": data} if self._compared is None else {"ok": data, "compared": self._compared(value)}
+        return self._with_type(answer, {} if shape is None else {"shape": shape})
 
     def _failure(self, error: Exception) -> dict[str, Any]:
-        answer = failure_answer(error, self._rules.retry)
-        return self._with_type({"error": answer}, {"cause": record_cause(error)})
+        answer: dict[str, Any] = {"error": failure_answer(error, self._rules.retry)}
+        cause = record_cause(error)
+        # The code learns something from an error such as "not found", and nothing from an outage.
+        if self._rules.is_read and not is_outage(error):
+            answer["compared"] = [cause["name"], cause["text"]]
+        return self._with_type(answer, {"cause": cause})
 
     def _with_type(self, answer: dict[str, Any], notes: dict[str, Any]) -> dict[str, Any]:
         if self._identity is not None and self._identity.leads:

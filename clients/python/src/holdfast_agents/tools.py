@@ -44,6 +44,7 @@ class Tool(Generic[P, T]):
         writes: Names = (),
         recheck: Recheck = False,
         must_read: bool = False,
+        commutative: bool = False,
         turn: float | None = None,
         attempts: int | None = None,
         retry: Retry | None = None,
@@ -55,6 +56,7 @@ class Tool(Generic[P, T]):
         self.effect, self.approve, self.approve_within, self.timeout = effect, approve, approve_within, timeout
         self.locks, self.reads, self.writes = listed(lock), listed(reads), listed(writes)
         self.recheck, self.must_read, self.turn = recheck, must_read, turn
+        self.commutative = commutative
         self.attempts, self.retry, self.look_up = attempts, retry, look_up
         self._has_named_effect = False
         self._parameters = inspect.signature(function).parameters
@@ -155,6 +157,7 @@ def tool(
     writes: Names = (),
     recheck: Recheck = False,
     must_read: bool = False,
+    commutative: bool = False,
     turn: float | None = None,
     attempts: int | None = None,
     retry: Retry | None = None,
@@ -176,10 +179,12 @@ def tool(function: Callable[..., Any] | None = None, /, **rules: Any) -> Any:
         approve: True, or rules such as {"cents": {"minimum": 10_000}} for the calls that need a person's permission.
         approve_within: The seconds after which a question without an answer counts as denied.
         timeout: The seconds after which the outcome of an attempt is unknown; 600 as a step, 60 in an agent file.
-        reads: The names that a pure call reads. For a call with an effect, further names that must be unchanged.
+        reads: The names that a pure call reads, such as "order/{order}", or "order/*" for a list. For a call with an
+            effect, further names that must be unchanged. `Step.options` has all forms of names.
         writes: The names that a call changes. It is not made if one has changed since the run read it.
         recheck: Repeats this read before a write, and compares these fields of its result, or all of it if True.
         must_read: Whether a write of a name that the run has not read is refused.
+        commutative: Whether the write is right in any order, as "add 5" is. It is then compared with no read.
         turn: The seconds for which a run keeps the names after a conflict, to read and write again; 60 by default.
         attempts: How often a call with an unknown outcome is tried at most, if its effect allows that.
         retry: The pauses between these attempts, their total time, and the exceptions that they follow.

@@ -10,7 +10,7 @@ from typing import Any, Literal, TypedDict, get_args
 import holdfast_agents as hf
 
 from .._collisions import warn
-from .._rules import CallRules, Names
+from .._rules import CallRules, Names, Recheck
 from ..tools import rules_of, tool_behind
 
 # "unprotected-fail" is left out: a framework would show that failure to the model, which would call the tool again.
@@ -30,7 +30,9 @@ class ToolOptions(TypedDict, total=False):
     look_up: hf.LookUp
     reads: Names
     writes: Names
+    recheck: Recheck
     must_read: bool
+    commutative: bool
     turn: float
 
 
@@ -84,7 +86,7 @@ def refuse_unnamed_tools(unmatched: Collection[str], unnamed: Collection[str]) -
 def reject_inside_step(name: str, rules: CallRules) -> None:
     """A call inside a step is not a step, so it would silently skip its rules."""
     outer = hf.current_call()
-    if outer is not None and rules.is_guarded:
+    if outer is not None and rules.is_guarded and not (outer._is_repeat and rules.is_read):
         raise hf.Error(
             f"{name!r} has an approval, a lock, reads or writes, but its agent runs inside the step {outer.name!r}: "
             f'give {outer.name!r} the effect "delegate"'
@@ -92,11 +94,6 @@ def reject_inside_step(name: str, rules: CallRules) -> None:
 
 
 def _checked(name: str, rules: CallRules) -> CallRules:
-    if rules.recheck:
-        raise hf.Invalid(
-            f"{name!r} cannot have 'recheck', because only its framework can call it: let the tool that writes "
-            "compare, and raise hf.Conflict"
-        )
     if rules.effect not in (None, *get_args(Effect)):
         known = ", ".join(get_args(Effect))
         raise hf.Invalid(f"{name!r} has the unknown effect {rules.effect!r}: the effects are {known}")
@@ -109,11 +106,13 @@ def _near_misses(table: Collection[CallRules]) -> list[tuple[str, str]]:
     """Pairs of a name that is only written and one that is only read, which look as if they should be the same."""
 
     def patterns(*kinds: str) -> dict[str, str]:
-        return {re.sub(r"\{[^{}]+\}", "{}", name): name for rules in table for name in rules.names(*kinds)}
+        return {re.sub(r"\{[^{}]+\}", "{}", name): name for rules in table for name in rules.templates(*kinds)}
 
     written, read = patterns("writes", "lock"), patterns("reads")
+    prefixes = tuple(name.removesuffix("*") for name in read if name.endswith("/*"))
     return [
         (written[own], read[other])
         for own in sorted(written.keys() - read)
+        if not own.startswith(prefixes)
         for other in difflib.get_close_matches(own, read.keys() - written, n=1, cutoff=0.85)
     ]

@@ -11,7 +11,7 @@ import warnings
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import Any, Literal, TypeVar
 from weakref import WeakKeyDictionary
 
@@ -19,6 +19,7 @@ import holdfast_agents as hf
 
 from .._rules import CallRules
 from .._values.encoding import to_json
+from .authors import SharedState
 from .conversation import masked
 
 Role = Literal["request", "bookkeeping"] | None
@@ -65,6 +66,7 @@ class ToolStep:
     keeps_first_arguments: bool = False
     """Whether the function gets the recorded arguments, which a person may have approved, if `arguments` differ."""
     place: Place = None
+    shared: SharedState = field(default_factory=SharedState)
 
     async def perform(self, run: hf.Run, function: Callable[[Any], Awaitable[Any]]) -> Outcome:
         """`function` gets the arguments if a person has edited them, and otherwise None. It returns JSON."""
@@ -89,15 +91,26 @@ class ToolStep:
             return _failure(failure)
 
     def _step(self, call: Callable[[], Any]) -> hf.Step:
-        # The engine tells only the model, which cannot mend a mistake in the table.
-        for needed in self.rules.name_arguments if isinstance(self.arguments, dict) else ():
-            if needed not in self.arguments:
-                message = f"a name of {self.name!r} needs the argument {needed!r}, but its call has only"
-                warnings.warn(f"{message} {sorted(self.arguments)}, and is refused", stacklevel=1)
         step = hf.Step(call).options(name=self.name, key=self.key, arguments=self.arguments)
         step._rules, step._wrap_found = self.rules, _found
+        if self.rules.names("lock", "reads", "writes"):
+            step = self._with_names(step)
         place = {"answer_index": self.place[0], "answer_size": self.place[1]} if self.place else {}
         return step._with_fields(answer=self.answer, **place)
+
+    def _with_names(self, step: hf.Step) -> hf.Step:
+        given = self.arguments if isinstance(self.arguments, dict) else {}
+        values = self.shared.values() if self.shared.values and self.rules.name_arguments else given
+        if missing := [name for name in self.rules.name_arguments if name not in values]:
+            # The engine tells only the model, which cannot mend a mistake in the table.
+            message = f"a name of {self.name!r} needs the argument {missing[0]!r}, but its call has only"
+            warnings.warn(f"{message} {sorted(given)}, and is refused", stacklevel=1)
+            step._rules = replace(self.rules, lock=f"{{{missing[0]}}}", reads=None, writes=None, recheck=None)
+            return step
+        if self.rules.is_read:
+            compared = self.shared.compared or self.readable or (lambda value: value)
+            step._compared = lambda envelope: compared(json.loads(envelope[_ENVELOPE]))
+        return self.shared.prepare(step, self.rules, values)
 
     def _differs(self, run: hf.Run) -> bool:
         return bool(self._recorded_arguments(run) != self.arguments)

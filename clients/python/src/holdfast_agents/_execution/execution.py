@@ -12,6 +12,7 @@ from .._bridge.connection import Message, Request, encode
 from ..errors import Disconnected, Invalid, Suspended, from_reply
 from ..steps import Step
 from . import timers, turns
+from .branches import Branches
 from .causes import failure_of
 from .cleanup import is_cleaning_up
 from .identity import Identities
@@ -27,6 +28,7 @@ class Execution:
         """That of this package when the run began. It is 0 for the releases in which only `run` made steps."""
         self.state: State = State()
         self.identities = Identities(event["run"] if self.revision else None)
+        self.branches = Branches()
         self.turns = turns.Turns(owner.connection, self.number, width)
         self._timers: timers.Timers | None = None
         self._tasks: set[asyncio.Task[None]] = set()
@@ -65,6 +67,9 @@ class Execution:
     def enter(self, blocks: bool, has_order: bool) -> None:
         """Call this in the task or the thread of the run's code. Code with checkpoints has no order to keep."""
         self.identities.begin(blocks)
+        # A framework's adapter names the authors itself, whatever tasks the framework makes.
+        if not self.event.get("framework"):
+            self.branches.enter(blocks)
         if not blocks:
             self.turns.loop = asyncio.get_running_loop()
             turns.current.set(self.turns)
@@ -96,7 +101,7 @@ class Execution:
         return task
 
     def earlier_step(self, attempt: Message) -> tuple[Step, Any] | None:
-        """The step and the arguments of an undo or a recheck. Any open request may get those attempts."""
+        """The step and the arguments of an undo or a repeated read. Any open request may get those attempts."""
         if "recheck" in attempt:
             return self._rechecks[attempt["recheck"]]
         return self._undos[attempt["undo"]] if "undo" in attempt else None
@@ -134,14 +139,14 @@ class Execution:
             return [await step._call(blocks) for step in steps]
         if blocks and len(steps) > 1:
             return asyncio.run(self.perform(steps, blocks=False))
-        described = [step._describe() for step in steps]
+        described = [self._with_author(step._describe()) for step in steps]
         if self.is_suspended and self._may_clean_up(described[0]):
             return [await self._clean_up(step, fields, blocks) for step, fields in zip(steps, described, strict=True)]
         requests = self._ask(described, blocks)
         for index, fields in enumerate(described):
             if "undo" in fields:
                 self._undos[requests[index].id] = (steps[index]._undo(), fields["arguments"])
-            if "recheck" in fields:
+            if fields.get("reads") and fields.get("effect") == "pure":
                 self._rechecks[requests[index].id] = (steps[index], fields["arguments"])
         if len(steps) == 1:
             return [await self._complete(steps[0], described[0], requests[0], blocks)]
@@ -156,6 +161,7 @@ class Execution:
         """Execute a step that has no function here: a question, a pause, a job or a run."""
         if (outer := calls.current.get()) is not None and outer.run == self.event["run"]:
             raise RuntimeError(f"{fields['name']} cannot wait inside the step {outer.name}: call it between steps")
+        fields = self._with_author(fields)
         if self.is_suspended and self._may_clean_up(fields):
             # The engine refuses it, and lists it at the run's end.
             await self.owner.connection.request("cleanup", execution=self.number, step=fields).reply(blocks)
@@ -175,6 +181,14 @@ class Execution:
             if self._open_cleanups + self._open_requests == 0:
                 return
             await asyncio.sleep(0.002)
+
+    def _with_author(self, fields: Message) -> Message:
+        """A child may read and write whatever its step declares."""
+        has_names = fields.get("kind") == "run" or any(fields.get(rule) for rule in ("reads", "writes", "locks"))
+        if "author" in fields or not has_names:
+            return fields
+        identity = fields.get("key") or fields.get("identity") or fields.get("arguments")
+        return fields | {"author": self.branches.path([fields["name"], identity])}
 
     def _may_clean_up(self, fields: Message) -> bool:
         """Only the engine knows whether the run is cancelled. It refuses the step if the run only waits."""

@@ -10,6 +10,7 @@ from .. import calls
 from .._blocking import CancelScope, finish
 from .._bridge import tracing
 from .._bridge.connection import Message, Request
+from .._collisions import warn
 from ..calls import Call
 from ..steps import Step
 from . import emitter, turns
@@ -52,7 +53,7 @@ class StepRequest:
             else:
                 # In a task of its own, the function outlives a cancellation of the code that waits for it.
                 task = self._execution.start(self._call_aside(message))
-                self._attempt = self._attempt if "recheck" in message else task
+                self._attempt = self._attempt if "recheck" in message or "reread" in message else task
         return message
 
     def withdraw(self, blocks: bool) -> None:
@@ -87,10 +88,18 @@ class StepRequest:
         request, number = self.request, event["call"]
         step, asked = self._execution.earlier_step(event) or (self._step, self._fields["arguments"])
         assert step is not None
+        if "reread" in event:
+            assert step._reread is not None
+            step, asked = step._reread(event["reread"], event["arguments"]), event["arguments"]
+        if "unread" in event:
+            warn(
+                f"{step.name} writes a name that its agent has not read, so nothing checks that write. If the agent "
+                f"must read first, give {step.name} must_read=True"
+            )
         arguments = event.get("arguments", asked)
         is_checked = self._execution.revision > 0 and not step._rules.is_guarded
         call = Call._of(step.name, event, arguments, skips_rules=is_checked, connect=lambda: request.connection)
-        is_own = step is self._step and not event.get("look_up")
+        is_own = step is self._step and not event.get("look_up") and not call._is_repeat
         if is_own:
             self.call, self.cause = call, None
         if request.is_aborted(number):

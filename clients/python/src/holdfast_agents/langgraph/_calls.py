@@ -17,6 +17,7 @@ from langgraph.types import interrupt
 import holdfast_agents as hf
 
 from .. import calls
+from .._adapters.authors import SharedState
 from .._adapters.tool_steps import Outcome, Place, ToolStep, digest
 from .._execution.recording import setting
 from .._rules import CallRules
@@ -32,7 +33,14 @@ class Call:
     """Interrupts are results of its step too, because they are not failures."""
 
     def __init__(
-        self, invocation: Invocation, name: str, key: CallKey, arguments: Any, rules: CallRules, place: Place = None
+        self,
+        invocation: Invocation,
+        name: str,
+        key: CallKey,
+        arguments: Any,
+        rules: CallRules,
+        shared: SharedState,
+        place: Place = None,
     ) -> None:
         id, earlier = invocation.id, invocation.earlier
         step = digest([id, key.released]) if invocation.is_released else step_key(id, key.text)
@@ -53,6 +61,7 @@ class Call:
             readable=lambda _: self._shown,
             keeps_first_arguments=True,
             place=place,
+            shared=shared,
         )
         self._invocation: Invocation = invocation
         self._key: str = key.text
@@ -82,6 +91,9 @@ class Call:
     @contextmanager
     def _executing(self) -> Iterator[None]:
         attempt, first_key = hf.call(), self._earlier.idempotency_key
+        if attempt._is_repeat:
+            yield
+            return
         is_unprotected = self._step.rules.effect in (None, "unprotected")
         if self._earlier.is_uncertain and is_unprotected and attempt.attempt == 1:
             # The engine now asks a person, and makes the next attempt only with their permission.

@@ -26,8 +26,9 @@ class NodeCode(CheckpointedCode):
         if rules.effect == "pure" and not rules.is_guarded:
             return tool.function(*args, **kwargs)
         plain: hf.Step = hf.Step(tool, *args, **kwargs)
-        arguments = to_json(plain._named(with_defaults=True), f"the arguments of {tool.name}", lenient=True)
-        step = step_of_call(self._invocation, tool.name, None, arguments, rules)
+        named = plain._named(with_defaults=True)
+        arguments = to_json(named, f"the arguments of {tool.name}", lenient=True)
+        step = step_of_call(self._invocation, tool.name, None, arguments, rules, named.copy)
 
         def function(edited: Any, blocks: bool = False) -> Any:
             return (plain if edited is None else plain._edited(arguments, edited))._call(blocks)

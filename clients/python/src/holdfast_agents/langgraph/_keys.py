@@ -11,10 +11,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from langchain_core.messages import AIMessage, ToolCall
+from langgraph.pregel import Pregel
 from langgraph.pregel._loop import PregelLoop
 from langgraph.types import PregelExecutableTask
 
 from .._adapters.tool_steps import digest
+from .._execution.branches import below
 from .._values.encoding import to_json
 from ..emitting import Part
 
@@ -48,9 +50,19 @@ class Task:
         """The answers of models during this attempt. They would answer differently in the next."""
         self.keys: set[str] = set()
         """The keys of the calls that code has made in this attempt."""
+        self.graph_author: str = _graph_author(loop, parent)
+        """The path of the conversation that the task's graph has."""
+        is_alone = not is_functional(task) and sum(not is_functional(each) for each in list(loop.tasks.values())) == 1
+        self.author: str = self.graph_author if is_alone else below(self.graph_author, task.id)
+        """The path of the task's own code. Tasks that run side by side do not see each other's reads."""
         self._variants: dict[str, list[str]] = {}
         self._counts: Counter[str] = Counter()
         self._lock: threading.Lock = threading.Lock()
+
+    @property
+    def is_graph(self) -> bool:
+        node = self.loop.nodes.get(self.task.name)
+        return node is not None and isinstance(node.bound, Pregel)
 
     def recorded_call(self, id: str | None) -> tuple[AIMessage, ToolCall] | None:
         """The answer in the checkpoints that has asked for this call."""
@@ -108,6 +120,15 @@ class Task:
 def is_functional(task: PregelExecutableTask) -> bool:
     """Whether code has started the task by calling a function with `@task`."""
     return task.path[-1] is True
+
+
+def _graph_author(loop: PregelLoop, parent: Task | None) -> str:
+    """A graph that is a node shares the state of the outer one. A graph that code calls has its own conversation."""
+    if parent is None:
+        return ""
+    if parent.loop is loop:
+        return parent.graph_author
+    return parent.author if parent.is_graph else below(parent.graph_author, "|".join(loop.checkpoint_ns))
 
 
 def answered_key(answer: AIMessage, call: ToolCall, variant: int, mask: Callable[[str], str]) -> str:

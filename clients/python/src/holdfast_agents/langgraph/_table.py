@@ -58,6 +58,8 @@ class Table:
             raise ValueError(
                 "a node has no arguments for its lock, reads or writes: use fixed names, or hf.lock inside it"
             )
+        if any(rules.recheck for rules in self.nodes.values()):
+            raise ValueError("a node cannot have 'recheck', because a later execution skips it: give that to a tool")
         if _has_fixed_tools(self._graph) and all(each.effect != "delegate" for each in self.tools.values()):
             refuse_unknown_names(self.tools, self._found)
         elif unknown := sorted(self.tools.keys() - self._found.keys()):
@@ -88,6 +90,12 @@ def tool_rules(name: str, tool: object, siblings: Collection[str] | None, has_de
         for table in tables:
             table.check_unnamed(name, siblings)
     return rules_under(_merged(entries), _function(tool))
+
+
+def known_tools() -> dict[str, BaseTool]:
+    """The tools that the code of the durable graphs refers to."""
+    found = (each for table in current_tables.get() for each in table._found.items())
+    return {name: tool for name, tool in found if isinstance(tool, BaseTool)}
 
 
 def delegating_tools() -> set[str]:

@@ -19,6 +19,7 @@ from langgraph.types import PregelExecutableTask
 
 import holdfast_agents as hf
 
+from .._adapters.authors import Author, SharedState
 from .._adapters.conversation import raise_if_ended, run_is_live
 from .._adapters.tables import (
     reject_inside_step,
@@ -203,7 +204,8 @@ class _NodeStep(Runnable[Any, Any]):
     def _call(self, input: Any) -> Call:
         task = current_task.get()
         assert task is not None, "the durable graph's own tasks are always recorded"
-        call = Call(self._invocation, self.name, task.key_of_node(self._task), self._arguments(input), self._rules)
+        key, shared = task.key_of_node(self._task), SharedState(Author(task.author))
+        call = Call(self._invocation, self.name, key, self._arguments(input), self._rules, shared)
         call.may_act_before_interrupt = not interrupts_first(self.name)
         return call
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import functools
 import itertools
 from collections.abc import Awaitable, Callable, Collection, Iterator
 from contextlib import contextmanager
@@ -21,6 +22,7 @@ from pydantic import ValidationError
 
 import holdfast_agents as hf
 
+from .._adapters.authors import Author, SharedState
 from .._adapters.tables import (
     reject_inside_step,
 )
@@ -30,6 +32,7 @@ from .._values.encoding import to_json
 from ._calls import Call
 from ._invocation import Invocation, current_invocation
 from ._keys import current_task
+from ._readers import readers, validated_arguments
 from ._table import delegating_tools, recorded_tools, tool_rules
 
 # Their tools report a lost connection, a timeout and any exception of the server as a result.
@@ -112,7 +115,8 @@ class _DirectCall:
         if outer is None and not self._delegates:
             given = tool._filter_injected_args(input) if isinstance(input, dict) else self._named(input)
             self._arguments: dict[str, Any] = to_json(given, f"the arguments of {tool.name}", lenient=True)
-            self.step = step_of_call(invocation, tool.name, id, self._arguments, rules)
+            values = functools.partial(validated_arguments, tool, given)
+            self.step = step_of_call(invocation, tool.name, id, self._arguments, rules, values)
         elif not is_recorded:
             reject_inside_step(tool.name, rules)
 
@@ -178,11 +182,21 @@ def _step_in_node(node: ToolNode, request: ToolCallRequest) -> Call | None:
     names = recorded_tools(node.tools_by_name.values())
     ids = [each["id"] for each in (recorded[0].tool_calls if recorded else []) if each["name"] in names]
     arguments = to_json(call["args"], "the arguments", lenient=True)
-    return step_of_call(invocation, call["name"], call["id"], arguments, rules, place_among(ids, call["id"]))
+    values = functools.partial(validated_arguments, request.tool, call["args"])
+    place = place_among(ids, call["id"])
+    return step_of_call(invocation, call["name"], call["id"], arguments, rules, values, place, node, request)
 
 
 def step_of_call(
-    invocation: Invocation, name: str, id: str | None, arguments: Any, rules: CallRules, place: Place = None
+    invocation: Invocation,
+    name: str,
+    id: str | None,
+    arguments: Any,
+    rules: CallRules,
+    values: Callable[[], dict[str, Any]],
+    place: Place = None,
+    tools: ToolNode | None = None,
+    request: ToolCallRequest | None = None,
 ) -> Call:
     """Refuses a call with an effect that a later execution could not recognise."""
 
@@ -205,7 +219,9 @@ def step_of_call(
                 f"an earlier execution of {node!r} called it with other arguments, so it could take effect twice. "
                 "Compute ids, times and other changing values in an earlier node"
             )
-    return Call(invocation, name, key, arguments, rules, place)
+    # A call with an id comes from a model, and all calls of a graph's model have one author.
+    author = Author(task.author) if id is None else Author(task.graph_author, lambda: readers(tools, request))
+    return Call(invocation, name, key, arguments, rules, SharedState(author, values), place)
 
 
 def _for_delegate(request: ToolCallRequest, config: RunnableConfig) -> tuple[ToolCallRequest, RunnableConfig]:

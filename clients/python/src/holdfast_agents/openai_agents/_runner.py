@@ -12,6 +12,7 @@ from pydantic_core import to_jsonable_python
 import holdfast_agents as hf
 
 from .._adapters import contract
+from .._adapters.authors import conversation_path
 from .._adapters.conversation import input_text, original_thread, streaming
 from .._adapters.stored_calls import INPUT, Factory, StoredCall, refusal
 from .._adapters.tables import (
@@ -208,6 +209,7 @@ class DurableRunner:
         is_of_earlier_release = not run.checkpoints and not run.patched("holdfast: inner agents of OpenAI's SDK")
         table = await checked_table(self._tools, agent, options.get("context"), outer.table if outer else None)
         scope = Scope(run, table, name, agent, is_of_earlier_release)
+        scope.author = conversation_path(run, name, outer.author if outer else None)
         is_started: bool = call is not None and call.is_started
         if self._stream_tokens or (outer is None and not _has_guardrails(agent, options.get("run_config"))):
             scope.streaming = streaming(self._stream_tokens, is_started or (call is not None and call.is_streamed))

@@ -13,6 +13,7 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
+from .._adapters.authors import conversation_path
 from .._adapters.conversation import Streaming
 from .._adapters.tool_steps import digest, last_numbered, numbered
 from ._table import Table
@@ -37,6 +38,8 @@ class Scope:
     """It is off for inner agents and guardrails, which do not speak to the user."""
     calls: list[tuple[str, str]] = field(default_factory=list)
     """The id and the tool of each call in the latest answer."""
+    author: str = ""
+    """The path of this conversation, on whose reads its writes rest."""
 
     def key(self, *identity: object) -> str:
         return numbered(self.run, digest([self.name, *identity]))
@@ -47,7 +50,8 @@ class Scope:
         return last_numbered(self.run, digest([self.name, "model"]))
 
     def inner(self, name: str, reserved_for: Agent[Any] | None = None) -> Scope:
-        return Scope(self.run, self.table, name, reserved_for, self.is_of_earlier_release)
+        author = conversation_path(self.run, name, self.author)
+        return Scope(self.run, self.table, name, reserved_for, self.is_of_earlier_release, author=author)
 
     @contextmanager
     def entered(self) -> Iterator[None]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import functools
 import json
 import traceback
 from collections.abc import Awaitable, Callable, Iterable
@@ -31,6 +32,7 @@ from agents.util._approvals import evaluate_function_tool_approval
 
 import holdfast_agents as hf
 
+from .._adapters.authors import Author, Reader, SharedState, as_json, validated
 from .._adapters.tables import (
     reject_inside_step,
 )
@@ -74,12 +76,12 @@ def protected(agent: Agent[Any], tools: list[Tool], scope: Scope) -> list[Tool]:
         return [_inside_step(tool, scope) if isinstance(tool, FunctionTool) else tool for tool in tools]
     refuse_unrecordable(agent, tools)
     functions = [tool for tool in tools if isinstance(tool, FunctionTool)]
-    steps = {tool.name for tool in functions if scope.table.rules(tool).effect != "delegate"}
+    steps = {tool.name: tool for tool in functions if scope.table.rules(tool).effect != "delegate"}
     return [_as_step(agent, tool, scope, steps) if isinstance(tool, FunctionTool) else tool for tool in tools]
 
 
-def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope, steps: set[str]) -> FunctionTool:
-    """`steps` names all tools of the agent whose calls are steps."""
+def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope, steps: dict[str, FunctionTool]) -> FunctionTool:
+    """`steps` has all tools of the agent whose calls are steps."""
     name, rules = tool.qualified_name, scope.table.rules(tool)
     refuse_own_retries(tool, rules)
 
@@ -107,10 +109,18 @@ def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope, steps: set[str
             except hf.Refused as refusal:
                 return decoded(Outcome("failed", str(refusal)))
 
-        async def call(edited: Any) -> Any:
-            given = text if edited is None else json.dumps(edited)
-            return encoded(agent, tool, await _execute(tool, rules, context, given))
+        output: Any = None
 
+        async def call(edited: Any) -> Any:
+            nonlocal output
+            output = await _execute(tool, rules, context, text if edited is None else json.dumps(edited))
+            return encoded(agent, tool, output)
+
+        shared = SharedState(
+            Author(scope.author, lambda: _readers(steps.values(), scope, context)),
+            lambda: validated(getattr(tool, "__wrapped__", None), arguments, rules.name_arguments),
+            lambda _: as_json(output),
+        )
         recorded = ToolStep(
             name,
             key,
@@ -119,12 +129,23 @@ def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope, steps: set[str
             scope.answer,
             _readable(agent, tool),
             place=place_among([id for id, called in scope.calls if called in steps], context.tool_call_id),
+            shared=shared,
         )
         return decoded(await recorded.perform(scope.run, call))
 
     step = _calling(tool, invoke)
     step.needs_approval = False
     return step
+
+
+def _readers(tools: Iterable[FunctionTool], scope: Scope, context: ToolContext[Any]) -> dict[str, Reader]:
+    async def read(tool: FunctionTool, rules: CallRules, arguments: Any) -> Any:
+        own = copy.copy(context)
+        own.tool_name, own.tool_arguments = tool.name, json.dumps(arguments)
+        return as_json(await _execute(tool, rules, own, own.tool_arguments))
+
+    reading = ((tool, rules) for tool in tools if (rules := scope.table.rules(tool)).is_read)
+    return {tool.qualified_name: Reader(rules, functools.partial(read, tool, rules)) for tool, rules in reading}
 
 
 def _readable(agent: Agent[Any], tool: FunctionTool) -> Callable[[Any], Any] | None:

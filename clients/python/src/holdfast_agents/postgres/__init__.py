@@ -1,8 +1,10 @@
 """Fences and idempotency keys for your own tables in PostgreSQL, with psycopg 3 or SQLAlchemy.
 
-    with hf.lock("account/7") as lease, connection.transaction():
-        if postgres.guard(connection, lease, key="refund 17").is_first:
-            connection.execute("UPDATE accounts SET cents = cents + 500 WHERE id = 7")
+    @hf.tool(effect="idempotent", writes="account/{id}")
+    def credit(id: int, cents: int) -> None:
+        with connection.transaction():
+            if postgres.guard(connection):
+                connection.execute("UPDATE accounts SET cents = cents + %s WHERE id = %s", [cents, id])
 
 The rules are in holdfast.sql. This module only calls its functions.
 """
@@ -14,6 +16,7 @@ from dataclasses import dataclass
 from importlib import resources
 from typing import Any, Protocol
 
+from ..calls import current_call
 from ._drivers import KeyReused, NotInstalled, NoTransaction, Statement, aexecute, execute
 
 __all__ = [
@@ -87,15 +90,19 @@ async def ainstall(connection: Any) -> None:
 def guard(connection: Any, lease: Holder | None = None, *, key: str | None = None, request: object = None) -> Guarded:
     """Checks the lease's token and records the key. Call it first in your transaction, before you read.
 
+    Inside a step or a tool, it needs only the connection: without a lease it checks the token of each name that the
+    call has locked, and without a lease and a key it records the call's key.
+
     PostgreSQL closes the connection if the transaction idles for longer than the lease's ttl, or 10 s without a lease.
 
     Args:
         connection: A connection of psycopg, or a connection or session of SQLAlchemy.
         lease: The lease whose token is checked. A former holder gets `hf.StaleToken`.
-        key: The idempotency key, of at most 1,024 bytes. Give a lease, a key, or both.
+        key: The idempotency key, of at most 1,024 bytes. Outside a call, give a lease, a key, or both.
         request: A JSON value that describes the effect. The same key with another one raises `KeyReused`.
     """
-    return _guarded(execute(connection, _guard(lease, key, request)))
+    rows = [execute(connection, statement) for statement in _guards(lease, key, request)]
+    return _guarded(rows[-1])
 
 
 async def aguard(
@@ -106,10 +113,11 @@ async def aguard(
     Args:
         connection: A connection of psycopg, or a connection or session of SQLAlchemy.
         lease: The lease whose token is checked. A former holder gets `hf.StaleToken`.
-        key: The idempotency key, of at most 1,024 bytes. Give a lease, a key, or both.
+        key: The idempotency key, of at most 1,024 bytes. Outside a call, give a lease, a key, or both.
         request: A JSON value that describes the effect. The same key with another one raises `KeyReused`.
     """
-    return _guarded(await aexecute(connection, _guard(lease, key, request)))
+    rows = [await aexecute(connection, statement) for statement in _guards(lease, key, request)]
+    return _guarded(rows[-1])
 
 
 def remember(connection: Any, key: str, result: object) -> None:
@@ -134,17 +142,32 @@ async def aremember(connection: Any, key: str, result: object) -> None:
     await aexecute(connection, _remember(key, result))
 
 
-def _guard(lease: Holder | None, key: str | None, request: object) -> Statement:
+def _guards(lease: Holder | None, key: str | None, request: object) -> list[Statement]:
+    """The last statement has the key. The names are sorted, so that two transactions never wait for each other."""
+    if lease is not None:
+        return [_guard(lease.name, lease.token, key, request, lease.ttl)]
+    if (call := current_call()) is None:
+        return [_guard(None, None, key, request)]
+    key = call.key if key is None else key
+    if not call.locks:
+        return [_guard(None, None, key, request)]
+    *others, last = sorted(call.locks)
+    return [*(_guard(name, call.token, None, None) for name in others), _guard(last, call.token, key, request)]
+
+
+def _guard(
+    name: str | None, token: int | None, key: str | None, request: object, seconds: float = _IDLE_SECONDS_WITHOUT_LEASE
+) -> Statement:
     # One text column reads the same with every driver, row factory and JSON loader.
     return Statement(
         "SELECT CAST(to_jsonb(g) AS text) FROM holdfast.guard(CAST(:resource AS text), CAST(:token AS bigint), "
         "CAST(:key AS text), CAST(:request AS text), make_interval(secs => CAST(:seconds AS float8))) g",
         {
-            "resource": None if lease is None else lease.name,
-            "token": None if lease is None else lease.token,
+            "resource": name,
+            "token": token,
             "key": key,
             "request": None if request is None else json.dumps(request, sort_keys=True),
-            "seconds": _IDLE_SECONDS_WITHOUT_LEASE if lease is None else float(lease.ttl),
+            "seconds": float(seconds),
         },
     )
 

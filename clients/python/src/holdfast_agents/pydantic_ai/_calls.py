@@ -10,14 +10,15 @@ from typing import Any
 
 from pydantic import BaseModel, TypeAdapter, ValidationError
 from pydantic_ai import ModelResponse, RunContext, ToolsetTool
-from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
+from .._adapters.authors import SharedState, as_json, validated
 from .._adapters.conversation import masked
 from .._adapters.tool_steps import Outcome, Place, ToolStep, as_text, digest, numbered, place_among
 from .._rules import CallRules
 from .._values.encoding import TEXTUAL
+from ._readers import author
 from ._scope import asked_call, scope
 
 Result = dict[str, Any]
@@ -55,7 +56,10 @@ async def call_as_step(
             raise RuntimeError(f"the tool may have acted before this error: {as_text(readable(result))}")
         return result
 
-    step = ToolStep(name, key, given, rules, digest([scope().name, context.run_step]), readable, place=_place(context))
+    function = scope().functions.get(name)
+    shared = SharedState(author(context), lambda: validated(function, {}, rules.name_arguments) | arguments)
+    answer = digest([scope().name, context.run_step])
+    step = ToolStep(name, key, given, rules, answer, readable, place=_place(context), shared=shared)
     return _tool_result(await step.perform(run, call))
 
 
@@ -63,10 +67,6 @@ def _place(context: RunContext[Any]) -> Place:
     answer = next((message for message in reversed(context.messages) if isinstance(message, ModelResponse)), None)
     ids = [call.tool_call_id for call in (answer.tool_calls if answer else []) if call.tool_name in scope().step_names]
     return place_among(ids, context.tool_call_id)
-
-
-def as_json(value: Any) -> Any:
-    return to_jsonable_python(value, bytes_mode="base64", fallback=str)
 
 
 def readable(result: Result) -> Any:

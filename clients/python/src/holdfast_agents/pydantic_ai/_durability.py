@@ -31,6 +31,7 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
+from .._adapters.authors import conversation_path
 from .._adapters.conversation import streaming
 from .._adapters.tables import (
     Tools,
@@ -119,6 +120,7 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         prompt = to_jsonable_python(ctx.prompt, bytes_mode="base64", fallback=lambda part: type(part).__name__)
         own = Scope(numbered(run, digest([scope().name, self.name, prompt])), run=run)
         is_inner: bool = scope().run is run
+        own.author = conversation_path(run, own.name, scope().author if is_inner else None)
         if not is_inner and (start := started.get()) is not None and start.run is run:
             own.streaming, own.turn = streaming(self._stream_tokens, wants_tokens=True), start.turn
         elif not is_inner or self._stream_tokens:  # An inner agent speaks to the outer one, and not to the user.

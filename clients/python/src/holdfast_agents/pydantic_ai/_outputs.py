@@ -16,11 +16,13 @@ from pydantic_core import to_json
 
 import holdfast_agents as hf
 
+from .._adapters.authors import SharedState, as_json
 from .._adapters.tool_steps import ToolStep, as_text, digest, numbered
 from .._rules import CallRules
 from .._values.encoding import UNIONS, Mismatch
 from .._values.results import record, replay
-from ._calls import Result, as_json, readable
+from ._calls import Result, readable
+from ._readers import author
 from ._scope import scope
 
 
@@ -79,7 +81,8 @@ async def output_as_step(
 
     key = numbered(run, digest([scope().name, context.tool_call_id, name, "output"]))
     arguments = arguments if isinstance(arguments, dict) else {"output": arguments}
-    step = ToolStep(name, key, arguments, rules, digest([scope().name, context.run_step]), readable=readable)
+    answer = digest([scope().name, context.run_step])
+    step = ToolStep(name, key, arguments, rules, answer, readable, shared=SharedState(author(context)))
     outcome = await step.perform(run, execute)
     if outcome.kind == "failed":
         raise ModelRetry(outcome.value)

@@ -21,6 +21,10 @@ class Scope:
 
     name: str = ""
     """Is a part of the key of each step."""
+    author: str = ""
+    """The path of this conversation, on whose reads its writes rest."""
+    reading: dict[str, CallRules] = field(default_factory=dict)
+    """The rules of the tools with `reads`, by the tools' names."""
     inherited: dict[str, CallRules] = field(default_factory=dict)
     """The entries in the table of the agent that has delegated to this one, for tools that it does not have itself."""
     known_names: set[str] = field(default_factory=set)

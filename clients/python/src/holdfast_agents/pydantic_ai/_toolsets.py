@@ -56,8 +56,11 @@ class AllTools(WrapperToolset[Any]):
         for name, tool in tools.items():
             scope().functions[name] = _function(tool)
             # A contradiction must show before the first request.
-            if self.table.rules(name, leaf_name(tool.tool_def)).effect != "delegate" and _is_step(tool):
+            rules = self.table.rules(name, leaf_name(tool.tool_def))
+            if rules.effect != "delegate" and _is_step(tool):
                 scope().step_names.add(name)
+            if rules.is_read:
+                scope().reading[name] = rules
         return {name: _marked(_described(tool), leaf_name(tool.tool_def) or "") for name, tool in tools.items()}
 
     async def call_tool(
