@@ -44,6 +44,11 @@ extension RedisConfiguration {
         case "sentinel_username", "sentinel_password":
             guard sentinels != nil else { return "\(name) needs the scheme redis+sentinel" }
             if name == "sentinel_password" { sentinels?.password = value } else { sentinels?.username = value }
+        case "version_days":
+            guard let days = Int(value), (1...3650).contains(days) else {
+                return "version_days=\(value) is no whole number from 1 to 3650"
+            }
+            versionDays = days
         case "eviction" where value == "accept": acceptsEviction = true
         case "eviction", "failover":
             guard value == "never" else {

@@ -18,8 +18,8 @@ extension RedisConfiguration {
     ///
     /// All forms accept the query items `db` and `client_name`. For lock nodes they also accept `eviction=never` and
     /// `failover=never`: see ``neverEvicts`` and ``neverFailsOver``. For a store, `eviction=accept` sets
-    /// ``acceptsEviction``. Options of redis-py's URLs are accepted if they have a meaning here: see
-    /// `take(option:_:)`.
+    /// ``acceptsEviction``. `version_days` sets ``versionDays``. Options of redis-py's URLs are accepted if they have a
+    /// meaning here: see `take(option:_:)`.
     ///
     /// - Throws: ``RedisError`` with `invalidConfiguration`. The message names the wrong part and never contains the
     ///   password.

@@ -205,6 +205,24 @@ versions-keep-left   | short | progress   | -DCRASHES=2 -DTRIES=1 -DKEEP_LEFT
 versions-untimely    | long  | notLost    | -DRUNS=1 -DCALLS=2 -DPLAIN -DUNTIMELY
 versions-lands-late  | long  | notLost    | -DCRASHES=1 -DEXPIRIES=2 -DTRIES=1 -DLANDS_LATE
 versions-two-faults  | long  | notLost    | -DRESTART -DFORGETS -DLOSSES=1 -DTRIES=1
+reads                | short | holds      | -DWRITES=1 -DWHOLE
+reads-plain          | long  | holds      | -DWRITES=1 -DPLAIN -DWHOLE -DSWEEP
+reads-twice          | long  | holds      | -DWRITES=2 -DONCE
+reads-forget         | long  | holds      | -DWRITES=1 -DEXPIRY -DSWEEP
+reads-lossy          | long  | holds      | -DWRITES=1 -DLOSSY
+reads-used           | long  | holds      | -DWRITES=1 -DUSED -DEXPIRY
+reads-exact          | long  | holds      | -DEXACT -DWRITES=1 -DPLAIN -DWHOLE -DEXPIRY
+reads-exact-lossy    | long  | holds      | -DEXACT -DWRITES=1 -DLOSSY
+reads-look-first     | long  | notLost    | -DWRITES=1 -DLOOK_FIRST
+reads-one-node       | long  | notLost    | -DWRITES=1 -DONE_NODE
+reads-no-counter     | long  | notLost    | -DWRITES=1 -DPLAIN -DIGNORE_COUNTER
+reads-no-floor       | short | notLost    | -DWRITES=1 -DPLAIN -DSWEEP -DIGNORE_FLOOR
+reads-keep-epoch     | long  | notLost    | -DEXACT -DWRITES=1 -DLOSSY -DKEEP_EPOCH
+reads-unsynced       | long  | notLost    | -DEXACT -DWRITES=1 -DPLAIN -DWHOLE -DDROP_UNSYNCED
+reads-repeat-early   | long  | notLost    | -DWRITES=1 -DREPEAT_EARLY
+reads-no-repeat      | long  | founded    | -DEXACT -DEXPIRY -DNO_REPEAT
+reads-no-first-look  | long  | cheap      | -DNO_FIRST_LOOK
+reads-new-epoch      | long  | cheap      | -DEXACT -DWHOLE -DNEW_EPOCH
 "
 
 for tool in spin gcc; do
@@ -233,6 +251,7 @@ model() { # name of a variant
     line*) echo line.pml ;;
     names*) echo names.pml ;;
     readers*) echo readers.pml ;;
+    reads*) echo reads.pml ;;
     unsynced*) echo unsynced.pml ;;
     versions*) echo versions.pml ;;
     witness*) echo witness.pml ;;

@@ -43,7 +43,7 @@ struct ScriptMutation: Sendable, Hashable {
 
     /// `claim-off`: a writer does not see the open claims of others, so only their leases keep it out.
     static let claimOff: [ScriptMutation] = [
-        ScriptMutation(line: "known[3] = redis.call('HGETALL', KEYS[place + 2])", replacement: "known[3] = {}")
+        ScriptMutation(line: "known[5] = redis.call('HGETALL', KEYS[place + 3])", replacement: "known[5] = {}")
     ]
 
     /// `stale-completion`: an outcome is recorded whether or not its execution is still the job's.

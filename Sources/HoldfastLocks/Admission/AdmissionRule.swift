@@ -58,6 +58,9 @@ enum AdmissionRule {
         node.record.admitted != nil && node.record.durable && node.syncsEveryWrite
     }
 
+    /// Whether the node has forgotten nothing.
+    static func isWhole(_ node: Node) -> Bool { seemsWhole(node) && isAuthor(node) }
+
     /// Whether the server itself has written its data, and not a primary that it replaced.
     private static func isAuthor(_ node: Node) -> Bool {
         if node.neverFailsOver { return true }
@@ -105,7 +108,7 @@ enum AdmissionRule {
         let floor = otherHighs.count >= majority ? max(otherHighs.max() ?? 0, record.high) : nil
         let seemsWhole = seemsWhole(node)
         // Nothing was forgotten. The copied marks are a second defence.
-        if seemsWhole, isAuthor(node) { return .admit(floor: floor ?? record.high) }
+        if isWhole(node) { return .admit(floor: floor ?? record.high) }
         let advice = seemsWhole ? "; if no replica ever takes its place, add ?failover=never to its URL" : ""
         // This incarnation was initialised, and has never voted, so it has forgotten nothing.
         if record.admitted == nil, record.prepared == node.runID { return .admit(floor: floor ?? 0) }

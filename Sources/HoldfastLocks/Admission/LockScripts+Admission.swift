@@ -68,7 +68,7 @@ extension LockScripts {
     /// KEYS: node.
     /// ARGV: run id, cluster id, number of nodes, index, maximum TTL in ms, floor, 1 if every write is synced else 0,
     /// the uptime in s at which the node was noticed to have forgotten or '' if it was not, the server's own name or
-    /// ''.
+    /// '', the run id of the former incarnation if the data are known to be complete or else ''.
     /// Returns: 1 admitted; 0 the record belongs to another cluster, another size or another index, or the server has
     /// been restarted or flushed since it was judged.
     /// Atomic: floor and admission appear together. The floor never sinks, so two admissions at once do no harm. The
@@ -92,6 +92,7 @@ extension LockScripts {
             'vote', string.format('%016.0f %016.0f %012.0f ', floor, high, tonumber(ARGV[5])) .. ARGV[1],
             'cluster', ARGV[2], 'nodes', ARGV[3], 'index', ARGV[4], 'maximum_ttl', ARGV[5], 'durable', ARGV[7],
             'server', ARGV[9])
+        \(keepEpoch(of: "ARGV[10]", for: "ARGV[1]"))
         return 1
         """)
 
@@ -104,6 +105,7 @@ extension LockScripts {
             RedisArgument(node.runID), RedisArgument(cluster.id), RedisArgument(cluster.nodes),
             RedisArgument(node.index), RedisArgument(cluster.maximumTTL.milliseconds), RedisArgument(floor),
             node.syncsEveryWrite ? 1 : 0, RedisArgument(forgotSince), RedisArgument(node.ownName),
+            RedisArgument(AdmissionRule.isWhole(node) ? node.record.admitted ?? "" : ""),
         ]
     }
 }

@@ -31,6 +31,8 @@ public final class LockCluster: Sendable {
     let storeAdmitter: StoreAdmitter?
     let nodeAdmitter: NodeAdmitter?
     let choiceWatch: Mutex<OwnedTask?> = Mutex(nil)
+    let sweeps: Mutex<SweepSchedule> = Mutex(SweepSchedule())
+    let transport: any ByteTransport
     private let admitter: any Admitter
     private let admission: OwnedTask
     private let turnListener: OwnedTask
@@ -111,6 +113,7 @@ public final class LockCluster: Sendable {
         self.configuration = configuration
         self.runtime = runtime
         self.observe = observe
+        self.transport = transport
         let keys = LockKeys(prefix: configuration.prefix)
         self.keys = keys
         ownerSuffix = configuration.label.isEmpty ? "" : " " + configuration.label
@@ -179,6 +182,7 @@ public final class LockCluster: Sendable {
     /// Closes the connections. Leases that are still held expire at the nodes.
     public func close() async {
         await choiceWatch.withLock { $0.take() }?.end()
+        await sweeps.withLock { $0.task.take() }?.end()
         nodeChanges.finish()
         await admission.end()
         await turnListener.end()

@@ -3,8 +3,8 @@ public import HoldfastRuntime
 
 extension LockCluster {
     /// Deletes the fencing counters of names that were not used for a while. Every name that was ever locked has a
-    /// counter on each node, for ever. If there are many names that are seldom used again (one for each order, say),
-    /// the counters fill the nodes' memory.
+    /// counter on each node. If there are many names that are seldom used again (one for each order, say), the counters
+    /// fill the nodes' memory. Workers whose runs write names call this by themselves.
     ///
     /// Tokens still only grow. A node remembers the largest number that it deleted as its *floor*, and issues no token
     /// at or below it. Afterwards all voting nodes get the same floor, so that a new name still takes one round. Locks

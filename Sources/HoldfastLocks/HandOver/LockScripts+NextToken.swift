@@ -52,11 +52,12 @@ extension LockScripts {
             local ticket, token = redis.call('ZRANGE', lock .. \(lineSuffix), '0', '0')[1], reservation[2] + 0
             if not ticket or token <= floor then return end
             \(ifStandingRequest) and request[5] == ARGV[#ARGV] then
+                -- The disk must have this, because versions outlive a restart.
+                \(dropVersion(of: "lock", for: "request[1]"))
                 if left <= longest and left <= redis.call('PTTL', lock) then redis.set_repl(redis.REPL_NONE) end
                 -- A node without memory allows the SET only after another write.
                 redis.call('DEL', \(standingKey("ticket")), \(reservationKey("lock")))
                 redis.call('SET', lock, request[1], 'PX', string.format('%d', left))
-                \(dropVersion(of: "lock", for: "request[1]"))
                 redis.pcall('PUBLISH', \(turnChannel), \(grantMessage))
                 redis.pcall('PUBLISH', ARGV[2], 'line')
                 return true

@@ -47,6 +47,14 @@ package final class LockKeys: Sendable {
         RedisArgument("\(prefix)node\(Self.versionInfix)\(ownerPrefix)\(name.text)")
     }
 
+    /// The suffix of the node's key in the key of its epoch; see ``LockScripts/versions``.
+    static let epochSuffix: String = ":epoch"
+
+    var epoch: RedisArgument { RedisArgument("\(prefix)node\(Self.epochSuffix)") }
+
+    /// A client sets this key when it begins to delete idle counters, so that the others do not.
+    var sweep: RedisArgument { RedisArgument("\(prefix)node:sweep") }
+
     /// The key of the open claims on a name; see ``WriteClaim``.
     func claims(_ name: LockName) -> RedisArgument { RedisArgument(claimPrefix + name.text) }
 

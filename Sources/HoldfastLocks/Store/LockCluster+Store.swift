@@ -21,13 +21,6 @@ extension LockCluster {
     /// These nodes as witnesses of what the store loses. Nil for the store itself, which would lose the marks too.
     package var asWitness: LockCluster? { configuration.isStore ? nil : self }
 
-    /// Returns when a store that is its own lock node gives versions. Those that are read earlier would match no later
-    /// ones, although nobody has written.
-    package func awaitVersions() async throws(LockError) {
-        try await awaitStore(
-            for: "the versions of names", ttl: .zero, wait: .upTo(Self.outagePatience), isDurable: true)
-    }
-
     /// Returns when the store votes, and at once for other lock nodes.
     /// - Parameter isDurable: Whether the caller is a call of a run, which can wait without a worker.
     func awaitStore(for name: String, ttl: Duration, wait: LockWait, isDurable: Bool) async throws(LockError) {

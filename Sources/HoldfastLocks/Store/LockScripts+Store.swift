@@ -69,6 +69,7 @@ extension LockScripts {
             'cluster', id, 'nodes', 1, 'index', 0, 'maximum_ttl', limit, 'durable', ARGV[6], 'server', ARGV[7],
             'promoted', promoted)
         if guardsEviction then redis.call('HSET', KEYS[2], 'evicted', evicted) end
+        if isWhole then \(keepEpoch(of: "voter", for: "run")) end
         return {'voting', id, limit}
         """)
 

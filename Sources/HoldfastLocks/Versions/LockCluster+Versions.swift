@@ -3,32 +3,51 @@ import HoldfastRuntime
 
 /// Reads the versions of names, and opens and closes claims on them; see ``NameVersion``.
 extension LockCluster {
-    /// A version that nobody has asked for expires after half of this at the earliest. A write that rests on it is then
-    /// refused.
-    private static let versionLifetime: Duration = .seconds(60 * 86_400)
     /// How long a round that is decided waits for further nodes. A version with all nodes outlives the loss of one.
     private static let straggling: Duration = .milliseconds(25)
 
+    /// How long the nodes keep the version of a name at least, after its last use.
+    package var versionLifetime: Duration {
+        .seconds((configuration.nodes.compactMap(\.versionDays).max() ?? 2) * 86_400)
+    }
+
+    private var versionTTL: RedisArgument { RedisArgument((versionLifetime + LockScripts.renewalStep).milliseconds) }
+
     /// Never waits for a writer. Without a majority of nodes the versions are lost.
-    package func versions(of names: [LockName]) async -> NameStates {
-        await ask(LockScripts.readVersions, about: names, [], claim: nil) {
+    package func versions(of names: [LockName]) async -> NameStates { await read(names, advancingClock: false).states }
+
+    /// Reads versions for a read that is about to begin. It waits some seconds for a majority, because lost versions
+    /// would match no later ones, although nobody has written.
+    /// - Parameter advancingClock: Whether the read needs a ``ReadClock``.
+    package func awaitVersions(of names: [LockName], advancingClock: Bool) async throws(LockError) -> NameStates {
+        let (subject, began): (String, Instant) = ("the versions of names", runtime.now)
+        try await awaitStore(for: subject, ttl: .zero, wait: .upTo(Self.outagePatience), isDurable: true)
+        while true {
+            let round: VersionRound = await read(names, advancingClock: advancingClock)
+            if round.answers >= quorum.majority { return round.states }
+            guard began.duration(to: runtime.now) < Self.outagePatience, !isClosed else {
+                noteOutage()
+                throw .unavailable(name: subject, nodes: round.outcomes)
+            }
+            do { try await runtime.sleep(for: .milliseconds(50)) } catch { throw .cancelled(name: subject) }
+        }
+    }
+
+    private func read(_ names: [LockName], advancingClock: Bool) async -> VersionRound {
+        await ask(LockScripts.readVersions, about: names, [advancingClock ? "1" : "0"], claim: nil) {
             $0.versions.values.allSatisfy { !$0.isLost }
         }
-        .states
     }
 
     /// Opens a claim. The caller must close it, also after an error.
-    /// - Parameter expected: The versions that the caller hopes for. The round waits for more nodes while they could
-    ///   still match.
+    /// - Parameter isExpected: Whether the states are those that the caller hopes for. Until they are, the round waits
+    ///   for more nodes.
     /// - Throws: ``LockError/unavailable(name:nodes:)`` if no majority has stored the claim.
-    package func open(_ claim: WriteClaim, expecting expected: [LockName: NameVersion]) async throws(LockError)
-        -> NameStates
-    {
+    package func open(_ claim: WriteClaim, isExpected: (NameStates) -> Bool) async throws(LockError) -> NameStates {
         let names: [LockName] = claim.names.keys.sorted()
         let modes: String = names.map { claim.names[$0] == true ? "w" : "r" }.joined()
         let round: VersionRound = await ask(
-            LockScripts.claim, about: names, [claim.id, claim.holder, modes], claim: claim
-        ) { states in expected.allSatisfy { states.versions[$0.key]?.matches($0.value) == true } }
+            LockScripts.claim, about: names, [claim.id, claim.holder, modes], claim: claim, isEnough: isExpected)
         guard round.answers >= quorum.majority else {
             noteOutage()
             throw .unavailable(name: names.map(\.text).joined(separator: ", "), nodes: round.outcomes)
@@ -41,14 +60,14 @@ extension LockCluster {
     ///   - ids: Oldest first.
     ///   - writer: Who has written, or may have. Nil only with proof that the call had no effect.
     package func close(claims ids: [String], on names: [LockName], writer: String?) {
-        let arguments: [RedisArgument] =
-            [RedisArgument(writer ?? ""), RedisArgument(Self.versionLifetime.milliseconds)]
-            + ids.map { RedisArgument($0) }
+        let arguments: [RedisArgument] = [RedisArgument(writer ?? ""), versionTTL] + ids.map { RedisArgument($0) }
         let call: ScriptCall = ScriptCall(
-            script: LockScripts.closeClaims, keys: names.flatMap { [keys.version($0), keys.claims($0)] },
+            script: LockScripts.closeClaims,
+            keys: names.flatMap { [keys.version($0), keys.claims($0)] } + [keys.epoch],
             arguments: arguments)
         let replies: NodeReplies = NodeReplies(servers: nodes.map(\.client.server))
         for node in nodes { replies.send(call, to: node, onlyTo: nil) }
+        sweepIfDue()
     }
 
     /// - Parameter isEnough: Whether the answers of a majority so far make it needless to wait long for the others.
@@ -57,16 +76,13 @@ extension LockCluster {
         isEnough: (NameStates) -> Bool
     ) async -> VersionRound {
         let arguments: [RedisArgument] =
-            [RedisArgument(runtime.randomHex(bytes: 8)), RedisArgument(Self.versionLifetime.milliseconds)]
-            + more.map { RedisArgument($0) }
+            [RedisArgument(runtime.randomHex(bytes: 8)), versionTTL] + more.map { RedisArgument($0) }
         let named: [RedisArgument] =
-            names.flatMap { [keys.owner($0), keys.version($0), keys.claims($0)] } + [keys.node]
-        var runIDs: [String] = Array(repeating: "", count: nodes.count)
-        let replies: NodeReplies = sendToVoters { node, runID in
-            runIDs[node] = runID
-            return ScriptCall(script: script, keys: named, arguments: arguments + [RedisArgument(runID)])
+            names.flatMap { [keys.owner($0), keys.counter($0), keys.version($0), keys.claims($0)] } + [keys.node]
+        let replies: NodeReplies = sendToVoters { _, runID in
+            ScriptCall(script: script, keys: named, arguments: arguments + [RedisArgument(runID)])
         }
-        var round: VersionRound = VersionRound(names, claim: claim, runIDs: runIDs)
+        var round: VersionRound = VersionRound(names, claim: claim, nodes: nodes.count)
         var limit: OwnedTask = end(replies, after: configuration.nodeTimeout)
         var isDecided: Bool = false
         for await (node, result) in replies.stream {

@@ -3,7 +3,7 @@
 /// Each node keeps a random stamp for the name, and replaces it after every write. A write reaches a majority, and any
 /// two majorities share a node. So nobody has written while a majority still has the stamps of a version.
 package struct NameVersion: Sendable, Hashable {
-    /// For each node, its incarnation and its stamp. Empty for a node that gave none.
+    /// For each node, its epoch and its stamp. Empty for a node that gave none.
     private let stamps: [String]
 
     /// A version that is never current.
@@ -33,6 +33,16 @@ package struct NameVersion: Sendable, Hashable {
             ? NameVersion(stamps: zip(stamps, other.stamps).map { $0 == $1 ? $0 : "" }) : .lost
     }
 
-    /// A node that has restarted may have gone back to an old stamp, so a stamp counts only with its incarnation.
-    static func stamp(_ text: String, of runID: String) -> String { text.isEmpty ? "" : "\(runID.prefix(8)).\(text)" }
+    /// Whether a majority has another stamp in the same epoch. The stamps have then been replaced or have expired.
+    package func isReplaced(by other: NameVersion) -> Bool {
+        guard !stamps.isEmpty, stamps.count == other.stamps.count else { return false }
+        let replaced: Int = zip(stamps, other.stamps).count { old, new in
+            !old.isEmpty && old != new && old.prefix { $0 != "." } == new.prefix { $0 != "." }
+        }
+        return replaced >= Quorum(nodes: stamps.count).majority
+    }
+
+    /// A node that may have lost data may have gone back to an old stamp. It begins a new epoch, and a stamp counts
+    /// only with its epoch.
+    static func stamp(_ text: String, in epoch: String) -> String { text.isEmpty ? "" : "\(epoch).\(text)" }
 }

@@ -15,6 +15,9 @@ package struct WriteClaim: Sendable, Hashable {
 /// The versions, writers and claims of some names, from the nodes that answered.
 package struct NameStates: Sendable {
     package var versions: [LockName: NameVersion] = [:]
+    package var ages: [LockName: NameAge] = [:]
+    /// The clocks of the nodes. They stand for a read only if it has advanced them.
+    package var clock: ReadClock = ReadClock([])
     /// The last writer of each name, if a majority agrees on one.
     package var writers: [LockName: String] = [:]
     /// The open claims that cannot coexist with the new one, each with those of its names that were asked about.

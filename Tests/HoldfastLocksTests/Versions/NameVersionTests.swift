@@ -15,7 +15,7 @@ import Testing
     }
 
     private func open(_ id: String, writes: Bool = true, _ locks: LockCluster) async throws -> NameStates {
-        try await locks.open(WriteClaim(id: id, holder: "of \(id)", names: [name: writes]), expecting: [:])
+        try await locks.open(WriteClaim(id: id, holder: "of \(id)", names: [name: writes])) { _ in true }
     }
 
     @Test func onlyAWriteChangesAVersion() async throws {
@@ -77,7 +77,7 @@ import Testing
         }
     }
 
-    @Test func aVersionOutlivesOneNodeButNotAMajority() async throws {
+    @Test func aVersionOutlivesOneNodeAndTheRestartOfWholeOnes() async throws {
         try await withLockCluster(nodes: 3) { servers, locks in
             try await eventually { await !version(locks).text.split(separator: ",").dropFirst(2).isEmpty }
             let read = await version(locks)
@@ -87,11 +87,54 @@ import Testing
             #expect(await version(locks).isLost)
             await #expect(throws: LockError.self) { _ = try await open("w", locks) }
 
-            // The nodes have their stamps again, but each might have gone back to an older one.
             for node in servers.nodes.prefix(2) { try await node.restart() }
             try await eventually { locks.votingNodes == 3 }
+            #expect(await version(locks).matches(read))
+        }
+    }
+
+    /// The nodes have their stamps again, but each might have gone back to an older one.
+    @Test func aNodeThatMayHaveLostDataBeginsANewEpoch() async throws {
+        try await withLockCluster(nodes: 3, maximumTTL: .seconds(1)) { servers, locks in
+            let read = await version(locks)
+            _ = try await locks.onEachNode(RedisCommand("HDEL", locks.keys.node, "durable"))
+            for node in servers.nodes.prefix(2) {
+                await node.kill()
+                try await eventually { locks.votingNodes == 2 }
+                try await node.restart()
+                try await eventually { locks.votingNodes == 3 }
+            }
             let now = await version(locks)
-            #expect(!now.isLost && !now.matches(read))
+            #expect(!now.isLost && !now.matches(read) && !read.isReplaced(by: now))
+        }
+    }
+
+    @Test(arguments: ["nobody", "another name", "a checked write", "a plain holder", "a forgotten holder"])
+    func theClockTellsWhetherANameWasWrittenSinceAList(writer: String) async throws {
+        try await withLockCluster(nodes: 3) { _, locks in
+            let clock = try await locks.awaitVersions(of: [], advancingClock: true).clock
+            switch writer {
+            case "another name": try await locks.withLock("order/8") { _ in }
+            case "a checked write":
+                _ = try await open("w", locks)
+                locks.close(claims: ["w"], on: [name], writer: "a")
+            case "a plain holder", "a forgotten holder": try await locks.withLock(name) { _ in }
+            default: break
+            }
+            if writer == "a forgotten holder" {
+                try await eventually {
+                    await locks.sweep(olderThan: .zero)
+                    _ = try await locks.onEachNode(RedisCommand("DEL", locks.keys.sweep))
+                    var left: Int64 = 0
+                    for node in locks.nodes {
+                        left +=
+                            try await node.client.send(RedisCommand("EXISTS", locks.keys.counter(name))).integer ?? 1
+                    }
+                    return left == 0
+                }
+            }
+            let isUnwritten = await locks.versions(of: [name]).ages[name]?.isBefore(ReadClock(text: clock.text))
+            #expect(isUnwritten == ["nobody", "another name"].contains(writer))
         }
     }
 
