@@ -108,7 +108,12 @@ search-calls: setup ## search 10,000 seeded trees of runs for a call that breaks
 
 search-replay: setup ## kill 2,000 generated Python workflows, and compare what their executions see
 	@scripts/build.sh --product holdfast
-	@HOLDFAST_SEEDS=2000 scripts/python-tests.sh tests/search
+	@HOLDFAST_SEEDS=2000 scripts/python-tests.sh tests/search/test_replay_search.py
+
+.PHONY: search-reads
+search-reads: setup ## disturb 2,000 generated workflows between their reads and writes, and look for a lost update
+	@scripts/build.sh --product holdfast
+	@HOLDFAST_SEEDS=2000 scripts/python-tests.sh tests/search/test_read_search.py
 
 failovers: setup-tools ## 200 seeded failovers of the store under load, on Redis and Valkey
 	@scripts/build.sh --product holdfast

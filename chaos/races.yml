@@ -1,4 +1,4 @@
-about: Agents read, think and write across records that nothing else protects, while workers, nodes and the store fail.
+about: Agents read or list, think and write across records that nothing else protects, while workers, nodes and the store fail.
 topology: {nodes: 3, workers: 3}
 workload: {kind: races, lock-ttl: 500ms, job-lease: 1500ms, keys: 12, concurrency: 2, backlog: 12}
 faults:

@@ -64,6 +64,8 @@ extension FileReview {
             if (try? tool.rules().effect.isRepeatable) == true { tool.retry = set.retry }
             if tool.writes != nil || tool.lock != nil {
                 (tool.mustRead, tool.turn, tool.ifMatch) = (set.mustRead, set.turn, set.ifMatch)
+                tool.commutative = own.commutative
+                if tool.commutative == true { tool.mustRead = nil }
             }
             checkNames(tool, node, place)
             (tool.headers, tool.lookUp) = (headers.isEmpty ? nil : headers, set.lookUps?[operation.id])
@@ -232,9 +234,15 @@ extension FileReview {
     private mutating func checkNames(_ tool: ToolDescription, _ node: FileNode, _ place: String) {
         for (field, name) in tool.nameTemplates {
             do {
-                let template = try Template(name)
+                // A name may use a field of an argument.
+                let whole: String = name.replacing(/\{(?!context\.)([^{}.]+)\.[^{}]+\}/) { "{\($0.output.1)}" }
+                let template = try Template(whole)
                 // The arguments of an MCP server's tools are known when it runs.
-                if tool.mcp == nil { checkArguments(of: template, tool, node, place, field) }
+                if tool.mcp == nil {
+                    checkArguments(of: template, tool, node, place, field) { type, argument in
+                        type == "array" || type == "object" && !name.contains("{\(argument)}")
+                    }
+                }
                 if !template.variables.isEmpty {
                     note(
                         node, place, [field],
@@ -272,8 +280,10 @@ extension FileReview {
     }
 
     /// Arguments that are filled into a text must be there, and be texts or numbers.
+    /// - Parameter fits: Whether a list or an object, by its type and its name, fits all the same.
     mutating func checkArguments(
-        of template: Template, _ tool: ToolDescription, _ node: FileNode, _ place: String, _ member: String
+        of template: Template, _ tool: ToolDescription, _ node: FileNode, _ place: String, _ member: String,
+        fits: (String, String) -> Bool = { _, _ in false }
     ) {
         let known = argumentNames(tool, node)
         for name in template.arguments {
@@ -284,7 +294,7 @@ extension FileReview {
             // What is wrong with the argument itself was reported.
             guard let argument = tool.arguments?[name] else { continue }
             let type = argument.string ?? argument["type"]?.string ?? "string"
-            if type == "array" || type == "object" {
+            if type == "array" || type == "object", !fits(type, name) {
                 note(
                     node, place, [member], "'\(name)' is an \(type); only texts, numbers and true or false fit in here")
             }

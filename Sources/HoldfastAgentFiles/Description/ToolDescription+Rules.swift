@@ -7,12 +7,13 @@ extension ToolDescription {
         func own(_ rule: JSONValue?) -> JSONValue? { names.lazy.compactMap { rule?[$0] }.first }
         var tool: ToolDescription = self
         (tool.reads, tool.writes, tool.recheck) = (own(reads), own(writes), own(recheck))
+        tool.commutative = own(commutative)
         return tool
     }
 
     /// The tools that the rules of this set name.
     var ruledNames: [String] {
-        let names: [String] = [reads, writes, recheck].flatMap { ($0?.object ?? [:]).keys }
+        let names: [String] = [reads, writes, recheck, commutative].flatMap { ($0?.object ?? [:]).keys }
         return (names + (lookUps ?? [:]).keys).sorted()
     }
 
@@ -32,9 +33,10 @@ extension ToolDescription {
         if listed == nil { fields["effect"] = (effect ?? (agent == nil ? nil : "unprotected")).map { .string($0) } }
         (fields["on_unknown"], fields["on_repeat"]) = (onUnknown.map { .string($0) }, onRepeat.map { .string($0) })
         (fields["reads"], fields["writes"], fields["recheck"]) = (reads, writes, recheck)
+        fields["commutative"] = commutative
         // In a set, these are for the tools with an effect.
         if listed != .pure { fields["locks"] = lock.map { .array($0.map { .string($0) }) } }
-        if listed == nil || listed != .pure && (writes != nil || lock != nil) {
+        if listed == nil || listed != .pure && (writes != nil || lock != nil) && commutative != true {
             fields["must_read"] = mustRead.map { .bool($0) }
         }
         (fields["turn"], fields["key_lifetime"]) = (seconds(turn), seconds(keyLifetime))

@@ -73,6 +73,7 @@ struct ToolDescription: Codable, Sendable, Hashable {
     /// True, or a list of fields.
     var recheck: JSONValue?
     var mustRead: Bool?
+    var commutative: JSONValue?
     var turn: Span?
     var ifMatch: Bool?
     var attempts: Int?
@@ -92,7 +93,7 @@ struct ToolDescription: Codable, Sendable, Hashable {
             celery,
             broker, results, expires, agent, described, ledger, values, locks, jobs,
             documents, load, memory, embeddings, library
-        case python, processes
+        case python, processes, commutative
         case arguments, effect, lock, approve, approvers, fixed, shared, reads, writes, recheck, turn, attempts, retry
         case lookUp = "look_up"
         case lookUps = "look_ups"

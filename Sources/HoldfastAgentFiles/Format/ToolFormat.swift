@@ -148,10 +148,10 @@ enum ToolFormat {
     private static let delegated: [Form.Field] = [
         Form.Field(
             "reads", .list(.text),
-            "The names that a pure call reads, such as order/{order}. With an effect: names that must stay unchanged."),
+            "The names that a pure call reads, as order/{order} or order/*. With an effect: names to keep unchanged."),
         Form.Field(
             "writes", .list(.text), "The names that a call changes. It is refused if one has changed since its read."),
-        mustRead, turn,
+        mustRead, commutative, turn,
     ]
 
     private static let shared: [Form.Field] =
@@ -165,6 +165,9 @@ enum ToolFormat {
 
     private static let mustRead: Form.Field = Form.Field(
         "must_read", .boolean, "Whether a write of a name that the run has not read is refused; false if not given.")
+
+    private static let commutative: Form.Field = Form.Field(
+        "commutative", .boolean, "Whether the write is right in any order, and so is compared with no read.")
 
     private static let turn: Form.Field = Form.Field(
         "turn", .span, "How long a run keeps the names after a conflict, to read and write again; 60s if not given.")
@@ -192,6 +195,7 @@ enum ToolFormat {
             lock, timeLimit, mustRead, turn,
             Form.Field("reads", .map(.list(.text)), "The names that each tool reads, such as {get: 'order/{id}'}."),
             Form.Field("writes", .map(.list(.text)), "The names that each tool changes."),
+            Form.Field("commutative", .map(.boolean), "For each write that is right in any order, true."),
             Form.Field("recheck", .map(recheck), "For each read, the fields to compare before a write, or true."),
             Form.Field("look_ups", .map(anyLookUp), "For each tool, how its effect is looked up."),
         ]

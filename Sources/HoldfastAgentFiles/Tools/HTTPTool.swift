@@ -39,6 +39,7 @@ struct HTTPTool: Sendable {
         do {
             response = try await client.send(request)
         } catch {
+            context.access?.reportOutage()
             throw error.outcome == .notSent ? ToolError.refused(error.description) : .outcomeUnknown(error.description)
         }
         if response.status == 412, expected != nil, !response.head.isAfterResend {
@@ -47,6 +48,7 @@ struct HTTPTool: Sendable {
         if let access = context.access {
             access.report(try tag(response.head.isSuccess ? response.head.headers["ETag"] ?? "" : "", arguments))
             if effect == .pure, [404, 410].contains(response.status) { access.reportAbsence() }
+            if response.status >= 500 || [401, 408, 429].contains(response.status) { access.reportOutage() }
         }
         if response.head.isSuccess, ModelAttachment.mediaType(of: response.body) != nil {
             do { return try ModelAttachment(response.body).json } catch {

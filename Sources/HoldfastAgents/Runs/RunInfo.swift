@@ -51,8 +51,11 @@ public struct RunEnd: Sendable, Hashable {
     /// What the run had accepted and did not use, in words: messages that no model has read, and approvals whose calls
     /// were not made. Resuming the run uses them, and the next run of its thread reads the messages.
     public var unused: [String] = []
-    /// The steps that should have been undone, but were not: an undo failed, or the step's outcome is unknown.
+    /// The steps that should have been undone, but were not: an undo failed, or the step's outcome is unknown. It
+    /// also has those of ``overwriting``, because they too leave something for a person to check.
     public var notUndone: [String] = []
+    /// The steps that rested on a read, and whose undo was made after somebody else had written the same name.
+    public var overwriting: [String] = []
     /// Whether the run has failed because its code does not fit its journal. Nothing was undone, so it can be resumed.
     public var isChanged: Bool = false
     /// The exception with which a client's code has failed.

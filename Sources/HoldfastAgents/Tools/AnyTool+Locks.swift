@@ -26,14 +26,9 @@ extension AnyTool {
             throw ToolError.refused("only a durable run can check that nobody else has written since its read")
         }
         let entered: @Sendable (Lease?) async throws -> JSONValue = { [context] lease in
-            let versions: [LockName: NameVersion] =
-                names.reads.isEmpty || !access.isDurable
-                ? [:] : await cluster.versions(of: names.reads.sorted()).versions
-            access.findings.withLock { ($0.lease, $0.hasEntered, $0.versions) = (lease, true, versions) }
+            if access.isDurable { try await readVersions(names, on: cluster, context) }
+            access.findings.withLock { ($0.lease, $0.hasEntered) = (lease, true) }
             return try await body(arguments, context)
-        }
-        do { if access.isDurable, !names.reads.isEmpty { try await cluster.awaitVersions() } } catch {
-            throw Postponement.of(context, after: nil, because: error.sentence, cluster.runtime)
         }
         if names.locked.isEmpty { return try await entered(nil) }
         do {
@@ -42,6 +37,17 @@ extension AnyTool {
         } catch let error as LockError {
             if access.findings.withLock({ $0.hasEntered }) { throw ToolError.outcomeUnknown(error.sentence) }
             if case .invalid(let sentence) = error { throw ToolError.refused(sentence) }
+            throw Postponement.of(context, after: nil, because: error.sentence, cluster.runtime)
+        }
+    }
+
+    private func readVersions(_ names: CallNames, on cluster: LockCluster, _ context: ToolContext) async throws {
+        guard !names.reads.isEmpty || !names.prefixes.isEmpty else { return }
+        do throws(LockError) {
+            let states: NameStates = try await cluster.awaitVersions(
+                of: names.reads.sorted(), advancingClock: !names.prefixes.isEmpty)
+            context.access?.findings.withLock { ($0.versions, $0.clock) = (states.versions, states.clock) }
+        } catch {
             throw Postponement.of(context, after: nil, because: error.sentence, cluster.runtime)
         }
     }

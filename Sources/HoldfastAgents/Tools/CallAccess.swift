@@ -11,8 +11,14 @@ package final class CallAccess: Sendable, Hashable {
         var hasEntered: Bool = false
         /// Those of the names that a pure call reads, from before it began.
         var versions: [LockName: NameVersion] = [:]
+        var clock: ReadClock?
         var tag: EntityTag?
         var isAbsent: Bool = false
+        var isOutage: Bool = false
+        /// Stands for the result or the error when a read is compared with its repetition.
+        var compared: JSONValue?
+        /// Nil if the caller has learnt nothing from the attempt.
+        var sighting: Sighting?
     }
 
     let tool: String
@@ -22,30 +28,41 @@ package final class CallAccess: Sendable, Hashable {
     let isDurable: Bool
     /// The locks that the executor has taken for the call.
     let kept: KeptLease?
-    /// Whether the call repeats a read before or after a write; see ``Recheck``.
+    /// Whether the call repeats a read before or after a write.
     package let isRecheck: Bool
     /// The tags that came with the reads of the names that the call writes, oldest first.
     package let expectedTags: [EntityTag]
+    /// Whether the call writes a name that its model has not read, although it has a tool for that.
+    package let isUnread: Bool
     let findings: Mutex<Findings> = Mutex(Findings())
 
     init(
         tool: String, nodes: LockCluster? = nil, isDurable: Bool = false, kept: KeptLease? = nil,
-        expectedTags: [EntityTag] = []
+        expectedTags: [EntityTag] = [], isUnread: Bool = false
     ) {
+        self.isUnread = isUnread
         (self.tool, self.nodes, self.isDurable, self.kept) = (tool, nodes, isDurable, kept)
         (self.expectedTags, isRecheck) = (expectedTags, false)
     }
 
-    /// For a read that is repeated under the locks of a write, and takes none itself.
-    init(rechecking tool: String, under lease: Lease) {
+    /// For a read that is repeated for a write, and takes no locks itself.
+    /// - Parameter lease: That of the write, if it has one yet.
+    init(rechecking tool: String, under lease: Lease?) {
+        isUnread = false
         (self.tool, nodes, isDurable, kept, expectedTags, isRecheck) = (tool, nil, false, nil, [], true)
         findings.withLock { ($0.lease, $0.hasEntered) = (lease, true) }
     }
 
     package func report(_ tag: EntityTag) { findings.withLock { $0.tag = tag } }
 
-    /// The call fails because the thing does not exist. Unlike other failures, that counts as a read.
+    /// The call fails because the thing does not exist. That replaces an earlier read like any result.
     package func reportAbsence() { findings.withLock { $0.isAbsent = true } }
+
+    /// The call's failure says nothing about the data.
+    package func reportOutage() { findings.withLock { $0.isOutage = true } }
+
+    /// The result or the error has parts that differ in each call, and this value has not.
+    package func report(compared value: JSONValue) { findings.withLock { $0.compared = value } }
 
     package static func == (left: CallAccess, right: CallAccess) -> Bool { left === right }
 

@@ -1,4 +1,5 @@
 internal import HoldfastRuntime
+import Synchronization
 
 /// Calls tools, each within its time limit, and says which of the three outcomes an attempt had.
 struct ToolRunner: Sendable {
@@ -46,6 +47,11 @@ struct ToolRunner: Sendable {
             }
         }
         await runtime.reach(AgentPoint.effected)
+        if tool.effect == .pure, !tool.rules.names.reads.isEmpty, !raced.isLate {
+            context.access?.findings.withLock {
+                $0.sighting = Sighting(raced.value, $0, comparing: tool.rules.names.recheck)
+            }
+        }
         switch raced.value {
         case .success(let value): return .succeeded(value)
         case .failure(let wait as ToolWait): return .later(wait)

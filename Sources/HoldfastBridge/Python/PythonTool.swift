@@ -26,7 +26,11 @@ package struct PythonTool: Sendable {
         }
         (name, description) = (try fields.text("name"), try fields.text("description"))
         parameters = .object(properties)
-        rules = try fields.rules { [name] in try await Self.call(name, in: pool, $0, $1, isLookUp: true) }
+        var rules: ToolRules = try fields.rules { [name] in
+            try await Self.call(name, in: pool, $0, $1, isLookUp: true)
+        }
+        for property in properties { rules.names.given.formats[property.name] = property.schema.json["format"]?.string }
+        self.rules = rules
         timeLimit = try fields.span("timeout") ?? .seconds(60)
         self.pool = pool
     }

@@ -37,7 +37,7 @@ extension BridgeSession {
             "reason": .text(end?.reason), "result": .text(end?.text), "changed": .bool(end?.isChanged == true),
             "not_undone": .array(end?.notUndone.map { .string($0) } ?? []), "questions": [], "unserved": false,
             "unused": .array(end?.unused.map { .string($0) } ?? []),
-            "obstacle": .null,
+            "overwriting": .array(end?.overwriting.map { .string($0) } ?? []), "obstacle": .null,
         ]
     }
 

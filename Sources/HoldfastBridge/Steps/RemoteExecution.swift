@@ -27,6 +27,7 @@ final class RemoteExecution: Sendable {
         var output: RemoteOutput?
         var hasLeft: Bool = false
         var token: Int64 = 0
+        var isOfEarlierRun: Bool = false
     }
 
     private let request: Int64
@@ -84,7 +85,9 @@ final class RemoteExecution: Sendable {
     }
 
     /// - Returns: nil if the step is wrong. Its request has got the error then.
-    private func order(_ fields: Fields, for request: Int64) -> StepOrder? {
+    private func order(_ given: Fields, for request: Int64) -> StepOrder? {
+        var fields: Fields = given
+        fields.isOfEarlierRun = state.withLock { $0.isOfEarlierRun }
         var context: StepContext = self.context
         context.token = state.withLock { $0.token }
         do {
@@ -138,6 +141,7 @@ final class RemoteExecution: Sendable {
         let token: Int64 = await driver.token
         let trace: [String: String] = (TraceCarrier.current() ?? wanted.trace)?.headers ?? [:]
         state.withLock { ($0.open, $0.token, $0.output) = ((driver, channel), token, RemoteOutput(driver)) }
+        state.withLock { $0.isOfEarlierRun = wanted.kind?.revision == 0 }
         peer.tell(
             "execute", to: request,
             [
@@ -145,7 +149,7 @@ final class RemoteExecution: Sendable {
                 "input": .string(wanted.input), "thread": .text(wanted.thread), "token": .integer(token),
                 "settings": wanted.settings["client"] ?? .null, "trace": .object(trace.mapValues { .string($0) }),
                 "revision": .integer(Int64(wanted.kind?.revision ?? 0)),
-                "original_thread": .text(wanted.originalThread),
+                "original_thread": .text(wanted.originalThread), "framework": .text(wanted.kind?.framework),
                 "context": .object(wanted.context.all.mapValues { .string($0) }),
                 "masks": .array(
                     driver.mask.forms.map { [.string($0.text), .string($0.mask)] }),

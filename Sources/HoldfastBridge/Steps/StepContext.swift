@@ -55,13 +55,16 @@ struct StepContext: Sendable {
             order.answerPlace = AnswerPlace(
                 answer: answer, index: Int(index), size: Int(try step.integer("answer_size")))
         }
+        if !step.isOfEarlierRun { order.author = try step.optionalText("author").map(Author.init) }
+        order.readers = try readers(step, for: request)
         order.role = try step.optionalText("role").flatMap(StepRole.init(rawValue:))
         order.heldLocks = Set(try step.texts("held"))
-        if let undo = step["undo"].map(Fields.init) {
+        if var undo = step["undo"].map(Fields.init) {
+            undo.isOfEarlierRun = step.isOfEarlierRun
             // Mistakes must show now, and not when the run has failed.
             let undone: ToolRules = order.tool.rules
             let checked: StepOrder = try code(undo, arguments, undoing: undone) { _ in (request, [:]) }
-            order.undo = { result in
+            order.undo = { [undo] result in
                 (try? code(undo, arguments, undoing: undone) { call in
                     (openRequest(call.place) ?? request, ["undo": .integer(request), "result": result])
                 })
@@ -69,6 +72,18 @@ struct StepContext: Sendable {
             }
         }
         return order
+    }
+
+    /// The reading tools of the model that has asked for a step. The step's request gets their repetitions.
+    private func readers(_ step: Fields, for request: Int64) throws -> [String: AnyTool]? {
+        guard let described = step["readers"]?.object else { return nil }
+        var readers: [String: AnyTool] = [:]
+        for (name, rules) in described {
+            var fields: Fields = Fields(.object((rules.object ?? [:]).merging(["name": .string(name)]) { $1 }))
+            fields.isOfEarlierRun = step.isOfEarlierRun
+            readers[name] = try code(fields, .null) { _ in (request, ["reread": .string(name)]) }.tool
+        }
+        return readers
     }
 
     /// A step whose function the client executes.
@@ -82,6 +97,7 @@ struct StepContext: Sendable {
             var (request, fields): (Int64, [String: JSONValue]) = address(call.context)
             fields.merge(call.context.fields(token: call.context.token?.rawValue ?? token)) { $1 }
             fields["trace"] = TraceCarrier.current().map { .object($0.headers.mapValues { .string($0) }) }
+            if call.context.access?.isUnread == true { fields["unread"] = true }
             if call.arguments != arguments { fields["arguments"] = call.arguments }
             return try await peer.attempt(for: request, fields.merging(more) { $1 }, call)
         }

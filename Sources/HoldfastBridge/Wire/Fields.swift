@@ -8,6 +8,8 @@ struct Fields: Sendable {
     static let longestMessage: Int = 64 << 20
 
     let json: JSONValue
+    /// Whether the message is a step of a run that an earlier release has begun.
+    var isOfEarlierRun: Bool = false
 
     init(_ json: JSONValue) { self.json = json }
 
@@ -59,7 +61,14 @@ struct Fields: Sendable {
 
     func rules(effect: ToolEffect? = nil) throws(BridgeError) -> ToolRules {
         var rules: ToolRules
-        do { rules = try ToolRules(json, effect: effect) } catch { throw BridgeError(.invalid, error.description) }
+        do { rules = try ToolRules(json, effect: effect, hasPlainStars: isOfEarlierRun) } catch {
+            throw BridgeError(.invalid, error.description)
+        }
+        if let values = self["name_values"]?.object {
+            rules.names.given.asked = self["arguments"] ?? [:]
+            rules.names.given.values = values
+            rules.names.given.inputs = try texts("name_inputs")
+        }
         rules.mayOutliveAttempt = true
         return rules
     }

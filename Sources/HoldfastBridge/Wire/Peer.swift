@@ -62,6 +62,12 @@ final class Peer: Sendable {
         if let given = await answer.value(onCancel: { answer.resolve(nil) }) {
             call.context.resultType?.value = given["type"]
             call.context.resultType?.hasFunctionEnded = given["error"]?["may_run_on"] != true
+            // Only the client knows which of its errors say something about the data.
+            if let compared = given.json["compared"] {
+                call.context.access?.report(compared: compared)
+            } else if given["error"] != nil {
+                call.context.access?.reportOutage()
+            }
             return try given.result()
         }
         calls.withLock { calls in

@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastHistory
 import HoldfastRuntime
 
 /// Stands in for a model that reads records, thinks, and changes them. It keeps no state: it knows what its
@@ -20,6 +21,9 @@ struct RaceModel: Model {
         let run: String
         /// Later changes rest on the same reads as the first, and on the run's own writes.
         let changes: [Change]
+
+        /// Every third run reads through a list of all records.
+        var lists: Bool { run.utf8.reduce(0) { $0 + Int($1) } % 3 == 0 }
     }
 
     /// The arguments of a call that writes.
@@ -48,6 +52,7 @@ struct RaceModel: Model {
         guard let change = open.first else { return answer("All is written.", []) }
         let unread: [String] = Set(open.flatMap(\.records)).subtracting(versions.keys).sorted()
         guard unread.isEmpty else {
+            if order.lists { return answer("I list.", [(RaceWork.lister, [:])]) }
             return answer("I read.", unread.map { (RaceWork.reader, ["record": .string($0)]) })
         }
         do { try await runtime.sleep(for: .milliseconds(runtime.randomBits() % Self.longestThought)) } catch {
@@ -71,6 +76,10 @@ struct RaceModel: Model {
             if result == CarefulPerson.result, let change = open.popFirst() {
                 let key: String = ToolContext(runID: order.run, step: turns, index: 0).idempotencyKey
                 (versions[change.write], versions[change.also]) = (key, key)
+            } else if let listed = (try? JSONValue(text: result))?[RaceWork.lister] {
+                for record in order.changes.flatMap(\.records) {
+                    versions[record] = listed[record]?.string ?? RecordChange.initial
+                }
             } else if let read = (try? JSONValue(text: result))?.object {
                 for (record, version) in read { versions[record] = version.string }
             } else {

@@ -10,6 +10,7 @@ struct RaceWork: Sendable {
     /// Under this name the workers know the agent.
     static let agent: String = "editor"
     static let reader: String = "read"
+    static let lister: String = "list"
     /// A worker repeats this write by itself if its outcome is unknown.
     static let keyedWriter: String = "put"
     /// A person decides if the outcome of this write is unknown.
@@ -28,7 +29,7 @@ struct RaceWork: Sendable {
         runs.locks = try seat.lockCluster()
         runs.witness = EffectWitness(locks: seat.locks)
         let tools: ToolSet = try ToolSet([
-            read, write(Self.keyedWriter, .idempotent),
+            read, list, write(Self.keyedWriter, .idempotent),
             write(Self.unprotectedWriter, .unprotected(onUnknown: .askHuman)),
         ])
         var handlers: HandlerRegistry = HandlerRegistry()
@@ -51,7 +52,15 @@ struct RaceWork: Sendable {
             let record: String = try arguments.word("record")
             return .object([record: .string(try file.content().versions[record] ?? RecordChange.initial)])
         }
-        tool.sharedNames = SharedNames(reads: ["{record}"])
+        tool.sharedNames = SharedNames(reads: ["record/{record}"])
+        return tool
+    }
+
+    private var list: AnyTool {
+        var tool: AnyTool = AnyTool(name: Self.lister, description: "Lists the written records.", effect: .pure) {
+            [file] _, _ in [Self.lister: .object(try file.content().versions.mapValues(JSONValue.string))]
+        }
+        tool.sharedNames = SharedNames(reads: ["record/*"])
         return tool
     }
 
@@ -79,7 +88,8 @@ struct RaceWork: Sendable {
             return .string(CarefulPerson.result)
         }
         tool.sharedNames = SharedNames(
-            reads: seat.settings.mutant == .readsOff ? [] : ["{keep}"], writes: ["{write}", "{also}"])
+            reads: seat.settings.mutant == .readsOff ? [] : ["record/{keep}"],
+            writes: ["record/{write}", "record/{also}"])
         return tool
     }
 }

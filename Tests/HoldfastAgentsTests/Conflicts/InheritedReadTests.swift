@@ -1,5 +1,6 @@
 import HoldfastAgents
 import HoldfastJobs
+import HoldfastRedis
 import TestWorld
 import Testing
 
@@ -11,6 +12,20 @@ import Testing
             if isChanged { try await bank.otherWrites()() }
             try await bank.run(try bank.agent([.set(2)]), thread: "t")
             #expect(bank["a"] == (isChanged ? 50 : 2))
+        }
+    }
+
+    @Test func aThreadKeepsABoundedNumberOfNames() async throws {
+        try await Accounts.with { bank in
+            var many = AnyTool(name: "many", description: "Reads.", effect: .pure) { _, _ in "seen" }
+            for round in 0..<6 {
+                many.sharedNames = SharedNames(reads: [.computed { _ in (0..<250).map { "item/\(round)/\($0)" } }])
+                let agent = try bank.agent([Accounts.Turn(calls: [.init("many", [:])])], tools: [many])
+                try await bank.run(agent, id: "r\(round)", thread: "t")
+            }
+            let key = try #require(try await bank.runs.client.send(RedisCommand("KEYS", "*:thread:t")).array?.first)
+            let fields = try await bank.runs.client.send(RedisCommand("HLEN", RedisArgument(key.text ?? ""))).integer
+            #expect((1000...1260).contains(fields ?? 0))
         }
     }
 

@@ -75,7 +75,7 @@ import Testing
         }
     }
 
-    @Test func aLostVersionIsAConflict() async throws {
+    @Test func aRestartOfAllNodesIsNoConflict() async throws {
         try await Accounts.with { bank in
             let restart: @Sendable () async throws -> Void = {
                 for node in bank.servers.nodes { await node.kill() }
@@ -83,8 +83,42 @@ import Testing
                 for node in bank.servers.nodes { try await node.restart() }
                 try await eventually { bank.locks.votingNodes == 3 }
             }
-            try await bank.run(try bank.agent([.get(), .set(30), .get(), .set(31)], thinking: [1: restart]))
-            #expect(try await bank.conflicts().count == 1 && bank["a"] == 31)
+            try await bank.run(try bank.agent([.get(), .set(30), .set(31)], thinking: [2: restart]))
+            #expect(try await bank.conflicts().isEmpty && bank["a"] == 31)
+        }
+    }
+
+    @Test(arguments: [0, 50] as [Int64]) func aRepeatedReadSettlesTheDoubt(value: Int64) async throws {
+        try await Accounts.with { bank in
+            try await bank.run(try bank.agent([.get(), .set(30)], thinking: [1: bank.otherWrites("a", value)]))
+            #expect(bank["a"] == (value == 0 ? 30 : 50))
+        }
+    }
+
+    @Test func aRefusalNamesEachSourceWithTheArgumentsThatTheNameLacks() async throws {
+        try await Accounts.with { bank in
+            var search = AnyTool(
+                name: "search", description: "Finds.", parameters: .object([.required("text", .string())]),
+                effect: .pure
+            ) { _, _ in .integer(bank["a"]) }
+            search.sharedNames = SharedNames(reads: ["account/*"])
+            let find = Accounts.Turn(calls: [.init("search", ["text": "Ann"])])
+            var again = Accounts.Turn.get()
+            again.expect = #"Read it again with get and search({"text":"Ann"}), then"#
+            let agent = try bank.agent(
+                [find, .get(), .set(1), again, .set(2), find, .set(80)], tools: [bank.get, search, bank.set()],
+                thinking: [2: bank.otherWrites()])
+            try await bank.run(agent)
+            #expect(try await bank.conflicts().map(\.readers) == [["get", "search"], ["search"]] && bank["a"] == 80)
+        }
+    }
+
+    @Test func aFunctionGivesTheNames() async throws {
+        try await Accounts.with { bank in
+            let names = SharedNames(writes: [.computed { ["account/\($0["account"]?.string?.lowercased() ?? "")"] }])
+            let tools = [bank.get, bank.set(.idempotent, names)]
+            try await bank.run(try bank.agent([.get(), .set("A", 1)], tools: tools, thinking: [1: bank.otherWrites()]))
+            #expect(try await bank.conflicts().map(\.names) == [["account/a"]])
         }
     }
 

@@ -20,7 +20,7 @@ class Account:
 
     def get(self):
         self.reads += 1
-        return {"cents": self.cents, "asked": self.reads}
+        return {"cents": self.cents, "asked": self.reads}  # No two reads give the same result.
 
     def put(self, cents):
         self.cents = cents

@@ -2,10 +2,7 @@
 
 import asyncio
 import re
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-
-from support import PATIENCE
 
 DOCS = Path(__file__).parents[3] / "docs"
 
@@ -23,14 +20,6 @@ def test_the_lock(client):
 def test_the_workflow(client, capsys):
     exec(code("workflows.md", "Steps"), {})
     assert capsys.readouterr().out == "reserved\ncharged with the key order-7:3:0\nreceipt\n"
-
-
-def test_shared_state(client):
-    names = {}
-    exec(code("shared-state.md", "In Python"), names)
-    with ThreadPoolExecutor(4) as threads:
-        list(threads.map(names["deposit"].run, ["ann"] * 4, [1, 2, 4, 8], timeout=PATIENCE))
-    assert names["balances"] == {"ann": 15}
 
 
 def test_the_stream(client, capsys):

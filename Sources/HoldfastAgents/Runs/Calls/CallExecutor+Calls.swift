@@ -213,9 +213,8 @@ extension CallExecutor {
             case .lookUp: return .lookUp
             case .record(let entry):
                 if case .asked(_, let question) = entry.event, question.reason == .permission,
-                    let conflict = try await check(of: index, order)?.earlyConflict()
+                    try await refuseEarly(index, order)
                 {
-                    try await refuse(index, order, conflict)
                     continue
                 }
                 try await note(entry, index)

@@ -33,7 +33,7 @@ extension CallExecutor {
         if !state.calls.reads.isEmpty, state.request?.thread != nil || state.request?.parent != nil {
             // The next run of the thread may not see the results of code that has failed, so older reads stay.
             let isSeen: Bool = change.memory != nil || end.status == .completed
-            events.insert((.carried(state.calls.reads), isSeen ? "HSET" : "HSETNX"), at: 0)
+            events.insert((.carried(try await carriedReads()), isSeen ? "HSET" : "HSETNX"), at: 0)
         }
         guard case .written = try await journal.finish(events, change, summary: state.summary) else {
             apply(try await journal.news())

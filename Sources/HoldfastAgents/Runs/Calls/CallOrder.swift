@@ -15,8 +15,10 @@ struct CallOrder: Sendable {
     var pauseEnd: WallTime?
     /// Tells the model's answer that asked for the call, if its calls may have different positions.
     var answer: String?
-    /// Whether the call undoes a step. It cannot read again, so it is made whatever others have written.
-    var isUndo: Bool = false
+    /// The tools with `reads` of the model that asks for the call, by their names. Nil if code asks for it.
+    var readers: [String: AnyTool]?
+    /// The step that the call undoes.
+    var undoneStep: CallPlace?
     /// Makes the outcome that is recorded.
     var conclude: @Sendable (CallReport) -> CallOutcome
 }

@@ -81,13 +81,6 @@ extension CallTable {
         }
     }
 
-    /// The entry for a call whose check has found a conflict. An earlier attempt that may have acted cannot be called
-    /// "not done", and another one might overwrite what others wrote, so a person decides.
-    func event(after conflict: Conflict, _ index: Int, _ order: CallOrder) -> JournalEvent {
-        guard mayBeUnderWay(index, order.tool) else { return end(index, order, .failed(conflict.description)) }
-        return escalate(index, order, "an earlier try may have taken effect, and \(conflict.anonymous.summary)")
-    }
-
     /// A call that the code has cancelled goes on by the usual rules if this holds, so that its effect is known.
     private func mayHaveBegun(_ index: Int, _ tool: AnyTool) -> Bool {
         if case .deferred = self[index].stage { return tool.effect != .pure }

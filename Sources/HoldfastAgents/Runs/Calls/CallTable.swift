@@ -108,6 +108,7 @@ package struct CallTable: Sendable {
     private(set) var delegated: TokenUsage = TokenUsage()
     private(set) var cancellation: String?
     private(set) var reads: ReadSet = ReadSet()
+    private(set) var writes: OwnWrites = OwnWrites()
     /// Whether the store has lost calls of this run. A key may then have been used for two different calls.
     private(set) var hasLostCalls: Bool = false
     /// Whether a failure in the journal proves that nothing happened. Otherwise a step that is repeated after it must
@@ -145,12 +146,6 @@ package struct CallTable: Sendable {
     subscript(index: Int) -> Call { steps[steps.count - 1][index] }
 
     subscript(place: CallPlace) -> Call { steps[place.step - 1][place.index] }
-
-    /// The read on which a call of the last position rests.
-    /// - Parameter answer: See ``CallOrder/answer``.
-    func read(of name: String, before index: Int, answer: String?) -> NameRead? {
-        (self[index].basis ?? reads).read(of: name, before: self.answer(of: index, answer))
-    }
 
     /// Is the same for the calls whose caller had seen the same results.
     func answer(of index: Int, _ given: String?) -> String {
@@ -214,12 +209,19 @@ package struct CallTable: Sendable {
                 (call.stage, call.blockage) = (.asking(question), nil)
             }
         case .observed(let place, let observation):
-            reads.inherit(observation.inherited)
-            if !observation.inherited.isEmpty { changeBases { $0.inherit(observation.inherited) } }
+            let author: Author = isOpen(place) ? author(of: place.index) : .root
+            func learn(_ reads: inout ReadSet) {
+                reads.inherit(observation.inherited)
+                reads.confirm(observation.confirmed, for: author)
+            }
+            learn(&reads)
+            if !observation.inherited.isEmpty || !observation.confirmed.isEmpty { changeBases(learn) }
             change(place) { ($0.observation, $0.blockage) = (observation, nil) }
         case .blocked(let place, let blockage):
             change(place) { ($0.blockage, $0.blockages) = (blockage, $0.blockages + 1) }
-        case .conflicted(let place, let conflict): change(place) { $0.conflict = conflict }
+        case .conflicted(let place, let conflict):
+            if isOpen(place) { reads.apply(conflict, by: author(of: place.index), in: answer(of: place.index, nil)) }
+            change(place) { $0.conflict = conflict }
         case .decided(let place, let decision):
             change(place) { [caller] call in call.apply(decision, endsCall: caller == .model) }
         case .ended(let place, let outcome, let spent):
@@ -233,19 +235,26 @@ package struct CallTable: Sendable {
         }
     }
 
+    private func isOpen(_ place: CallPlace) -> Bool {
+        place.step == steps.count && current.indices.contains(place.index) && self[place.index].outcome == nil
+    }
+
     /// Changes an open call. Entries about other calls are ignored.
     private mutating func change(_ place: CallPlace, _ body: (inout Call) -> Void) {
         let last: Int = steps.count - 1
-        guard place.step == steps.count, steps[last].indices.contains(place.index), self[place.index].outcome == nil
-        else { return }
+        guard isOpen(place) else { return }
         body(&steps[last][place.index])
         guard let outcome = self[place.index].outcome else { return }
         openIndexes.firstIndex(of: place.index).map { _ = openIndexes.remove(at: $0) }
         steps[last][place.index].basis = nil
         if let observation = self[place.index].observation {
             let hasSucceeded: Bool = if case .succeeded = outcome { true } else { false }
-            reads.apply(observation, hasSucceeded: hasSucceeded)
-            if hasSucceeded, let write = observation.write { changeBases { $0.apply(write) } }
+            let author: Author = author(of: place.index)
+            reads.apply(observation, by: author, hasSucceeded: hasSucceeded)
+            if let write = observation.write, self[place.index].mayHaveTakenEffect {
+                if caller == .program { writes.add(write, at: place) }
+                if hasSucceeded { changeBases { $0.apply(write, by: author) } }
+            }
         }
         if case .unknown = outcome, caller == .model { fatal = fatal ?? place.index }
     }
@@ -282,9 +291,9 @@ extension CallTable.Call {
         switch decision.verdict {
         case .approve(let arguments):
             (edited, isApproved) = (arguments ?? edited, true)
+            (isConflictAccepted, conflict) = (conflict != nil, nil)
             guard case .unknownOutcome = question.reason else { return }
             (isCleared, failures, firstAttempt, lookUp.absences) = (true, 0, nil, 0)
-            (isConflictAccepted, conflict) = (conflict != nil, nil)
             generation += 1
         case .deny(let reason) where endsCall:
             let refusal: String = hadUnknownOutcome ? "to repeat the call, which may have taken effect" : "the call"

@@ -3,7 +3,7 @@ import HoldfastLocks
 import HoldfastRuntime
 import Synchronization
 
-/// The executor's part in ``SharedNames``: it has writes checked, records what calls read, and closes claims.
+/// The executor's part in ``SharedNames``: it has writes checked, and closes claims.
 extension CallExecutor {
     /// The names of a call. Nil if it has none, or if they are wrong, for which its attempt is refused.
     func names(of index: Int, _ order: CallOrder) -> CallNames? {
@@ -15,20 +15,45 @@ extension CallExecutor {
     /// The check that a call with an effect needs before an attempt. Nil for other calls.
     func check(of index: Int, _ order: CallOrder) -> WriteCheck? {
         guard order.tool.effect != .pure, order.mistake == nil, let names = names(of: index, order),
-            let cluster = order.tool.lockNodes ?? host.nodes, let request = state.request
+            !names.locked.isEmpty, let cluster = order.tool.lockNodes ?? host.nodes, let request = state.request
         else { return nil }
         let call: CallTable.Call = state.calls[index]
         let activation: RunJournal.Activation = journal.activation
         let holder: ClaimHolder = ClaimHolder(
             prefix: store.keys.prefix, run: run, place: state.calls.place(index), queue: activation.queue,
             job: activation.job, execution: activation.execution)
+        let author: Author = state.calls.author(of: index)
+        let ownWrites: [LockName: [NameRead]]? = order.undoneStep.map { step in
+            let pairs: [(LockName, [NameRead])] = names.writes.intersection(names.compared).compactMap { name in
+                state.calls.writes.read(of: name.text, since: step).map { (name, [$0]) }
+            }
+            return Dictionary(uniqueKeysWithValues: pairs)
+        }
         return WriteCheck(
-            cluster: cluster, store: store, locks: host.locks, request: request, holder: holder, tool: order.tool,
-            names: names, reads: reads(of: names.locked, index, order),
-            earlierClaims: call.observation?.write?.claims ?? [],
-            comparesVersions: !order.isUndo && !call.isConflictAccepted,
-            rechecker: state.calls.mayBeUnderWay(index, order.tool) ? nil : rechecker(for: index, order),
+            cluster: cluster, store: store, locks: host.locks, request: request, holder: holder, order: order,
+            names: names, basis: (call.basis ?? state.calls.reads).restricted(to: names.compared.map(\.text), author),
+            author: author, answer: state.calls.answer(of: index, order.answer), ownWrites: ownWrites,
+            earlierClaims: call.observation?.write?.claims ?? [], isConflictAccepted: call.isConflictAccepted,
+            mayBeUnderWay: state.calls.mayBeUnderWay(index, order.tool), rechecker: rechecker(for: index, order),
             wait: min(order.tool.lockWait, runtime.now.duration(to: deadline)))
+    }
+
+    /// Checks a call before a person is asked to permit it, and ends it if it is stale.
+    /// - Returns: whether it has ended.
+    mutating func refuseEarly(_ index: Int, _ order: CallOrder) async throws(RunError) -> Bool {
+        guard let found = try await check(of: index, order)?.early() else { return false }
+        note(found.observation, index)
+        guard let conflict = found.conflict else { return false }
+        try await refuse(index, order, conflict)
+        return true
+    }
+
+    /// Records what a check has learnt although the call does not begin. The claims of earlier attempts stay.
+    private mutating func note(_ learnt: CallObservation, _ index: Int) {
+        guard learnt != CallObservation() else { return }
+        var observation: CallObservation = learnt
+        observation.write = state.calls[index].observation?.write
+        record(.observed(state.calls.place(index), observation))
     }
 
     /// The access of an attempt that has no check. A pure call may use the locks of the run's turn.
@@ -50,10 +75,12 @@ extension CallExecutor {
         case .unchecked: return await access(of: index, order)
         case .passed(let observation, let access):
             record(.observed(place, observation))
+            if access.isUnread, state.calls.caller == .model { UnreadWrites.warn(of: order.tool.name) }
             return access
         // A check that the worker has cut off says nothing.
         case _ where Task.isCancelled: await host.locks.release(place)
-        case .stale(let conflict):
+        case .stale(let conflict, let observation):
+            note(observation, index)
             try await refuse(index, order, conflict)
             try await leave(index, order)
         case .blocked(let reason, let other):
@@ -68,8 +95,12 @@ extension CallExecutor {
 
     /// Ends a call for a conflict, or asks a person if it may have taken effect before.
     mutating func refuse(_ index: Int, _ order: CallOrder, _ conflict: Conflict) async throws(RunError) {
-        record(.conflicted(state.calls.place(index), conflict))
-        try await note(state.calls.event(after: conflict, index, order), index)
+        if let failure = state.calls.failure(ofRepeated: conflict, index, order), !keepsOneRead {
+            try await note(state.calls.end(index, order, .failed(failure)), index)
+        } else {
+            record(.conflicted(state.calls.place(index), conflict))
+            try await note(state.calls.event(after: conflict, index, order), index)
+        }
         guard case .failed(let message)? = state.calls[index].outcome else { return }
         let context: ToolContext = ToolContext(runID: run, step: state.calls.steps.count, index: index)
         host.observe(.toolFailed(state.calls[index].wanted, context, message: message))
@@ -77,9 +108,11 @@ extension CallExecutor {
 
     /// The conflict of a call whose other side has refused it as stale.
     func serviceConflict(_ index: Int, _ order: CallOrder) -> Conflict {
-        let written: Set<LockName> = names(of: index, order)?.writes ?? []
-        let known: [String: NameRead] = reads(of: written, index, order)
-        return Conflict(.service, written.map { ($0.text, known[$0.text]) })
+        let written: [String] = (names(of: index, order)?.writes ?? []).map(\.text)
+        let stale: [(name: String, read: NameRead?)] = written.flatMap { name in
+            [(name, nil)] + state.calls.reads(of: name, before: index, order).map { (name, $0) }
+        }
+        return Conflict(.service, stale)
     }
 
     /// Repeats the reads of the written names that have a ``Recheck``, so that the run's own write is no conflict.
@@ -89,52 +122,12 @@ extension CallExecutor {
     )? {
         let index: Int = attempt.context.index
         guard order.tool.effect != .pure, let lease = attempt.context.access?.kept?.lease else { return nil }
-        let known: [String: NameRead] = reads(of: names(of: index, order)?.writes ?? [], index, order)
-        guard known.values.contains(where: { $0.repetition != nil }) else { return nil }
+        let rechecked: [(name: LockName, read: NameRead)] = (names(of: index, order)?.writes ?? []).flatMap { name in
+            state.calls.reads(of: name.text, before: index, order).filter(\.isRechecked).map { (name, $0) }
+        }
+        guard !rechecked.isEmpty else { return nil }
         let rechecker: Rechecker = rechecker(for: index, order)
-        return { await rechecker.digests(known, under: lease) }
-    }
-
-    /// Records what an attempt has learned about its names.
-    mutating func observe(_ end: AttemptEnd, _ order: CallOrder) {
-        guard let access = end.attempt.context.access else { return }
-        let (index, found): (Int, CallAccess.Findings) = (end.attempt.context.index, access.findings.withLock { $0 })
-        let earlier: CallObservation = state.calls[index].observation ?? CallObservation()
-        var observation: CallObservation = earlier
-        if order.tool.effect != .pure {
-            observation.write?.tags = found.tag.flatMap { $0.value.isEmpty ? nil : [$0] } ?? []
-            observation.write?.digests = end.digests
-        } else if !order.tool.isDelegating || earlier.reads.isEmpty {
-            var digest: String? = found.isAbsent ? NameRead.Repetition.absence : nil
-            if case .succeeded(let result) = end.outcome { digest = order.tool.rules.names.recheck?.digest(of: result) }
-            // A repeated attempt may find a job that has done its reading long ago.
-            let isLost: Bool = order.tool.isDelegating && end.attempt.context.attempt > 1
-            let answer: String = state.calls.answer(of: index, order.answer)
-            var read: NameRead = NameRead(version: .lost, tool: order.tool.name, answer: answer)
-            if order.tool.rules.names.recheck != nil {
-                read.repetition = NameRead.Repetition(
-                    tool: order.tool.name, arguments: end.attempt.arguments, digest: digest ?? "")
-            }
-            // A tag belongs to one resource.
-            if let tag = found.tag, found.versions.count == 1 { read.tags = [tag] }
-            (observation.reads, observation.isAbsence) = ([:], found.isAbsent)
-            for (name, version) in found.versions {
-                read.version = isLost ? .lost : version
-                observation.reads[name.text] = read
-            }
-        }
-        if observation != earlier { record(.observed(state.calls.place(index), observation)) }
-    }
-
-    /// Takes over the reads of a run whose answer a call returns.
-    mutating func observe(_ reads: ReadSet, _ index: Int, _ order: CallOrder) {
-        guard !reads.isEmpty else { return }
-        var observation: CallObservation = state.calls[index].observation ?? CallObservation()
-        for (name, var read) in reads.detached {
-            (read.tool, read.answer) = (order.tool.name, state.calls.answer(of: index, order.answer))
-            observation.reads[name] = read
-        }
-        record(.observed(state.calls.place(index), observation))
+        return { await rechecker.sightings(of: rechecked, under: lease).mapValues(\.digest) }
     }
 
     /// Closes the claims of a call that has ended, and frees its locks or keeps them as the run's turn.
@@ -161,13 +154,13 @@ extension CallExecutor {
         }
     }
 
-    private func reads(of names: Set<LockName>, _ index: Int, _ order: CallOrder) -> [String: NameRead] {
-        var reads: [String: NameRead] = [:]
-        for name in names { reads[name.text] = state.calls.read(of: name.text, before: index, answer: order.answer) }
-        return reads
-    }
-
     private func rechecker(for index: Int, _ order: CallOrder) -> Rechecker {
-        Rechecker(readers: readers, context: context(of: index, order), mask: mask, runtime: runtime)
+        // A copy of all steps would make each later step copy them again.
+        var steps: [String: Rechecker.Step] = [:]
+        for name in names(of: index, order)?.locked ?? [] {
+            for key in ReadSet.keys(of: name.text) { steps.merge(readingSteps[key] ?? [:]) { $1 } }
+        }
+        return Rechecker(
+            steps: steps, tools: order.readers ?? [:], context: context(of: index, order), mask: mask, runtime: runtime)
     }
 }

@@ -2,42 +2,56 @@ import HoldfastLocks
 import HoldfastRuntime
 import Synchronization
 
-/// Repeats reads under the locks of a write, to notice writers outside Holdfast; see ``Recheck``.
+/// Repeats reads for a write: to settle the doubt about a version, and to notice writers outside Holdfast.
 struct Rechecker: Sendable {
-    /// An agent's tools by their names, and a workflow's steps by ``key(_:reading:)``.
-    let readers: [String: AnyTool]
+    /// A reading step that the code has asked for in this execution.
+    struct Step: Sendable {
+        let tool: AnyTool
+        let arguments: JSONValue
+    }
+
+    /// By ``NameRead/id(for:)``. Steps with one name may be different functions.
+    let steps: [String: Step]
+    /// See ``CallOrder/readers``.
+    let tools: [String: AnyTool]
     /// That of the write.
     let context: ToolContext
     let mask: SecretMask
     let runtime: any Runtime
 
-    /// Steps with one name may be different functions.
-    static func key(_ step: String, reading name: String) -> String { "\(step)\n\(name)" }
-
-    /// A read that cannot be repeated is not confirmed, so it is a conflict too.
-    func conflict(_ reads: [String: NameRead], under lease: Lease) async -> Conflict? {
-        let now: [String: String] = await digests(reads, under: lease)
-        let stale: [String: NameRead] = reads.filter { name, read in read.repetition?.digest != now[name] }
-        return stale.isEmpty ? nil : Conflict(.recheck, stale.map { ($0.key, $0.value) })
+    /// What the reads show now, by ``NameRead/id(for:)``. It lacks those that cannot be repeated, or meet an outage.
+    func sightings(of reads: [(name: LockName, read: NameRead)], under lease: Lease?) async -> [String: Sighting] {
+        var sightings: [String: Sighting] = [:]
+        var tried: Set<String> = []
+        for (name, read) in reads where tried.insert(read.id(for: name.text)).inserted {
+            guard let step = step(for: read, of: name.text), !step.tool.isDelegating else { continue }
+            sightings[read.id(for: name.text)] = await sighting(of: step, under: lease)
+        }
+        return sightings
     }
 
-    /// The digests of the reads that have a repetition, and could be repeated.
-    func digests(_ reads: [String: NameRead], under lease: Lease) async -> [String: String] {
-        var digests: [String: String] = [:]
-        for (name, read) in reads {
-            guard let repetition = read.repetition,
-                let tool = readers[Self.key(repetition.tool, reading: name)] ?? readers[repetition.tool],
-                let recheck = tool.rules.names.recheck, !tool.isDelegating
-            else { continue }
-            let access: CallAccess = CallAccess(rechecking: tool.name, under: lease)
-            var context: ToolContext = context
-            context.access = access
-            let result: JSONValue? = await runtime.race(until: runtime.now.advanced(by: tool.timeLimit)) { [context] in
-                try? await mask.protect(tool).call(repetition.arguments, context: context)
-            }.value
-            let isAbsent: Bool = access.findings.withLock { $0.isAbsent }
-            digests[name] = result.map(recheck.digest) ?? (isAbsent ? NameRead.Repetition.absence : nil)
+    private func step(for read: NameRead, of name: String) -> Step? {
+        guard let repetition = read.repetition else { return nil }
+        if let step = steps[read.id(for: name)], step.tool.name == repetition.tool {
+            return Step(tool: step.tool, arguments: repetition.arguments ?? step.arguments)
         }
-        return digests
+        guard let tool = tools[repetition.tool], let arguments = repetition.arguments else { return nil }
+        // Another agent may have another tool of that name.
+        let isOwn: Bool = read.origin == .own || read.origin == .thread && read.tool == repetition.tool
+        return isOwn || tool.rules.names.mayRead(name) ? Step(tool: tool, arguments: arguments) : nil
+    }
+
+    private func sighting(of step: Step, under lease: Lease?) async -> Sighting? {
+        let access: CallAccess = CallAccess(rechecking: step.tool.name, under: lease)
+        var context: ToolContext = context
+        context.access = access
+        let raced = await runtime.race(until: runtime.now.advanced(by: step.tool.timeLimit)) {
+            [context] () async -> Result<JSONValue, any Error> in
+            do { return .success(try await mask.protect(step.tool).call(step.arguments, context: context)) } catch {
+                return .failure(error)
+            }
+        }
+        guard !raced.isLate else { return nil }
+        return access.findings.withLock { Sighting(raced.value, $0, comparing: step.tool.rules.names.recheck) }
     }
 }

@@ -14,7 +14,12 @@ extension RunEntry {
 }
 
 extension Conflict {
-    var anonymous: Conflict { Conflict(cause, names: names, readers: readers, writer: nil) }
+    var anonymous: Conflict {
+        var conflict: Conflict = Conflict(cause, names: names, readers: readers, writer: nil)
+        conflict.calls = calls
+        conflict.subjects = subjects
+        return conflict
+    }
 }
 
 extension Blockage {

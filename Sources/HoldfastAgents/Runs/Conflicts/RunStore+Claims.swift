@@ -1,7 +1,7 @@
 import HoldfastJobs
 import HoldfastRedis
 
-/// Looks up the open writes and the reads of other runs.
+/// Looks up the open writes of other runs.
 extension RunStore {
     /// Lets the end of a run's next call wake another run, which waits for that call's claim.
     ///
@@ -51,58 +51,6 @@ extension RunStore {
         }
         return false
     }
-
-    /// The reads of these names that a run has from its thread, or from the runs above it.
-    func inheritedReads(
-        of names: [String], for request: RunRequest, run: String
-    ) async throws(RunError) -> [String: NameRead] {
-        var found: [String: NameRead] = [:]
-        if let thread = request.thread, !names.isEmpty {
-            let fields: [RedisArgument] = names.map { RedisArgument(Self.readField + $0) }
-            let reply: RedisReply = try await send(
-                RedisCommand("HMGET", arguments: [RedisArgument(key("thread", thread))] + fields))
-            for (name, stored) in zip(names, reply.array ?? []) { found[name] = stored.text.map(NameRead.init(text:)) }
-        }
-        // Only a call of the parent passes on what the parent has read.
-        guard let parent = request.parent, request.inherited != nil, found.count < names.count else { return found }
-        let entries: [RunEntry] = try await entries(of: parent)
-        guard case .created(let above)? = entries.first?.event else { return found }
-        let table: CallTable = CallTable(entries)
-        var passed: [String: NameRead] = [:]
-        let call: Int? = table.openIndexes.first {
-            ToolContext(runID: parent, step: table.steps.count, index: $0).childID == run
-        }
-        for name in names {
-            let read: NameRead? =
-                if let call { table.read(of: name, before: call, answer: nil) } else {
-                    table.reads.read(of: name, before: "\(table.steps.count)")
-                }
-            passed[name] = read?.detached
-        }
-        let unread: [String] = names.filter { passed[$0] == nil }
-        passed.merge(try await inheritedReads(of: unread, for: above, run: parent)) { own, _ in own }
-        for (name, var read) in passed where found[name] == nil {
-            read.tool = ""
-            found[name] = read
-        }
-        return found
-    }
-
-    /// The reads that a copy of a run begins with. The thread may have read again since the run did, so its versions
-    /// are lost.
-    func reads(ofCopy table: CallTable, in thread: String?) async throws(RunError) -> ReadSet {
-        var reads: [String: NameRead] = table.reads.detached
-        guard let thread else { return ReadSet(reads) }
-        let fields: RedisReply = try await send(RedisCommand("HKEYS", RedisArgument(key("thread", thread))))
-        for field in (fields.array ?? []).compactMap(\.text) where field.hasPrefix(Self.readField) {
-            let name: String = String(field.trimmingPrefix(Self.readField))
-            reads[name] = reads[name] ?? NameRead(.null)
-        }
-        return ReadSet(reads)
-    }
-
-    /// A thread's hash has a field for each name that its runs have read: this, and the name.
-    static let readField: String = "read:"
 }
 
 extension AgentRuns {

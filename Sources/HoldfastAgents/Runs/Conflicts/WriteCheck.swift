@@ -1,8 +1,8 @@
 import HoldfastLocks
 import HoldfastRuntime
 
-/// Decides whether a call that writes may begin: takes its locks, claims its names, and compares their versions with
-/// those that the run has read.
+/// Decides whether a call that writes may begin: takes its locks, claims its names, and gathers what the
+/// ``WriteRule`` needs.
 ///
 /// Among checked calls, safety rests on the claims and not on the leases. The lock only puts the calls into a fair
 /// line, and keeps plain holders out.
@@ -13,7 +13,7 @@ struct WriteCheck: Sendable {
         /// The call has its locks and its claim, which the journal must have before the call begins.
         case passed(CallObservation, CallAccess)
         /// The call's locks stay in ``RunLocks``, if it has any.
-        case stale(Conflict)
+        case stale(Conflict, CallObservation)
         case blocked(reason: String, by: String?)
     }
 
@@ -25,47 +25,82 @@ struct WriteCheck: Sendable {
     let locks: RunLocks
     let request: RunRequest
     let holder: ClaimHolder
-    let tool: AnyTool
+    let order: CallOrder
     let names: CallNames
-    /// The run's own reads of the names.
-    let reads: [String: NameRead]
+    /// The part of the run's reads that concerns the names, as the call's author had them when it asked.
+    let basis: ReadSet
+    let author: Author
+    /// See ``NameRead/answer``.
+    let answer: String
+    /// For an undo: what the run has last written. It stands in for the reads.
+    let ownWrites: [LockName: [NameRead]]?
     /// The claims that the journal has for earlier attempts of the call.
     let earlierClaims: [String]
-    /// False for a call that cannot read again, and after a person has allowed it in spite of a conflict.
-    let comparesVersions: Bool
-    /// Nil if an earlier attempt may have acted, because the read would then differ for that reason alone.
-    let rechecker: Rechecker?
+    /// Whether a person has allowed the call in spite of a conflict.
+    let isConflictAccepted: Bool
+    /// Whether an earlier attempt may have acted.
+    let mayBeUnderWay: Bool
+    let rechecker: Rechecker
     let wait: Duration
 
     /// Looks for a conflict without a lock or a claim, so that nobody is asked about a call that is stale already.
-    func earlyConflict() async throws(RunError) -> Conflict? {
-        let known: [String: NameRead] = reads.merging(try await inheritedReads()) { own, _ in own }
-        if let conflict = unread(known) { return conflict }
-        let read: [LockName] = names.locked.filter { known[$0.text] != nil }.sorted()
-        guard comparesVersions, !read.isEmpty else { return nil }
-        let states: NameStates = await cluster.versions(of: read)
-        return states.versions.values.contains(where: \.isLost) ? nil : conflict(known, states)
+    /// - Returns: also what the check has learnt. With it, writes of other names cannot void the approval.
+    func early() async throws(RunError) -> (conflict: Conflict?, observation: CallObservation) {
+        var (rule, observation): (WriteRule, CallObservation) = try await rule()
+        guard ownWrites == nil, rule.unread == nil, rule.hasReads else { return (rule.unread, observation) }
+        rule.repeating = .doubtful
+        let states: NameStates = await cluster.versions(of: rule.reads.keys.sorted())
+        if states.versions.values.contains(where: \.isLost) { return (nil, observation) }
+        switch rule.verdict(states, repeated: await rechecker.sightings(of: rule.doubts(states), under: nil)) {
+        case .refused(let conflict): return (conflict, observation)
+        case .passes(let confirmed):
+            observation.confirmed = confirmed
+            return (nil, observation)
+        }
     }
 
     func run() async throws(RunError) -> Verdict {
-        let inherited: [String: NameRead] = try await inheritedReads()
-        let known: [String: NameRead] = reads.merging(inherited) { own, _ in own }
-        if let conflict = unread(known) { return .stale(conflict) }
+        let (rule, observation): (WriteRule, CallObservation) = try await rule()
+        if let conflict = rule.unread { return .stale(conflict, observation) }
         let turn: KeptLease? = await locks.borrowTurn(names.locked, for: holder.place)
-        if turn == nil, !names.needsCheck, known.isEmpty { return .unchecked }
+        if turn == nil, !names.needsCheck, !rule.hasReads { return .unchecked }
+        // After this call's own grant, the nodes could no longer tell that a name had never been locked.
+        if !rule.listedNames.isEmpty { _ = await cluster.versions(of: rule.listedNames) }
         let lease: KeptLease
         do throws(LockError) { lease = try await self.lease(turn) } catch {
             return .blocked(reason: error.sentence, by: nil)
         }
         for _ in 0..<Self.mostRounds {
-            if let verdict = try await claim(known, inherited, under: lease) { return verdict }
+            if let verdict = try await claim(rule, observation, under: lease) { return verdict }
         }
         return .blocked(reason: "the lock nodes still have claims of calls that have ended", by: nil)
     }
 
-    private func inheritedReads() async throws(RunError) -> [String: NameRead] {
-        let unread: [String] = names.locked.map(\.text).filter { reads[$0] == nil }
-        return try await store.inheritedReads(of: unread, for: request, run: holder.run)
+    /// - Returns: also the reads that the run has just got from its thread or its parent.
+    private func rule() async throws(RunError) -> (WriteRule, CallObservation) {
+        var rule: WriteRule = WriteRule(
+            reads: [:], repeating: mayBeUnderWay ? .none : .all, run: holder.run, now: cluster.runtime.wallTime,
+            lifetime: cluster.versionLifetime)
+        if isConflictAccepted { return (rule, CallObservation()) }
+        if let ownWrites {
+            rule.reads = ownWrites
+            return (rule, CallObservation())
+        }
+        let tools: Set<String> = Set((order.readers ?? [:]).keys)
+        let remembers: Bool = request.thread != nil && !tools.isEmpty
+        let lacking: [String] = names.compared.map(\.text).filter {
+            remembers || basis.reads(of: $0, by: author, before: answer).isEmpty
+        }
+        let inherited: ReadSet.Reads = try await store.inheritedReads(
+            of: lacking, beside: basis, for: request, run: holder.run)
+        var known: ReadSet = basis
+        known.inherit(inherited)
+        for name in names.compared {
+            let reads: [NameRead] = known.reads(of: name.text, by: author, before: answer, tools: tools)
+            if !reads.isEmpty { rule.reads[name] = reads }
+        }
+        if order.tool.rules.names.mustRead { rule.required = names.writes }
+        return (rule, CallObservation(inherited: inherited))
     }
 
     private func lease(_ turn: KeptLease?) async throws(LockError) -> KeptLease {
@@ -79,17 +114,15 @@ struct WriteCheck: Sendable {
     /// Makes one claim, and closes it again unless the call may begin.
     /// - Returns: nil if claims of ended calls were in the way. They are closed now.
     private func claim(
-        _ known: [String: NameRead], _ inherited: [String: NameRead], under lease: KeptLease
+        _ rule: WriteRule, _ learnt: CallObservation, under lease: KeptLease
     ) async throws(RunError) -> Verdict? {
         let claim: WriteClaim = WriteClaim(
             id: cluster.runtime.randomHex(bytes: 10), holder: holder.text,
             names: Dictionary(uniqueKeysWithValues: names.locked.map { ($0, names.writes.contains($0)) }))
         var hasPassed: Bool = false
         defer { if !hasPassed { cluster.close(claims: [claim.id], on: Array(names.locked), writer: nil) } }
-        var expected: [LockName: NameVersion] = [:]
-        for name in names.locked { expected[name] = known[name.text]?.version }
         let states: NameStates
-        do { states = try await cluster.open(claim, expecting: expected) } catch {
+        do { states = try await cluster.open(claim, isExpected: rule.areCurrent) } catch {
             return .blocked(reason: error.sentence, by: nil)
         }
         var (own, hasClosed): ([String], Bool) = (earlierClaims, false)
@@ -112,34 +145,45 @@ struct WriteCheck: Sendable {
             hasClosed = true
         }
         if hasClosed { return nil }
-        if comparesVersions {
-            if let conflict = conflict(known, states) { return .stale(conflict) }
-            if let conflict = await rechecker?.conflict(known, under: lease.lease) { return .stale(conflict) }
-        }
-        hasPassed = true
-        let write: CallObservation.Write = CallObservation.Write(
+        var observation: CallObservation = learnt
+        var write: CallObservation.Write = CallObservation.Write(
             claims: own + [claim.id],
             before: Dictionary(uniqueKeysWithValues: names.writes.map { ($0.text, states.versions[$0] ?? .lost) }),
-            needs: names.needs.map(\.text).sorted(), after: states.afterWrite)
-        let tags: [EntityTag] = comparesVersions ? names.writes.sorted().flatMap { known[$0.text]?.tags ?? [] } : []
-        return .passed(
-            CallObservation(inherited: inherited, write: write),
-            CallAccess(tool: tool.name, nodes: cluster, isDurable: true, kept: lease, expectedTags: tags))
-    }
-
-    private func unread(_ known: [String: NameRead]) -> Conflict? {
-        guard tool.rules.names.mustRead, comparesVersions else { return nil }
-        let unread: [LockName] = names.writes.filter { known[$0.text] == nil }
-        return unread.isEmpty ? nil : Conflict(.unread, unread.map { ($0.text, nil) })
-    }
-
-    private func conflict(_ known: [String: NameRead], _ states: NameStates) -> Conflict? {
-        let stale: [LockName] = states.versions.keys.sorted().filter { name in
-            known[name.text]?.version.matches(states.versions[name] ?? .lost) == false
+            needs: names.needs.map(\.text).sorted(), after: states.afterWrite, time: rule.now)
+        let repeated: [String: Sighting] = await rechecker.sightings(of: rule.doubts(states), under: lease.lease)
+        switch rule.verdict(states, repeated: repeated) {
+        case .passes(let confirmed): observation.confirmed = confirmed
+        // An undo cannot read again.
+        case .refused(let conflict) where ownWrites != nil && !order.tool.rules.names.mustRead:
+            if conflict.cause == .changed { write.overwritten = conflict.names }
+        case .refused(let conflict): return .stale(conflict, learnt)
         }
-        guard !stale.isEmpty else { return nil }
-        let writer: String? = stale.compactMap { states.writers[$0] }.first { $0 != holder.run }
-        return Conflict(.changed, stale.map { ($0.text, known[$0.text]) }, writer: writer)
+        hasPassed = true
+        write.hasReads = ownWrites == nil && rule.hasReads
+        write.unread = unreadNames(rule)
+        observation.write = write
+        let access: CallAccess = CallAccess(
+            tool: order.tool.name, nodes: cluster, isDurable: true, kept: lease,
+            expectedTags: names.writes.sorted().flatMap { tags(of: rule.reads[$0], observation.confirmed[$0.text]) },
+            isUnread: !write.unread.isEmpty)
+        return .passed(observation, access)
+    }
+
+    /// The newest tag of each resource, the oldest first.
+    private func tags(of reads: [NameRead]?, _ confirmed: [NameRead]?) -> [EntityTag] {
+        var all: NameRead = NameRead(version: .lost, tool: "")
+        for read in (reads ?? []) + (confirmed ?? []) { all.add(read.tags) }
+        return all.tags
+    }
+
+    /// The names that a model writes without a read, each with one of its tools that could read it.
+    private func unreadNames(_ rule: WriteRule) -> [String: String] {
+        guard let readers = order.readers, !isConflictAccepted else { return [:] }
+        var unread: [String: String] = [:]
+        for name in names.writes.intersection(names.compared) where rule.reads[name] == nil {
+            unread[name.text] = readers.values.filter { $0.rules.names.mayRead(name.text) }.map(\.name).min()
+        }
+        return unread
     }
 
     private static func list(_ claim: WriteClaim) -> String {

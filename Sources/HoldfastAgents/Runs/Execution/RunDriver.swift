@@ -19,7 +19,6 @@ struct RunDriver: Sendable {
     var runtime: any Runtime { agent.runtime }
 
     mutating func drive() async throws(RunError) -> RunExit {
-        for tool in agent.tools.tools where tool.rules.names.recheck != nil { executor.readers[tool.name] = tool }
         try await executor.begin(opening: try await opening())
         while true {
             // A worker that stops still records an end.
@@ -57,10 +56,13 @@ struct RunDriver: Sendable {
     private var orders: [CallOrder] {
         let retry: RetryPolicy = agent.limits.retry
         let tools: ToolSet = state.loop.offered(agent.tools)
+        let reading: [AnyTool] = agent.tools.tools.filter { $0.effect == .pure && !$0.rules.names.reads.isEmpty }
+        let readers: [String: AnyTool] = Dictionary(reading.map { ($0.name, $0) }) { $1 }
         return state.calls.current.map { call in
             do throws(ToolError) {
                 let (tool, arguments) = try tools.resolve(call.wanted)
-                return CallOrder(tool: tool, arguments: arguments, retry: retry, conclude: Self.conclude)
+                return CallOrder(
+                    tool: tool, arguments: arguments, retry: retry, readers: readers, conclude: Self.conclude)
             } catch {
                 // A call whose tool is gone may have begun, and nothing is known of its effect.
                 let tool: AnyTool =

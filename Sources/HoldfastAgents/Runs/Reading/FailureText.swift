@@ -30,7 +30,9 @@ extension RunEnd {
     package var consequences: [String] {
         let changed: String =
             "The code does not fit its journal, so nothing was undone. Repair it, then continue the run."
-        return (isChanged ? [changed] : [])
-            + (notUndone.isEmpty ? [] : ["Not undone: \(notUndone.joined(separator: ", "))."])
+        let left: String = notUndone.dropLast(overwriting.count).joined(separator: ", ")
+        let overwritten: String = "Undone after somebody else's write: \(overwriting.joined(separator: ", "))."
+        return (isChanged ? [changed] : []) + (left.isEmpty ? [] : ["Not undone: \(left)."])
+            + (overwriting.isEmpty ? [] : [overwritten])
     }
 }

@@ -42,6 +42,10 @@ package struct StepOrder: Sendable {
     /// See ``CallOrder/answer``.
     package var answer: String?
     package var answerPlace: AnswerPlace?
+    /// Nil stands for the run's own code.
+    package var author: Author?
+    /// See ``CallOrder/readers``.
+    package var readers: [String: AnyTool]?
     /// Makes the step that undoes this one, from its result.
     package var undo: (@Sendable (JSONValue) -> StepOrder)?
     package var role: StepRole?
@@ -68,6 +72,7 @@ package struct StepOrder: Sendable {
         if let awaitedEvent { call.awaitedEvent = awaitedEvent }
         if let role { call.role = role }
         if let answerPlace { call.answerPlace = answerPlace }
+        if let author { call.author = author }
         return call
     }
 
@@ -78,7 +83,7 @@ package struct StepOrder: Sendable {
             awaitedEvent != nil ? first?["until"]?.integer : pause.map { _ in first?["until"]?.integer ?? 0 }
         return CallOrder(
             tool: tool, arguments: first ?? arguments, retry: retry, isQuestion: isQuestion,
-            pauseEnd: until.map { WallTime(microseconds: $0) }, answer: answer
+            pauseEnd: until.map { WallTime(microseconds: $0) }, answer: answer, readers: readers
         ) { report in
             let value: JSONValue
             do { value = try conclude(report) } catch {

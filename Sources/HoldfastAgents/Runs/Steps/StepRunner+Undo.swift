@@ -25,7 +25,7 @@ extension StepRunner {
             }
             if executor.state.calls.steps[first + number][0].outcome == nil {
                 source.orders = [order.order(for: executor.state.calls[0].wanted)]
-                source.orders[0].isUndo = true
+                source.orders[0].undoneStep = step.place
                 var calls: FixedCalls<StepState> = FixedCalls(orders: source.orders, width: 1)
                 if case .left(let exit) = try await executor.execute(&calls) { return exit }
             }
@@ -44,7 +44,23 @@ extension StepRunner {
             end.reason += " Not undone, although it may have taken effect: \(uncertain.joined(separator: ", "))."
             end.notUndone = uncertain
         }
+        for (number, step) in finished.enumerated() {
+            noteOverwriting(of: step.place, by: executor.state.calls.steps[first + number][0], &end)
+        }
         return nil
+    }
+
+    /// An undo that restores what its step has read loses the later write. One that only reverses a change does not,
+    /// and nothing shows which of the two it was.
+    private func noteOverwriting(of place: CallPlace, by undo: CallTable.Call, _ end: inout RunEnd) {
+        guard let names = undo.observation?.write?.overwritten, !names.isEmpty else { return }
+        let step: CallTable.Call = executor.state.calls[place]
+        end.reason +=
+            " Somebody else had written \(names.map(\.excerpt).joined(separator: ", ")) between \(step.wanted.tool) "
+            + "and its undo."
+        guard step.observation?.write?.hasReads == true else { return }
+        end.overwriting.append(step.wanted.tool)
+        end.notUndone.append(step.wanted.tool)
     }
 
     /// An answer could no longer reach its step, because only the last position has open calls.

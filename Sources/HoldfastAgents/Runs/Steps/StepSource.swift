@@ -33,10 +33,8 @@ struct StepSource: CallSource {
     mutating func adopt(_ order: StepOrder, at place: CallPlace, _ executor: inout CallExecutor<StepState>) {
         purity[order.tool.name] = order.tool.effect == .pure && purity[order.tool.name] != false
         undos[place] = order.undo
-        if order.tool.rules.names.recheck != nil {
-            for name in (try? CallNames(order.tool.rules, order.arguments, executor.host.context))?.reads ?? [] {
-                executor.readers[Rechecker.key(order.tool.name, reading: name.text)] = order.tool
-            }
+        if !order.tool.rules.names.reads.isEmpty {
+            executor.remember(reading: order.order(for: executor.state.calls[place].wanted))
         }
         guard place.step == executor.state.calls.steps.count else { return }
         if place.step != position {

@@ -40,6 +40,11 @@ extension ToolCall {
         }
     }
 
+    var author: Author {
+        get { Author(echo?["author"]?.string ?? "") }
+        set { mark("author", newValue == .root ? .none : .string(newValue.path)) }
+    }
+
     /// The name of the event that the step waits for.
     var awaitedEvent: String? {
         get { echo?["receives"]?.string }

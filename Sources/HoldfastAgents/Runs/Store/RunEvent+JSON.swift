@@ -64,7 +64,7 @@ extension RunEvent {
         case .lookUp(let place, let event): .object(event.members, "call", place.json)
         case .observed(let place, let observation): .object(observation.members, "call", place.json)
         case .blocked(let place, let blockage): .object(blockage.members, "call", place.json)
-        case .conflicted(let place, let conflict): .object(conflict.members, "call", place.json)
+        case .conflicted(let place, let conflict): .object(conflict.storedMembers, "call", place.json)
         case .carried(let reads): ["reads": reads.json]
         case .ended(let place, let outcome, let spent): Self.ended(place, outcome, spent)
         case .asked(let place, let question):
@@ -427,6 +427,7 @@ extension RunEnd {
         if isChanged { members["changed"] = true }
         members["raised"] = raised?.json
         if status == .failed || !notUndone.isEmpty { members["notUndone"] = .texts(notUndone) }
+        if !overwriting.isEmpty { members["overwriting"] = .texts(overwriting) }
         members["effects"] = effects.map { ["done": .texts($0.done), "uncertain": .texts($0.uncertain)] }
         return .object(members)
     }
@@ -439,6 +440,7 @@ extension RunEnd {
         raised = RaisedError(reader.json["raised"])
         let isEarlier: Bool = reader.json["notUndone"] == nil && status == .failed
         notUndone = isEarlier ? EarlierWording.notUndone(in: reason) : reader.json.texts("notUndone")
+        overwriting = reader.json.texts("overwriting")
         effects = reader.json["effects"].map { RunEffects(done: $0.texts("done"), uncertain: $0.texts("uncertain")) }
     }
 }

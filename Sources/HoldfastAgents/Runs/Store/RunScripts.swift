@@ -202,6 +202,7 @@ enum RunScripts {
                 for one, read in pairs(name ~= '' and cjson.decode(ARGV[at + 1]).reads or {}) do
                   call(ARGV[at + 2], thread(name), '\(RunStore.readField)' .. one, read)
                 end
+                \(RunStore.boundReads)
               elseif ARGV[at] == 'asked' then
                 call('HSET', run(id), 'ask:' .. ARGV[at + 2], 'open', 'asked:' .. ARGV[at + 2], int(entries))
                 call('ZADD', P .. ':hf:approvals', int(MS), id .. ':' .. ARGV[at + 2])

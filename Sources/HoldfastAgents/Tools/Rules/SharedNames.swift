@@ -1,9 +1,10 @@
 /// The shared state that a call reads and writes, by the names of its locks.
 ///
-/// A call that writes a name takes effect only if nobody else has written it since the run read it. Otherwise the call
-/// is not made, and its caller learns of a ``Conflict``. This needs a durable run and lock nodes.
+/// A call that writes a name takes effect only if all that its caller has read about that name is still true. Otherwise
+/// the call is not made, and its caller learns of a ``Conflict``. This needs a durable run and lock nodes.
 ///
 ///     SharedNames(reads: ["order/{order}"])     // of a pure tool
+///     SharedNames(reads: ["order/*"])           // of a list or a search
 ///     SharedNames(writes: ["order/{order}"])    // of a tool with an effect
 public struct SharedNames: Sendable, Hashable {
     /// For a pure call, the names that its result is about. For a call with an effect, further names that must not have
@@ -21,6 +22,10 @@ public struct SharedNames: Sendable, Hashable {
     public var mustRead: Bool
     /// How long the run keeps the locks after a conflict, so that it can read again and write undisturbed.
     public var turn: Duration
+    /// Whether the write is right in any order, as "add 5" is. It takes the lock and changes the version, but is
+    /// compared with no read.
+    public var isCommutative: Bool = false
+    package var given: NameArguments = NameArguments()
 
     public init(
         reads: [NameTemplate] = [], writes: [NameTemplate] = [], locks: [NameTemplate] = [], recheck: Recheck? = nil,
@@ -34,6 +39,16 @@ public struct SharedNames: Sendable, Hashable {
 
     /// The arguments that the names need.
     package var arguments: [String] { (reads + writes + locks).flatMap(\.arguments) }
+
+    /// Why the stars in these names cannot be followed; nil if they can.
+    func mistakeOfStars(isPure: Bool) -> String? {
+        guard (writes + reads.map { isPure ? $0.prefix ?? $0 : $0 }).contains(where: \.hasStar) else { return nil }
+        return "a star belongs only at the end of a pure call's 'reads', as in 'order/*'. For a rule over a set, read "
+            + "and write a name of the set, such as 'orders'"
+    }
+
+    /// Whether a call may read this name.
+    func mayRead(_ name: String) -> Bool { reads.contains { $0.mayGive(name) } }
 
     /// The names with these arguments and this context filled in.
     package func fixing(_ fixed: [String: JSONValue] = [:], context: RunContext = RunContext()) -> SharedNames {
@@ -54,8 +69,10 @@ public enum Recheck: Sendable, Hashable {
     func digest(of result: JSONValue) -> String {
         var compared: JSONValue = result
         if case .fields(let paths) = self {
+            // Frameworks give a model the text of an object.
+            let object: JSONValue = result.string.flatMap { try? JSONValue(text: $0) } ?? result
             let values: [JSONValue] = paths.compactMap { path in
-                result[path] ?? path.split(separator: ".").reduce(Optional(result)) { $0?[String($1)] }
+                object[path] ?? path.split(separator: ".").reduce(Optional(object)) { $0?[String($1)] }
             }
             if values.count == paths.count { compared = .array(values) }
         }

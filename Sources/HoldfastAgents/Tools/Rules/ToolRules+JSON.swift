@@ -6,11 +6,12 @@ extension ToolRules {
 
     /// - Parameters:
     ///   - fields: `effect`, `on_unknown`, `approve`, `approve_within`, `approvers`, `starter_may_approve`, `locks`,
-    ///     `reads`, `writes`, `recheck`, `must_read`, `turn`, `attempts`, `retry`, `key_lifetime` and `on_repeat`.
-    ///     Spans are in seconds. A null counts as missing, and other fields are ignored.
+    ///     `reads`, `writes`, `recheck`, `must_read`, `commutative`, `turn`, `attempts`, `retry`, `key_lifetime` and
+    ///     `on_repeat`. Spans are in seconds. A null counts as missing, and other fields are ignored.
     ///   - known: The effect if `fields` names none, as an MCP server has listed it.
-    package init(_ fields: JSONValue, effect known: ToolEffect? = nil) throws(Mistake) {
-        let words: RuleWords = RuleWords(fields: fields)
+    ///   - hasPlainStars: Whether a star in a name is a character like any other, as before release 0.3.0.
+    package init(_ fields: JSONValue, effect known: ToolEffect? = nil, hasPlainStars: Bool = false) throws(Mistake) {
+        let words: RuleWords = RuleWords(fields: fields, hasPlainStars: hasPlainStars)
         self.init(effect: try words.effect(otherwise: known))
         approval = try ApprovalCondition.approval(words["approve"])
         approval.expires = try words.span("approve_within")
@@ -20,6 +21,7 @@ extension ToolRules {
             reads: try words.names("reads"), writes: try words.names("writes"), locks: try words.names("locks"),
             recheck: try words.recheck, mustRead: try words.flag("must_read") ?? false)
         names.turn = try words.span("turn") ?? names.turn
+        names.isCommutative = try words.flag("commutative") ?? false
         retry = try words.retry
         keyLifetime = try words.span("key_lifetime") ?? keyLifetime
         onRepeat =
@@ -49,6 +51,7 @@ private struct RuleWords {
     typealias Mistake = ToolRules.Mistake
 
     let fields: JSONValue
+    var hasPlainStars: Bool = false
 
     subscript(name: String) -> JSONValue? { fields[name] == .null ? .none : fields[name] }
 
@@ -102,7 +105,9 @@ private struct RuleWords {
         }
     }
 
-    func names(_ name: String) throws(Mistake) -> [NameTemplate] { try texts(name).map { NameTemplate($0) } }
+    func names(_ name: String) throws(Mistake) -> [NameTemplate] {
+        try texts(name).map { hasPlainStars ? NameTemplate($0).withPlainStars : NameTemplate($0) }
+    }
 
     func choice<Value>(_ name: String, _ choices: KeyValuePairs<String, Value>) throws(Mistake) -> Value? {
         try read(name, "one of \(choices.map(\.key).joined(separator: ", "))") { word in

@@ -26,6 +26,10 @@ public struct ToolRules: Sendable {
         if names.mustRead, effect == .pure || names.writes.isEmpty && names.locks.isEmpty {
             return "'must_read' belongs to a call with 'writes'"
         }
+        if names.isCommutative, names.mustRead || effect == .pure || names.writes.isEmpty && names.locks.isEmpty {
+            return "'commutative' belongs to a call with 'writes' and without 'must_read'"
+        }
+        if let mistake = names.mistakeOfStars(isPure: effect == .pure) { return mistake }
         if lookUp != nil, effect == .pure || effect == .unprotected(onUnknown: .repeat) {
             return "a look-up belongs to a call with an effect that must not happen twice; change 'effect'"
         }
@@ -35,7 +39,10 @@ public struct ToolRules: Sendable {
     /// These rules for a call that undoes a step. Unless it has names of its own, it writes what the step wrote.
     package func undoing(_ step: ToolRules) -> ToolRules {
         var rules: ToolRules = self
-        if names.isEmpty, effect != .pure { rules.names.writes = step.names.writes }
+        guard names.isEmpty, effect != .pure, !step.names.writes.isEmpty else { return rules }
+        rules.names = step.names
+        rules.names.reads = []
+        rules.names.locks = []
         return rules
     }
 

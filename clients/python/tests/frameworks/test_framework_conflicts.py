@@ -1,17 +1,26 @@
 """Agents of every framework that share state."""
 
+import contextlib
+import datetime
+import os
 import threading
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 from typing import TypedDict
 
+import agents
+import pydantic_ai
 import pytest
 from framework_agents import BUILDERS
+from langchain.agents import create_agent
 from langchain_core.messages import AIMessage
 from langchain_core.tools import StructuredTool, ToolException
+from langchain_openai import ChatOpenAI
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.prebuilt import ToolNode
 from langgraph.types import Send
 from pydantic_ai import ModelRetry
+from pydantic_ai.models.openai import OpenAIChatModel
 from support import PATIENCE
 
 import holdfast_agents as hf
@@ -197,7 +206,114 @@ def test_a_node_gets_a_conflict_as_an_error(account, name):
     assert (conflict.value.names, conflict.value.readers, account.cents) == ([name], ["get_balance"], 5)
 
 
-def test_recheck_is_refused(build, account):
-    account.table["get_balance"]["recheck"] = True
-    with pytest.raises(ValueError, match="'get_balance' cannot have 'recheck'"):
-        build(account.tools, account.table)
+def test_recheck_finds_an_edit_by_hand_during_an_approval(build, scripted, account, client, name):
+    scripted([{"calls": [READ]}, {"calls": [write(1)]}, {"expect": REFUSAL, "say": "It has changed."}])
+    account.table["get_balance"]["recheck"] = account.table["set_balance"]["approve"] = True
+    ask = build(account.tools, account.table)
+    with pytest.raises(hf.RunWaiting) as waiting:
+        ask("Add 1.", name)
+    account.cents = 5
+    client.approve(*waiting.value.questions)
+    assert ask("Add 1.", name) == "It has changed." and account.cents == 5
+
+
+@pytest.mark.parametrize("in_next_run", [False, True])
+def test_an_equal_result_is_no_conflict(build, scripted, account, client, name, in_next_run):
+    def answer(messages):
+        last = messages[-1]
+        if last.call_id:
+            return {"say": last.text} if in_next_run or last.text != "0" else {"calls": [write(1)]}
+        return {"calls": [READ if last.text == "Look." else write(1)]}
+
+    scripted(answer)
+    account.table["set_balance"]["approve"] = not in_next_run
+    ask = build(account.tools, account.table)
+    with contextlib.suppress(hf.RunWaiting):
+        ask("Look.", name, thread=name)
+    account.write_in_another_run(0)
+    if not in_next_run:
+        client.approve(*client.questions(name))
+    assert (ask("Add 1.", f"{name}-2", thread=name) if in_next_run else ask("Look.", name, thread=name)) == "set"
+
+
+@pytest.mark.parametrize("in_next_run", [False, True])
+def test_a_second_source_does_not_hide_the_first(build, scripted, account, name, in_next_run):
+    def get_owner() -> str:
+        """Tells whose account it is."""
+        return "Ann"
+
+    def answer(messages):
+        last = messages[-1].text
+        if last == "0" and not in_next_run:
+            account.write_in_another_run(5)
+        calls = {"Look.": READ, "Add 1.": {"tool": "get_owner"}, "Ann": write(1)}
+        calls["0"] = None if in_next_run else calls["Add 1."]
+        return {"calls": [calls[last]]} if calls.get(last) else {"say": last}
+
+    scripted(answer)
+    ask = build([*account.tools, get_owner], account.table | {"get_owner": account.table["get_balance"]})
+    said = ask("Look.", name, thread=name)
+    if in_next_run:
+        account.write_in_another_run(5)
+        said = ask("Add 1.", f"{name}-2", thread=name)
+    assert REFUSAL in said and account.cents == 5
+
+
+def test_a_model_remembers_its_own_write_and_gets_a_warning(build, scripted, account, name):
+    model = scripted(account.script([write(1)], [write(2)]))
+    with pytest.warns(UserWarning, match="must_read"):
+        build(account.tools, account.table)("Set it.", name)
+    assert REFUSAL in results(model)[-1] and account.cents == 5
+
+
+@pytest.mark.parametrize("by_function", [False, True])
+def test_names_come_from_validated_arguments(build, scripted, cluster, name, by_function):
+    locks = []
+
+    def book(slot: datetime.datetime, seats: list[int], hall: str = "A") -> str:
+        """Books seats."""
+        locks.extend(hf.call().locks)
+        return "booked"
+
+    def names(slot, seats, hall):
+        return [f"{name}/{hall}/{slot.isoformat()}/{seat}" for seat in seats]
+
+    arguments = {"slot": "2027-01-05T10:00", "seats": ["007", 8]}
+    scripted([{"calls": [{"tool": "book", "arguments": arguments}]}, {"say": "Done."}])
+    build([book], {"book": {"writes": names if by_function else name + "/{hall}/{slot}/{seats}"}})("Book.", name)
+    assert sorted(locks) == [f"{name}/A/2027-01-05T10:00:00/{seat}" for seat in (7, 8)]
+
+
+@pytest.mark.parametrize("framework", ["pydantic_ai", "openai_agents", "langgraph_async"])
+def test_two_subagents_lose_no_update(framework, scripted, account, name):
+    have_read = threading.Barrier(2)
+
+    def answer(messages):
+        task = next(message.text for message in messages if message.role == "user")
+        seen = [message.text for message in messages if message.call_id]
+        if task == "Add both.":
+            calls = [{"tool": "delegate", "arguments": {"task": amount}} for amount in ("30", "50")]
+            return {"say": "Added."} if seen else {"calls": calls}
+        if len(seen) == 1:
+            have_read.wait(PATIENCE)
+        if not seen or REFUSAL in seen[-1]:
+            return {"calls": [READ]}
+        return {"say": "Added."} if seen[-1] == "set" else {"calls": [write(int(seen[-1]) + int(task))]}
+
+    async def delegate(task: str) -> str:
+        """Lets a clerk do a task."""
+        if framework == "pydantic_ai":
+            return (
+                await pydantic_ai.Agent(OpenAIChatModel("scripted"), name="a", tools=account.tools).run(task)
+            ).output
+        if framework == "openai_agents":
+            clerk = agents.Agent("a", model="scripted", tools=[agents.function_tool(each) for each in account.tools])
+            return (await agents.Runner.run(clerk, task)).final_output
+        model = ChatOpenAI(model="scripted", base_url=os.environ["OPENAI_BASE_URL"])
+        return (await create_agent(model, account.tools).ainvoke({"messages": [task]}))["messages"][-1].text
+
+    scripted(answer)
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "the graph has no tool")
+        ask = BUILDERS[framework]([delegate], account.table | {"delegate": "delegate"})
+    assert ask("Add both.", name) == "Added." and account.cents == 80

@@ -69,13 +69,21 @@ def below(path: str, name: str) -> str:
     return f"{path}/{hashlib.sha256(name.encode(errors='replace')).hexdigest()[:10]}".removeprefix("/")
 
 
+def _is_plain_step(work: Any) -> bool:
+    """A task that only awaits one step has no code of its own, so the code that has made it sees the result."""
+    module: str | None = getattr(getattr(work, "cr_frame", None), "f_globals", {}).get("__name__")
+    if module == "asyncio.tasks":
+        return _is_plain_step(work.cr_frame.f_locals.get("fut"))
+    return module == "holdfast_agents.runs"
+
+
 def _intercept(loop: asyncio.AbstractEventLoop) -> None:
     """A task does not know which task has made it, and the loop's task factory belongs to the application."""
     if hasattr(create_task := loop.create_task, "_is_holdfast"):
         return
 
     def create(work: Any, **options: Any) -> Any:
-        if (parent := _current.get()) is None:
+        if (parent := _current.get()) is None or _is_plain_step(work):
             return create_task(work, **options)
         branch: _Branch = _Branch(parent.owner, parent)
         given: Context | None = options.get("context")

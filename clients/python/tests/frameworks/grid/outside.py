@@ -49,6 +49,7 @@ RULES = {
     "writes": (READ, {"writes": NAME}),
     "recheck": (READ | {"recheck": True}, {"writes": NAME}),
     "must_read": ({}, {"writes": NAME, "must_read": True}),
+    "commutative": (READ, {"writes": NAME, "commutative": True}),
     "turn": (READ, {"writes": NAME, "turn": 0.01}),
     "attempts": ({}, {"effect": "idempotent", "attempts": 2}),
     "retry": ({}, {"effect": "idempotent", "retry": hf.Retry(first_pause=0.2, total_time=0.001)}),

@@ -8,7 +8,7 @@ import holdfast_agents as hf
 
 from . import ways
 
-REFUSED = {"lock": {"job"}, "recheck": {"job", *ways.FRAMEWORKS}, "look_up": {"job"}}
+REFUSED = {"lock": {"job"}, "recheck": {"job"}, "look_up": {"job"}}
 
 
 class Cell:
@@ -44,8 +44,9 @@ class Cell:
             return True
 
     def write_during_the_first_look(self, call):
-        assert len(self.calls("look")) > 1 or call["tool"] == "act" or not self.is_locked()
-        return "open"
+        is_first = len(self.calls("look")) == 1
+        assert not is_first or call["tool"] == "act" or not self.is_locked()
+        return "open" if is_first else "closed"
 
 
 def effect(cell):
@@ -100,11 +101,16 @@ def must_read(cell):
     assert (cell.run("act"), cell.status) == (0, "completed")
 
 
+def commutative(cell):
+    assert cell.run("look", "act", behaviour=cell.write_during_the_first_look) == 1
+    assert len(cell.calls("look")) == 1
+
+
 def turn(cell):
     seen = []
 
     def behaviour(call):
-        if len(cell.calls("look")) == 2:  # The run would keep the name for a minute by default.
+        if len(cell.calls("look")) == 3:  # The second look is the check's. By default, the turn lasts a minute.
             seen.append(cell.is_locked(wait=20))
         return cell.write_during_the_first_look(call)
 
