@@ -24,7 +24,7 @@ extension BridgeSession {
         let fields: Fields = request.fields
         var (bytes, isOver): (Int, Bool) = (0, true)
         try await servers.runs().stream(of: try fields.text("run"), after: try fields.optionalText("after")) { event in
-            bytes += peer.send(["id": .integer(request.id), "event": "stream", "data": event.json])
+            bytes += peer.send(["id": .integer(request.id), "event": "stream", "data": event.forCustomers])
             if case .end = event.content { return false }
             isOver = bytes < Self.streamWindow
             return isOver
@@ -43,5 +43,16 @@ extension BridgeSession {
             try await servers.runs().send(
                 try fields.text("name"), fields["data"] ?? .null, to: try fields.text("run"),
                 key: try fields.optionalText("key"), by: person))
+    }
+}
+
+extension RunStreamEvent {
+    /// Clients pass streams on to browsers. The reason of a failure, also that of an undo, has tracebacks, paths and
+    /// queries, which operators find in the run's report.
+    fileprivate var forCustomers: JSONValue {
+        guard case .end(let end) = content, var members = json.object else { return json }
+        guard end.status == .failed || !end.notUndone.isEmpty else { return json }
+        members["reason"] = .string(end.status.rawValue)
+        return .object(members)
     }
 }
