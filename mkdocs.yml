@@ -55,64 +55,76 @@ plugins:
             show_root_full_path: false
 
 nav:
-  - Start:
-      - Overview: README.md
+  - Overview:
+      - README.md
       - install.md
-      - python.md
-      - concepts.md
-      - tutorial.md
       - Examples: repository/Examples/README.md
-  - Build:
-      - Agents and workflows:
+      - Changes and upgrades: repository/CHANGELOG.md
+  - Python:
+      - From a crash to production:
+          - python.md
+          - concepts.md
           - Your framework's agent: python-frameworks.md
-          - chat.md
           - workflows.md
-          - streams.md
           - shared-state.md
+          - chat.md
+          - testing.md
+          - production.md
+      - When you need it:
+          - limits.md
+          - streams.md
+          - postgresql.md
           - look-ups.md
           - customers.md
-          - testing.md
-      - Jobs and locks:
-          - jobs.md
-          - moving-from-rq.md
-          - locks.md
-          - postgresql.md
-      - In any language:
-          - agent-files.md
-          - services.md
-          - mcp.md
-          - celery.md
-          - documents.md
-          - memory.md
-          - gateway.md
-      - In Swift:
-          - agents.md
-          - swift-workflows.md
-          - resources.md
-  - Operate:
-      - production.md
-      - dashboard.md
-      - cluster.md
-      - store.md
-      - redis-cluster.md
-      - retention.md
+  - Agent files:
+      - tutorial.md
+      - agent-files.md
+      - services.md
+      - mcp.md
+      - celery.md
+      - documents.md
+      - memory.md
+  - Swift:
+      - swift.md
+      - agents.md
+      - swift-workflows.md
+  - Jobs:
+      - jobs.md
       - jobs-operations.md
-      - gateway-operations.md
-      - Changes and upgrades: repository/CHANGELOG.md
+      - moving-from-rq.md
+      - Options and rules: reference/jobs.md
+      - Commands: reference/job-commands.md
+      - Sharing queues with RQ: reference/rq.md
+  - Locks:
+      - locks.md
+      - resources.md
+      - Rules of locks: reference/locks.md
+      - Rules of resources: reference/resources.md
+      - Why they are safe:
+          - lock-protocol.md
+          - Its model: model/README.md
+  - Operate:
+      - dashboard.md
+      - retention.md
+      - Servers:
+          - store.md
+          - cluster.md
+          - redis-cluster.md
+      - Gateway:
+          - gateway.md
+          - gateway-operations.md
   - Verify:
       - Your system:
           - verify-agent.md
           - verify-races.md
           - chaos-application.md
-          - ci.md
           - other-locks.md
+          - ci.md
       - Holdfast itself:
           - other-agents.md
           - benchmarks.md
           - chaos.md
           - histories.md
-          - lock-protocol.md
-          - Its model: model/README.md
   - Reference:
       - Python:
           - api/workflows.md
@@ -130,12 +142,6 @@ nav:
           - Agent files: reference/agent-files.md
           - Models: reference/models.md
           - Documents: reference/documents.md
-      - Jobs and locks:
-          - Jobs: reference/jobs.md
-          - Commands for jobs: reference/job-commands.md
-          - Sharing queues with RQ: reference/rq.md
-          - Locks: reference/locks.md
-          - Fenced resources: reference/resources.md
       - Operation:
           - Redis servers: reference/servers.md
           - One server: reference/one-server.md

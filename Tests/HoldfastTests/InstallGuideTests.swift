@@ -3,16 +3,16 @@ import Holdfast
 import HoldfastCluster
 import Testing
 
-/// The example of docs/install.md is this target's own code, and it runs.
+/// The example of docs/swift.md is this target's own code, and it runs.
 @Suite struct InstallGuideTests {
     @Test func theExampleIsTheOneThatRuns() throws {
         let here = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         let source = try String(contentsOf: here.appendingPathComponent("InstallGuideExample.swift"), encoding: .utf8)
-        let guide = try String(contentsOf: here.appendingPathComponent("../../docs/install.md"), encoding: .utf8)
+        let guide = try String(contentsOf: here.appendingPathComponent("../../docs/swift.md"), encoding: .utf8)
         let begin = try #require(source.range(of: "// GUIDE begin\n"))
         let end = try #require(source.range(of: "// GUIDE end"))
         let code = source[begin.upperBound..<end.lowerBound]
-        #expect(guide.contains("```swift\n\(code)```"), "copy the example into docs/install.md")
+        #expect(guide.contains("```swift\n\(code)```"), "copy the example into docs/swift.md")
     }
 
     @Test(.timeLimit(.minutes(2))) func theExampleDoesWhatItSays() async throws {
