@@ -88,13 +88,11 @@ nav:
       - swift.md
       - agents.md
       - swift-workflows.md
+      - swift-jobs.md
   - Jobs:
       - jobs.md
-      - jobs-operations.md
       - moving-from-rq.md
-      - Options and rules: reference/jobs.md
-      - Commands: reference/job-commands.md
-      - Sharing queues with RQ: reference/rq.md
+      - Rules and commands: reference/job-commands.md
   - Locks:
       - locks.md
       - resources.md

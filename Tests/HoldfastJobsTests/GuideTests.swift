@@ -6,7 +6,7 @@ import HoldfastRedis
 import Logging
 import Testing
 
-/// The Swift of docs/jobs.md.
+/// The Swift of docs/swift-jobs.md.
 @Suite(.timeLimit(.minutes(1))) struct GuideTests {
     struct Report: Job {
         static let name = "reports.build"
@@ -103,7 +103,7 @@ import Testing
     @Test func theGuideShowsWhatIsTested() throws {
         let here = try String(contentsOfFile: #filePath, encoding: .utf8)
         let root = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
-        let guide = try String(contentsOfFile: "/\(root)/docs/jobs.md", encoding: .utf8)
+        let guide = try String(contentsOfFile: "/\(root)/docs/swift-jobs.md", encoding: .utf8)
         let known = Set(here.split(separator: "\n").map { $0.trimmingPrefix(while: \.isWhitespace) })
         let blocks = guide.components(separatedBy: "```swift\n").dropFirst().map {
             $0.components(separatedBy: "```")[0]
