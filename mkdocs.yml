@@ -104,6 +104,7 @@ nav:
   - Operate:
       - dashboard.md
       - retention.md
+      - backup.md
       - Servers:
           - store.md
           - cluster.md
@@ -143,7 +144,6 @@ nav:
       - Operation:
           - Redis servers: reference/servers.md
           - One server: reference/one-server.md
-          - Cluster commands: reference/cluster.md
           - reference/partitions.md
           - The gateway: reference/gateway.md
           - Metrics and traces: reference/telemetry.md
