@@ -97,7 +97,6 @@ nav:
       - locks.md
       - resources.md
       - Rules of locks: reference/locks.md
-      - Rules of resources: reference/resources.md
       - Why they are safe:
           - lock-protocol.md
           - Its model: model/README.md
