@@ -103,7 +103,8 @@ struct NameRead: Sendable, Hashable {
         if source.isEmpty { return true }
         if old.source.isEmpty { return origin == .own || old.origin != .own }
         guard source == old.source else { return false }
-        if origin == .own || digest != nil && digest == old.digest { return true }
+        // A branch may yet write, which would bring its read up to date.
+        if origin == .own || branch == nil && digest != nil && digest == old.digest { return true }
         // The parent may not see what a child reads. But code that was told to read again may do so through a child.
         guard old.origin == .child else { return !old.refusals.isEmpty && !old.isByModel }
         return !old.refusals.isEmpty || old.isUsedUp || branch != nil && branch == old.branch
@@ -114,7 +115,8 @@ struct NameRead: Sendable, Hashable {
 
     /// One read that is current only while this one and a newer one both are.
     func merged(with newer: NameRead) -> NameRead {
-        var read: NameRead = NameRead(version: version.intersection(newer.version), tool: newer.tool, origin: .child)
+        var read: NameRead = NameRead(version: version.intersection(newer.version), tool: newer.tool)
+        read.origin = origin == .own || newer.origin == .own ? .own : .child
         read.isByModel = isByModel
         read.time = time
         guard isOpenEnded else { return read }

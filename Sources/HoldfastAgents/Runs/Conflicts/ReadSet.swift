@@ -246,8 +246,10 @@ extension [NameRead] {
         append(read)
         let live: [Int] = indices.filter { self[$0].replacedIn == nil }
         if live.count > ReadSet.mostSources {
-            self[live[0]] = self[live[0]].merged(with: self[live[1]])
-            remove(at: live[1])
+            let others: [Int] = live.filter { self[$0].origin != .own }
+            let oldest: [Int] = others.count > 1 ? others : live
+            self[oldest[0]] = self[oldest[0]].merged(with: self[oldest[1]])
+            remove(at: oldest[1])
         }
         if count > 2 * ReadSet.mostSources, let oldest = firstIndex(where: { $0.replacedIn != nil }) {
             remove(at: oldest)

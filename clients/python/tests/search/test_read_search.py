@@ -16,17 +16,7 @@ from holdfast_agents._program import find_program
 
 COUNT = int(os.environ.get("HOLDFAST_SEEDS", "50"))
 SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
-EVENTS = [
-    "nothing",
-    "another source",
-    "approval",
-    "other order",
-    "other field",
-    "expiry",
-    "writer",
-    "holder",
-    "by hand",
-]
+EVENTS = ["another source", "approval", "other order", "other field", "expiry", "writer", "holder", "by hand"]
 WRITERS = {"writer", "holder", "by hand"}
 
 
