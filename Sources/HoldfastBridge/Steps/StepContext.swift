@@ -30,8 +30,11 @@ struct StepContext: Sendable {
         }
         switch kind {
         case "code":
+            // Earlier clients expect the repetition only of a read with `recheck`.
+            let isRepeatable: Bool = step.flag("repeatable") || step["recheck"] ?? false != false
             order = try code(step, arguments) { call in
                 guard call.access?.isRecheck == true else { return (request, [:]) }
+                guard isRepeatable else { throw ToolError.outage("the client cannot repeat this read") }
                 return (openRequest(call.place) ?? request, ["recheck": .integer(request)])
             }
         case "question": order = .question(name, about: arguments, expires: try step.span("expires")) { $0.json }
@@ -90,11 +93,11 @@ struct StepContext: Sendable {
     /// - Parameter address: The request that gets an attempt, a recheck or a look-up, and further fields for it.
     private func code(
         _ step: Fields, _ arguments: JSONValue, undoing undone: ToolRules? = nil,
-        address: @escaping @Sendable (ToolContext) -> (Int64, [String: JSONValue])
+        address: @escaping @Sendable (ToolContext) throws -> (Int64, [String: JSONValue])
     ) throws -> StepOrder {
         let name: String = try step.text("name")
         @Sendable func send(_ call: Peer.Call, adding more: [String: JSONValue] = [:]) async throws -> JSONValue {
-            var (request, fields): (Int64, [String: JSONValue]) = address(call.context)
+            var (request, fields): (Int64, [String: JSONValue]) = try address(call.context)
             fields.merge(call.context.fields(token: call.context.token?.rawValue ?? token)) { $1 }
             fields["trace"] = TraceCarrier.current().map { .object($0.headers.mapValues { .string($0) }) }
             if call.context.access?.isUnread == true { fields["unread"] = true }

@@ -147,7 +147,7 @@ import Testing
         try await OneServer.with(nodes: 3) { server in
             let old = try await server.first()
             let claim = WriteClaim(id: "open", holder: "a call", names: [server.name: true])
-            _ = try await old.open(claim, expecting: [:])
+            _ = try await old.open(claim) { _ in true }
             let kept = try await old.acquire("kept", ttl: .seconds(2))
             let tokens = Log<FencingToken>()
             var target = try LockClusterConfiguration(urls: server.cluster.nodeURLs)
@@ -175,7 +175,7 @@ import Testing
             try await new.register(with: server.client)
             #expect(try await new.acquire(server.name).token > #require(tokens.all.max()))
             let next = WriteClaim(id: "next", holder: "another", names: claim.names)
-            #expect(try await new.open(next, expecting: [:]).rivals == [claim])
+            #expect(try await new.open(next) { _ in true }.rivals == [claim])
             #expect(try await LockMove(of: server.client, to: target, transport: NIOTransport()).run() == nil)
             for locks in [old, new] { await locks.close() }
         }
@@ -201,7 +201,7 @@ import Testing
                 var marks = MarkLog("m", on: locks, lifetime: .seconds(1))
                 _ = try await marks.append(["x"])
                 let claim = WriteClaim(id: "c", holder: "h", names: [server.name: true])
-                #expect(try await locks.open(claim, expecting: [:]).rivals.isEmpty)
+                #expect(try await locks.open(claim) { _ in true }.rivals.isEmpty)
                 locks.close(claims: ["c"], on: [server.name], writer: "w")
                 try await eventually { await locks.versions(of: [server.name]).writers[server.name] == "w" }
                 try await eventually { try await server.send("EXISTS", "holdfast:claims:a").integer == 0 }

@@ -193,6 +193,8 @@ class Step(Generic[T]):
         fields["timeout"] = self._rules.timeout or _TIMEOUT
         if has_rules:
             fields["held"] = held_locks()
+        if self._rules.is_read:
+            fields["repeatable"] = True
         if "key" in options:
             fields["key"] = options["key"]
         if self._identity is not None and self._identity.text is not None:

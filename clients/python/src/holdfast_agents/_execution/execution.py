@@ -146,7 +146,7 @@ class Execution:
         for index, fields in enumerate(described):
             if "undo" in fields:
                 self._undos[requests[index].id] = (steps[index]._undo(), fields["arguments"])
-            if fields.get("reads") and fields.get("effect") == "pure":
+            if "repeatable" in fields:
                 self._rechecks[requests[index].id] = (steps[index], fields["arguments"])
         if len(steps) == 1:
             return [await self._complete(steps[0], described[0], requests[0], blocks)]
