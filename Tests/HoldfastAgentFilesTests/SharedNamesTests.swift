@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastAgents
 import LocalHTTPServer
+import RedisFixture
 import TestWorld
 import Testing
 
@@ -72,11 +73,15 @@ import Testing
 
     @Test(arguments: ["values", "command", "mcp", "openapi"])
     func aToolIsCheckedInTheNextRunOfAThread(kind: String) async throws {
+        // No two reads give the same result.
+        let answers = Counter()
         try await LocalHTTPServer.run { _, responder in
-            try await responder.answer(200, [], "{}")
+            try await responder.answer(200, [], "\(answers.increment())")
         } _: { server in
             try await AgentFileWorld.run { world in
-                try world.writeServer(of: "get", "put", properties: ["id": ["type": "string"]], answer: "'ok'")
+                try world.writeServer(
+                    of: "get", "put", properties: ["id": ["type": "string"]],
+                    answer: "str(__import__('time').time_ns())")
                 _ = try world.write(
                     "api.yml",
                     """
@@ -91,7 +96,7 @@ import Testing
                 let tools = [
                     "values": "  - {values: o/}",
                     "command": """
-                      - {name: get, description: It., command: "true", effect: pure, arguments: {id: string},
+                      - {name: get, description: It., command: "date +%N", effect: pure, arguments: {id: string},
                          reads: "o/{id}"}
                       - {name: put, description: It., command: "true", arguments: {id: string}, writes: "o/{id}"}
                     """,

@@ -11,12 +11,12 @@ import Testing
 
 /// Commands, metrics and traces show the conflicts of runs that want the same name.
 @Suite(.timeLimit(.minutes(3))) struct AgentConflictCommandTests {
-    /// The refund fails in a way that leaves its outcome unknown.
+    /// The refund fails in a way that leaves its outcome unknown. No two looks give the same result.
     private static let file = """
         name: clerk
         model: scripted:script.json
         tools:
-          - {name: look, description: Looks., command: echo open, effect: pure, reads: order/7}
+          - {name: look, description: Looks., command: date +%N, effect: pure, reads: order/7}
           - {name: refund, description: Pays., command: sh -c 'exit 1', writes: order/7}
         """
     private static let script = #"""

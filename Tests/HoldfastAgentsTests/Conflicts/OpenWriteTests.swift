@@ -41,7 +41,8 @@ import Testing
             #expect(try await bank.runs.resume("r") { _ in first }.status == .cancelled)
             if erases { _ = try await bank.runs.erase(.thread("t")) }
             #expect(try await second == .completed)
-            #expect(try await bank.conflicts(of: "s").count == 1 && bank["a"] == 32)
+            // Its read has seen the write already.
+            #expect(try await bank.conflicts(of: "s").isEmpty && bank["a"] == 32)
         }
     }
 

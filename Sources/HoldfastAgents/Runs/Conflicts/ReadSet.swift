@@ -77,9 +77,9 @@ public struct ReadSet: Sendable, Hashable {
             }
             if seen.isEmpty { continue }
             let counted: [NameRead] = seen.filter { read in
-                let twin: NameRead? = seen.last { $0.isPinned != read.isPinned && $0.isOfSameList(as: read) }
+                let twins: [NameRead] = seen.filter { $0.isPinned != read.isPinned && $0.isOfSameList(as: read) }
                 // The pinned read stands for the list that it comes from, and a newer list replaces it.
-                return twin.map { ($0.clock == read.clock) == read.isPinned } ?? true
+                return twins.isEmpty || twins.contains { $0.clock == read.clock } == read.isPinned
             }
             guard counted.contains(where: { !$0.origin.isInherited }) else { return counted }
             return counted.filter { !$0.origin.isInherited || $0.isRemembered && tools.contains($0.tool) }
@@ -198,13 +198,15 @@ public struct ReadSet: Sendable, Hashable {
 
     private mutating func confirm(_ confirmed: NameRead, of name: String, at level: Author) {
         var list: [NameRead] = reads[name]?[level] ?? []
-        if let prefix = confirmed.prefix,
-            var pinned = reads[Self.key(ofPrefix: prefix)]?[level]?.last(where: { $0.isSameRead(as: confirmed) }),
+        let lists: [NameRead] = confirmed.prefix.flatMap { reads[Self.key(ofPrefix: $0)]?[level] } ?? []
+        if var pinned = lists.last(where: { $0.isSameRead(as: confirmed) }),
             !list.contains(where: { $0.isSameRead(as: confirmed) })
         {
             pinned.isPinned = true
             pinned.parentsVersion = nil
-            list.removeAll { $0.isOfSameList(as: confirmed) }
+            // It counts as long as its list does.
+            pinned.replacedIn = nil
+            list.removeAll { old in old.isOfSameList(as: confirmed) && !lists.contains { $0.clock == old.clock } }
             list.append(pinned)
         }
         for index in list.indices where list[index].isSameRead(as: confirmed) {
