@@ -122,7 +122,7 @@ extension AgentRuns {
         let directory: Performers
         let observe: @Sendable (String, AgentEvent) -> Void
         /// How long a run waits, in total, for a model that does not answer.
-        var outage: Duration = .seconds(3600)
+        var outage: Duration = ModelOutage.usualLimit
         /// Whether an interrupted run waits until somebody resumes it. Otherwise another worker continues it at once.
         var pauses: Bool = false
         /// Nil in a process that executes only its own run.

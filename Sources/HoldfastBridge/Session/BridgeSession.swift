@@ -159,6 +159,7 @@ package final class BridgeSession: Sendable {
         case "call.keep": return try await keepLocks(request)
         case "call.settle": return .bool(try await settleLate(fields))
         case "run.patched": return .bool(try executions.isPatched(fields))
+        case "run.outage": return try outagePause(fields)
         case "run.live":
             return .array(try await servers.runs().liveRuns(of: try fields.texts("names")).map { .string($0) })
         case "run.replay": return try await replay(request)

@@ -182,15 +182,10 @@ extension RunDriver {
         return state.account.exhaustion(below: journal.below, above: journal.leftAbove)
     }
 
-    private static func pause(after outages: Int) -> Duration {
-        min(.seconds(10) * (1 << min(outages, 10)), .seconds(600))
-    }
-
     /// Lets the run wait if the model may answer later. Ends the run otherwise.
     private mutating func waitOut(_ error: ModelError) async throws(RunError) -> Bool {
-        let waited = (0..<state.outages).reduce(Duration.zero) { $0 + Self.pause(after: $1) }
-        let pause = Self.pause(after: state.outages)
-        guard error.isPassing, waited + pause <= outage else {
+        let next: Duration? = ModelOutage(pauses: state.outages).pause(retryAfter: nil, limit: outage)
+        guard error.isPassing, let pause = next else {
             state.end(.failed, "\(error)")
             return false
         }
