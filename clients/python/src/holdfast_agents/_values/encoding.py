@@ -229,6 +229,21 @@ def is_model(hint: Any) -> bool:
     return isinstance(hint, type) and hasattr(hint, "model_validate") and hasattr(hint, "model_dump")
 
 
+def is_unvalidated(kind: Any) -> bool:
+    """Whether this is a model of a provider's package, such as `openai`, which builds them without validation.
+
+    Their fields often break their hints, so Pydantic could not read them back.
+    """
+    return is_model(kind) and sum("construct" in vars(base) for base in kind.__mro__) > 1
+
+
+def model_members(model: Any) -> dict[str, Any]:
+    """The fields by their aliases, and the extra members."""
+    known = type(model).model_fields
+    own = {known[name].alias or name: value for name, value in vars(model).items() if name in known}
+    return own | (model.__pydantic_extra__ or {})
+
+
 def is_record(hint: Any) -> bool:
     return isinstance(hint, type) and (dataclasses.is_dataclass(hint) or hasattr(hint, "__required_keys__"))
 

@@ -46,9 +46,18 @@ def classes_in(hint: Any) -> Classes:
         left += map(type, parts) if origin is Literal else parts
         if is_record(origin) or is_named_tuple(origin):
             left += hints(origin).values()
+        if (generic := generic_parts(origin)[0]) is not origin:
+            left.append(generic)
         if origin not in UNIONS and _has_instances(origin):
             found.add(origin)
     return frozenset(found)
+
+
+def generic_parts(hint: Any) -> tuple[Any, tuple[Any, ...]]:
+    """The origin and the arguments of a hint. Pydantic makes a subclass for each use of a generic model."""
+    if (found := getattr(hint, "__pydantic_generic_metadata__", None)) and found["origin"] is not None:
+        return found["origin"], found["args"]
+    return typing.get_origin(hint) or hint, typing.get_args(hint)
 
 
 def _has_instances(hint: Any) -> bool:

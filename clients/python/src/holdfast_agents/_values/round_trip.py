@@ -9,7 +9,20 @@ import logging
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from .encoding import PLAIN, TIMES, Mismatch, Place, dumped, from_json, is_model, spelled, to_json
+from .encoding import (
+    PLAIN,
+    TIMES,
+    Mismatch,
+    Place,
+    dumped,
+    from_json,
+    is_model,
+    is_unvalidated,
+    model_members,
+    spelled,
+    to_json,
+)
+from .hints import generic_parts
 
 
 def check(value: Any, back: Any, what: str, *, warns: bool = True) -> None:
@@ -38,6 +51,8 @@ def _warn(what: str, kind: str, plain: str) -> None:
 
 def readably_dumped(model: Any) -> Any:
     """Write a model in a form from which Pydantic reads an equal one, if there is such a form."""
+    if is_unvalidated(type(model)):
+        return model_members(model)
     for options in (
         {"by_alias": True},
         {"by_alias": True, "round_trip": True},
@@ -53,7 +68,8 @@ def readably_dumped(model: Any) -> Any:
 def _differences(value: Any, back: Any, place: Place) -> Iterator[tuple[Place, type, type, bool]]:
     """Yield the place, both types, and whether the second value is just the JSON form of the first."""
     kind = type(value)
-    if kind is type(back) and (fields := _fields(value)) is not None:
+    is_same: bool = kind is type(back) or is_model(kind) and generic_parts(kind)[0] is generic_parts(type(back))[0]
+    if is_same and (fields := _fields(value)) is not None:
         others = _fields(back) or {}
         for name, item in fields.items():
             yield from _differences(item, others.get(name, ...), (place, ".{}", name))

@@ -8,6 +8,8 @@ A shape is None if the JSON says everything. Otherwise it is an object with some
     order   the places of an object's members among their sorted names, because the program sorts them
     keys    the JSON and the shape of each key, in the order of the names, if not all keys are texts
     fields  the shapes of a dataclass's fields, by name
+    generic the origin and the arguments of a generic model's class
+    unset   the fields that a provider's model did not get; such a model has its members' shapes in `fields`
     value   the shape of an enum's value, or of a model's JSON
     zone, fold   of a time
 """
@@ -18,18 +20,31 @@ import dataclasses
 import enum
 import functools
 import math
+import re
 import zoneinfo
 from collections import Counter, OrderedDict
 from collections.abc import Mapping
 from typing import Any
 
-from .encoding import COLLECTIONS, TEXTUAL, Mismatch, from_json, is_model, is_named_tuple, to_json
-from .hints import Classes, allows, class_name, classes_in, find_class
+from . import generics
+from .encoding import (
+    COLLECTIONS,
+    TEXTUAL,
+    Mismatch,
+    from_json,
+    is_model,
+    is_named_tuple,
+    is_unvalidated,
+    model_members,
+    to_json,
+)
+from .hints import Classes, allows, class_name, classes_in, find_class, generic_parts
 from .round_trip import readably_dumped
 
 Shape = dict[str, Any] | None
 _SHAPELESS: frozenset[type] = frozenset({type(None), bool, int, str})
 _TEXT: frozenset[type] = frozenset({str})
+_OPEN: re.Pattern[str] = re.compile(r"\[(~\w+|NoneType|TypeVar)\]$")
 _CONTAINERS: tuple[type, ...] = (tuple, set, frozenset, OrderedDict, Counter)
 
 
@@ -72,8 +87,14 @@ class ShapeWriter:
     def _instance(self, value: Any, data: Any, classes: Classes) -> Shape:
         if isinstance(value, enum.Enum):
             return _present(value=self.shape(value.value, data, classes_in(object)))
-        if is_model(type(value)):
-            return _present(value=self.shape(data, data, classes))
+        if is_model(kind := type(value)):
+            generic = generics.written(kind) if generic_parts(kind)[0] is not kind else None
+            if not is_unvalidated(kind):
+                return _present(generic=generic, value=self.shape(data, data, classes))
+            members = model_members(value).items()
+            fields = _present(**{name: self.shape(item, data[name], classes_in(object)) for name, item in members})
+            unset = sorted(type(value).model_fields.keys() - value.model_fields_set)
+            return _present(generic=generic, fields=fields) | {"unset": unset}
         if dataclasses.is_dataclass(value):
             classes |= classes_in(type(value))
             fields = {name: self.shape(getattr(value, name), item, classes) for name, item in data.items()}
@@ -127,19 +148,28 @@ def rebuilt(data: Any, shape: Shape, classes: Classes) -> Any:
     if "class" not in shape:
         return _parts(data, shape, classes)
     name = shape["class"]
-    if (kind := find_class(name, classes)) is None:
-        raise Mismatch(f"it has a {name.replace(':', '.')}, which is not imported or which the type hint does not name")
     try:
-        return _instance(kind, data, shape, classes)
+        return _instance(_class(shape, classes), data, shape, classes)
     except Mismatch:
         raise
     except Exception as error:  # The class may run any code.
-        raise Mismatch(f"{kind.__qualname__} does not accept it: {error!r}") from None
+        raise Mismatch(f"{name.partition(':')[2]} does not accept it: {error!r}") from None
+
+
+def _class(shape: dict[str, Any], classes: Classes) -> Any:
+    """Each execution must get the same class, whether or not its process has made that use of a generic one yet."""
+    name: str = shape["class"]
+    if "generic" in shape and name not in map(class_name, classes):
+        return generics.read(shape["generic"], classes)
+    # Earlier releases wrote only the name. Without real arguments, the generic class reads the same value.
+    return find_class(name, classes) or generics.read([_OPEN.sub("", name)], classes)
 
 
 def _instance(kind: Any, data: Any, shape: dict[str, Any], classes: Classes) -> Any:
     if issubclass(kind, enum.Enum):
         return kind(rebuilt(data, shape.get("value"), classes_in(object)))
+    if is_model(kind) and "unset" in shape:
+        return _unvalidated(kind, data, shape)
     if is_model(kind):
         model = from_json(kind, rebuilt(data, shape.get("value"), classes), kind.__qualname__)
         if isinstance(data, dict) and (unset := kind.model_fields.keys() - model.model_fields_set):
@@ -159,6 +189,18 @@ def _instance(kind: Any, data: Any, shape: dict[str, Any], classes: Classes) -> 
     if kind in _CONTAINERS:
         return kind(_parts(data, shape, classes))
     raise Mismatch(f"{kind.__qualname__} is no longer a class that can be stored")
+
+
+def _unvalidated(kind: Any, data: dict[str, Any], shape: dict[str, Any]) -> Any:
+    """The package leaves unset fields out when the model is sent back to its provider."""
+    shapes, names = shape.get("fields", {}), {field.alias or name: name for name, field in kind.model_fields.items()}
+    values = {name: rebuilt(item, shapes.get(name), classes_in(object)) for name, item in data.items()}
+    model = kind.construct()
+    vars(model).update({names[alias]: value for alias, value in values.items() if alias in names})
+    extra = {name: value for name, value in values.items() if name not in names}
+    object.__setattr__(model, "__pydantic_extra__", extra)
+    model.model_fields_set.update({names[alias] for alias in values if alias in names} - set(shape["unset"]))
+    return model
 
 
 def _dataclass(kind: Any, data: dict[str, Any], shapes: dict[str, Shape], classes: Classes) -> Any:

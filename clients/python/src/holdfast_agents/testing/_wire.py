@@ -100,6 +100,8 @@ def write_responses(request: _Object, turn: Turn) -> tuple[_Object, list[_Object
         empty = {**item, "content": []} if is_text else {**item, "arguments": ""}
         kind, delta = ("output_text", turn["say"]) if is_text else ("function_call_arguments", item["arguments"])
         events.append({"type": "response.output_item.added", **place, "item": empty})
+        if is_text:
+            events.append({"type": "response.content_part.added", **place, "part": item["content"][0] | {"text": ""}})
         events.append({"type": f"response.{kind}.delta", **place, "delta": delta, "logprobs": []})
         events.append({"type": "response.output_item.done", **place, "item": item})
     events.append({"type": "response.completed", "response": whole})
