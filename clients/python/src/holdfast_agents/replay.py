@@ -15,13 +15,14 @@ import json
 import os
 import shlex
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 from ._adapters.served import workflow_of
 from ._blocking import finish, refuse_running_loop
 from ._bridge.connection import result
+from ._client.options import Definition
 from ._execution.execution import Execution
 from ._execution.threads import in_thread
 from .client import Client, default_client
@@ -109,7 +110,8 @@ async def _check_all(
                     findings.others[name].append(id)
                 continue
             findings.checked += 1
-            if (reason := await _check(id, known[name], entries, client)) is not None:
+            one = known[name]
+            if (reason := await replay_run(id, one._definition, one._code, one._blocks, entries, client)) is not None:
                 findings.stopped.append(StoppedRun(id, name, reason))
 
     await asyncio.gather(*(work() for _ in range(_AT_ONCE)))
@@ -166,16 +168,19 @@ def _read(path: str | os.PathLike[str]) -> Iterator[_Run]:
             yield run
 
 
-async def _check(id: str, workflow: Workflow[..., Any], entries: list[Any] | None, client: Client) -> str | None:
-    fields = {"run": id, "entries": entries, "kind": workflow._definition.kind()}
+async def replay_run(
+    id: str, definition: Definition, code: Callable[[Any], Any], blocks: bool, entries: list[Any] | None, client: Client
+) -> str | None:
+    """Execute code against a journal. Returns why it would stop the run, or None."""
+    fields = {"run": id, "entries": entries, "kind": definition.kind()}
     request = client._child.connection().request("run.replay", independent=True, **fields)
     try:
         while "event" in (message := await request.receive(False)):
             run = Run(Execution(request, message, is_attached=False), client, checkpoints=False)
-            if workflow._blocks:
-                await in_thread(lambda run=run: finish(execute(run, workflow._code, blocks=True)))  # type: ignore[misc]
+            if blocks:
+                await in_thread(lambda run=run: finish(execute(run, code, blocks=True)))  # type: ignore[misc]
             else:
-                await execute(run, workflow._code, blocks=False)
+                await execute(run, code, blocks=False)
     except BaseException:
         request.cancel()
         raise

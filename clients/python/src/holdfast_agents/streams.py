@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import json
 from collections.abc import AsyncGenerator, Callable, Generator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, ClassVar, Literal
 
 from ._blocking import finish
 from ._bridge.connection import Connection, Message, Request, result
+
+PRIVATE: str = "private"
+"""The first member of the `details` in an adapter's result. They have the results and the errors of all tools."""
+_PRIVATE_RESULT: str = f'{{"details":"{{\\"{PRIVATE}\\":true'
 
 
 @dataclass(frozen=True)
@@ -97,8 +101,15 @@ class EndEvent(StreamEvent):
     kind: ClassVar[str] = "end"
     status: Literal["completed", "stopped", "failed", "cancelled"]
     reason: str
+    """For a failure this is only "failed". Operators find the error in `Client.info` and in the dashboard."""
     text: str | None
     """The result as it is stored."""
+
+    def sse(self) -> str:
+        """Like `StreamEvent.sse`. Of the result of a framework's agent, the browser gets only the `output`."""
+        if self.text is None or not self.text.startswith(_PRIVATE_RESULT):
+            return super().sse()
+        return replace(self, text=json.dumps({"output": json.loads(self.text)["output"]})).sse()
 
 
 _CLASSES: dict[str, type[StreamEvent]] = {each.kind: each for each in StreamEvent.__subclasses__()}

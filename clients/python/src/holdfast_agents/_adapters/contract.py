@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, TypeVar
@@ -11,6 +12,8 @@ import holdfast_agents as hf
 from .._client.options import Definition, Order, RunOptions
 from .._values.encoding import from_text
 from ..durable import attach
+from ..replay import replay_run
+from ..streams import PRIVATE
 from .stored_calls import Factory, StoredCall, check_factories
 
 T = TypeVar("T")
@@ -53,9 +56,22 @@ class DurableAgent:
         return workflow
 
 
+def run_result(output: Any, details: dict[str, Any]) -> dict[str, Any]:
+    """People and browsers get the `output`. The adapter builds its framework's result from the `details`."""
+    text: str = json.dumps({PRIVATE: True} | details, ensure_ascii=False, separators=(",", ":"))
+    return {"output": output, "details": text}
+
+
 async def execute(order: Order, function: Callable[[Any], Any], blocks: bool = False) -> Any:
     """Execute the run in this process, and return its recorded result."""
     return from_text(await attach(order, function, blocks))
+
+
+async def replay(order: Order, function: Callable[[hf.Run], Awaitable[Any]]) -> bool:
+    """Execute the code of a completed run over its journal, which calls no step. Returns whether it still fits."""
+    assert order.options.id is not None and order.definition is not None
+    client: hf.Client = order.options.client or hf.default_client()
+    return await replay_run(order.options.id, order.definition, function, False, None, client) is None
 
 
 async def start(order: Order, restore: Callable[[hf.RunInfo], Awaitable[T] | T], blocks: bool) -> hf.RunHandle[T]:

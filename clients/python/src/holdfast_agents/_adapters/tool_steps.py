@@ -10,7 +10,7 @@ import threading
 import warnings
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal, TypeVar
 from weakref import WeakKeyDictionary
@@ -21,6 +21,7 @@ from .._rules import CallRules
 from .._values.encoding import to_json
 from .authors import SharedState
 from .conversation import masked
+from .kept_state import STATE, KeptState
 
 Role = Literal["request", "bookkeeping"] | None
 Place = tuple[int, int] | None
@@ -67,28 +68,41 @@ class ToolStep:
     """Whether the function gets the recorded arguments, which a person may have approved, if `arguments` differ."""
     place: Place = None
     shared: SharedState = field(default_factory=SharedState)
+    state: KeptState | None = None
 
     async def perform(self, run: hf.Run, function: Callable[[Any], Awaitable[Any]]) -> Outcome:
         """`function` gets the arguments if a person has edited them, and otherwise None. It returns JSON."""
 
         async def call() -> Any:
             given, edited = self._changes(run, await run.client.aio.journal(run.id) if self._differs(run) else None)
-            return self._envelope(await function(given), edited)
+            with self._watched(run) as changes:
+                value = await function(given)
+            return self._envelope(value, edited) | changes
 
         try:
-            return _outcome(await run.perform(self._step(call)))
+            return self._ended(run, await run.perform(self._step(call)))
         except hf.StepFailed as failure:
             return _failure(failure)
 
     def perform_sync(self, run: hf.Run, function: Callable[[Any], Any]) -> Outcome:
         def call() -> Any:
             given, edited = self._changes(run, run.client.journal(run.id) if self._differs(run) else None)
-            return self._envelope(function(given), edited)
+            with self._watched(run) as changes:
+                value = function(given)
+            return self._envelope(value, edited) | changes
 
         try:
-            return _outcome(run.sync.perform(self._step(call)))
+            return self._ended(run, run.sync.perform(self._step(call)))
         except hf.StepFailed as failure:
             return _failure(failure)
+
+    def _watched(self, run: hf.Run) -> AbstractContextManager[dict[str, str]]:
+        return nullcontext({}) if self.state is None else self.state.watched(run, self.name, self.key)
+
+    def _ended(self, run: hf.Run, result: Any) -> Outcome:
+        if self.state is not None and isinstance(result, dict) and result.keys() >= {_ENVELOPE, STATE}:
+            self.state.restore(run.id, result[STATE])
+        return _outcome(result)
 
     def _step(self, call: Callable[[], Any]) -> hf.Step:
         step = hf.Step(call).options(name=self.name, key=self.key, arguments=self.arguments)
@@ -144,8 +158,8 @@ class ToolStep:
 
     def _envelope(self, value: Any, edited: Any) -> dict[str, Any]:
         envelope = {_ENVELOPE: json.dumps(value)}
-        if self.readable is not None:
-            envelope["shown"] = beginning(as_text(self.readable(value)))
+        if self.readable is not None and (readable := self.readable(value)) is not value:
+            envelope["shown"] = beginning(as_text(readable))
         return envelope if edited is None else {**envelope, "edited": edited}
 
 

@@ -1,0 +1,138 @@
+"""Records what a tool changes in its `context` or `deps`, and makes the same changes when the call is replayed.
+
+Only changes are stored, so the clients and credentials that such an object brings along never are.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import json
+import logging
+import threading
+import weakref
+from collections import OrderedDict
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from typing import Any
+
+import holdfast_agents as hf
+
+from .._values.encoding import is_model
+from .._values.results import record, replay
+from .._values.snapshots import Path, Snapshot
+from .conversation import masked
+
+STATE: str = "state"
+"""The member of a tool's envelope that has its changes, as JSON text."""
+_LARGEST_CHANGE: int = 256 << 10
+_REMEMBERED: int = 1000
+_log: logging.Logger = logging.getLogger("holdfast_agents")
+# The objects of this process that have a change already. Runs may share one, and a replay must not turn it back.
+_changed: OrderedDict[tuple[str, str, Path], Callable[[], Any]] = OrderedDict()
+_changed_lock: threading.Lock = threading.Lock()
+
+
+@dataclass(frozen=True)
+class KeptState:
+    """The object that a framework gives to each tool."""
+
+    name: str
+    """The framework's word for it."""
+    root: Any
+    is_callers: bool = True
+    """Whether it is the object that the run's caller gave, and not that of an inner agent."""
+
+    @contextlib.contextmanager
+    def watched(self, run: hf.Run, tool: str, key: str) -> Iterator[dict[str, str]]:
+        """Encloses a tool's function. The yielded dictionary then has the members for the call's envelope."""
+        members: dict[str, str] = {}
+        before: Snapshot = Snapshot.of(self.root)
+        yield members
+        changes: list[Any] = []
+        for path, owner, new in before.changes(Snapshot.of(self.root)):
+            if (written := [] if new is None else _written(run, new)) is None:
+                _warn_of_loss(tool, ".".join(map(str, (self.name, *path))))
+                continue
+            is_in_place: bool = new is not None and new.value is owner
+            changes.append([path, is_in_place, *written])
+            _remember((run.id, key, path), owner)
+        if changes:
+            members[STATE] = json.dumps({"key": key, "callers": self.is_callers, "changes": changes})
+
+    def restore(self, run: str, text: str) -> None:
+        state: dict[str, Any] = json.loads(text)
+        for path, is_in_place, *written in state["changes"]:
+            try:
+                owner: Any = functools.reduce(_part, path if is_in_place else path[:-1], self.root)
+                if _remember((run, state["key"], tuple(path)), owner):
+                    _change(owner, None if is_in_place else path[-1], written)
+            except (AttributeError, LookupError, TypeError, ValueError) as error:
+                place: str = ".".join(map(str, (self.name, *path)))
+                _log.warning("the run %r cannot bring a tool's change of %s back: %r", run, place, error)
+
+    def restore_all(self, run: str, journal: list[dict[str, Any]]) -> None:
+        """For an agent that does not ask for its finished calls again."""
+        for entry in journal:
+            result: Any = entry["data"].get("result") if entry["kind"] == "ended" else None
+            has_changes: bool = isinstance(result, dict) and result.keys() >= {"$returned", STATE}
+            if has_changes and json.loads(result[STATE])["callers"]:
+                self.restore(run, result[STATE])
+
+
+def _written(run: hf.Run, new: Snapshot) -> list[Any] | None:
+    if new.has_secret:
+        return None
+    # Whatever goes wrong here, the tool has had its effect, and its result must be recorded.
+    with contextlib.suppress(Exception):
+        text: str = json.dumps(written := list(record(new.value, object, "a tool's change")), ensure_ascii=False)
+        if len(text) <= _LARGEST_CHANGE and masked(run, text) == text:
+            return written
+    return None
+
+
+@functools.lru_cache(1000)
+def _warn_of_loss(tool: str, place: str) -> None:
+    # A filter could turn `warnings.warn` into an exception, in a step that has had its effect.
+    _log.warning(
+        "the tool %s has changed %s, which is a secret, too large or no plain data. It is not stored, so the change "
+        "is gone after a crash or an approval: keep it in a store of your own",
+        tool,
+        place,
+    )
+
+
+def _remember(change: tuple[str, str, Path], owner: Any) -> bool:
+    """Returns whether the object lacks the change."""
+    with _changed_lock:
+        if change in _changed and _changed[change]() is owner:
+            return False
+        try:
+            _changed[change] = weakref.ref(owner)
+        except TypeError:  # Dictionaries and lists allow no weak references.
+            _changed[change] = lambda: owner
+        if len(_changed) > _REMEMBERED:
+            _changed.popitem(last=False)
+        return True
+
+
+def _part(owner: Any, name: Any) -> Any:
+    return owner[name] if isinstance(owner, dict) else getattr(owner, name)
+
+
+def _change(owner: Any, name: Any, written: list[Any]) -> None:
+    """Without a name the owner's content is replaced, and without a value the name is deleted."""
+    value: Any = replay(written[0], written[1], object) if written else None
+    if name is None and isinstance(owner, (list, dict, set)):
+        owner.clear()
+        (owner.extend if isinstance(owner, list) else owner.update)(value)
+    elif name is None:
+        vars(owner).update(vars(value))
+    elif not written and isinstance(owner, dict):
+        owner.pop(name, None)
+    elif not written:
+        delattr(owner, name)
+    elif isinstance(owner, dict):
+        owner[name] = value
+    else:
+        (setattr if is_model(type(owner)) else object.__setattr__)(owner, name, value)  # A dataclass may be frozen.
