@@ -19,14 +19,14 @@ from agents import (
     tool_namespace,
 )
 from agents.mcp import MCPServerStreamableHttp
-from agents.run_internal import run_loop
+from agents.run_internal import run_loop, tool_execution
 from openai import AsyncOpenAI
 from pydantic import BaseModel, Field, SecretStr
 from suite.scene import serve_mcp
 
 import holdfast_agents as hf
 from holdfast_agents.openai_agents import DurableRunner
-from holdfast_agents.openai_agents._hooks import check_sdk
+from holdfast_agents.openai_agents._trial import try_hooks
 from holdfast_agents.testing import crash_at
 
 pytestmark = pytest.mark.usefixtures("cluster")
@@ -301,14 +301,17 @@ def test_what_cannot_be_recorded_is_refused_before_the_first_request(scripted, c
     assert model.requests == [] and client.info(f"{name}-2") is None
 
 
-def test_a_changed_sdk_is_refused(monkeypatch):
-    async def run_single_turn():
-        """Finds its tools in another way."""
-
-    check_sdk()
-    monkeypatch.setattr(run_loop, "run_single_turn", run_single_turn)
-    with pytest.raises(ImportError, match="run_single_turn is not as expected"):
-        check_sdk()
+@pytest.mark.parametrize(
+    ("owner", "function", "hook"),
+    [(run_loop, "get_model", "get_model"), (tool_execution, "_invoke_function_tool_with_metadata", "invoke_tool")],
+)
+def test_an_sdk_that_gets_past_a_hook_is_refused_before_the_run(monkeypatch, client, name, owner, function, hook):
+    asyncio.run(try_hooks())
+    monkeypatch.setattr(owner, function, getattr(owner, function).__wrapped__)
+    monkeypatch.setattr("holdfast_agents.openai_agents._trial._has_passed", False)
+    with pytest.raises(ImportError, match=f"past the hook {hook}.*openai-agents>=0.28"):
+        DurableRunner().run_sync(Agent("a"), "Go.", id=name)
+    assert client.info(name) is None
 
 
 def test_a_failure_of_an_mcp_tool_is_an_unknown_outcome(scripted, client, name, payments):

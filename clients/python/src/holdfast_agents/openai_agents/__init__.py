@@ -6,10 +6,13 @@ result = await runner.run(agent, "Refund order 7.", id="ticket-17", thread="cust
 ```
 """
 
-from ._hooks import install as _install
-from ._result import Result
-from ._runner import DurableRunner
+from .._adapters.versions import OPENAI_AGENTS as _FRAMEWORK
 
-_install()
+with _FRAMEWORK.importing():
+    from ._hooks import install as _install
+    from ._result import Result
+    from ._runner import DurableRunner
+
+    _install()
 
 __all__ = ["DurableRunner", "Result"]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -30,6 +31,18 @@ def refuse_own_retries(tool: FunctionTool, rules: CallRules) -> None:
             f"the SDK would call the MCP tool {tool.name!r} again after a failure that may have had its effect: "
             "leave max_retry_attempts out, or give the tool another effect than unprotected"
         )
+
+
+def refuse_incomplete(tool: FunctionTool, text: str) -> None:
+    """The SDK would not send such a call either, but its error does not say that nothing was sent."""
+    try:
+        arguments: Any = json.loads(text or "{}")
+    except ValueError as error:
+        raise hf.Refused(f"the arguments are no JSON: {error}") from None
+    if not isinstance(arguments, dict):
+        raise hf.Refused("the arguments must be an object")
+    if missing := [name for name in tool.params_json_schema.get("required", ()) if name not in arguments]:
+        raise hf.Refused(f"these arguments are missing: {', '.join(missing)}")
 
 
 @contextmanager

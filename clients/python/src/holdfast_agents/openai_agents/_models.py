@@ -9,16 +9,19 @@ from typing import Any
 
 from agents import Model, ModelBehaviorError, ModelResponse, Usage, UserError
 from agents.items import TResponseOutputItem
-from agents.usage import _attach_normalized_usage, _response_usage_to_usage, deserialize_usage, serialize_usage
+from agents.usage import _response_usage_to_usage, deserialize_usage, serialize_usage
 from openai._models import construct_type
 from openai.types.responses import ResponseCompletedEvent, ResponseOutputItemDoneEvent
 
 import holdfast_agents as hf
 
 from .._adapters.conversation import AskedCall, ModelTurn, record_turn
-from .._adapters.tool_steps import own_step
+from .._adapters.outages import request_step
+from ._events import TURN_DECISION, completion_of, events_of
 from ._scope import Scope
 from ._tools import parsed_arguments
+
+_OPTIONAL: tuple[str, ...] = ("raw_usage", *TURN_DECISION)
 
 
 class RecordedModel(Model):
@@ -55,8 +58,10 @@ class RecordedModel(Model):
         try:
             while (event := await events.get()) is not None:
                 yield event
+            for event in () if completed else events_of(step.result()):
+                yield event
             # The SDK acts on this event only, so it comes after the step is recorded.
-            last = completed[-1] if completed else _completion_of(step.result())
+            last = completed[-1] if completed else completion_of(step.result())
             last.response.output = step.result().output
             yield last
         finally:
@@ -106,10 +111,8 @@ class RecordedModel(Model):
             return _stored(await request(), scope)
 
         while True:
-            key = scope.key("model")
             try:
-                # The SDK and its client repeat requests by themselves.
-                recorded = await own_step(scope.run, "request", ask, name="model", key=key, effect="pure", attempts=1)
+                key, recorded = await request_step(scope.run, lambda: scope.key("model"), ask)
                 response = _restored(recorded)
             except hf.StepFailed:
                 # Unless the model was asked, this failure is from before a crash. The SDK's next try has the next key.
@@ -127,7 +130,8 @@ def _stored(response: ModelResponse, scope: Scope) -> str:
     ids = {"response_id": response.response_id, "request_id": response.request_id}
     # If this run is cancelled, the session's next run finds the answer and its calls by these.
     place = {} if scope.session_id is None else {"session": scope.session_id, "scope": scope.name}
-    return json.dumps(stored | ids | place, ensure_ascii=False, separators=(",", ":"))
+    more = {name: value for name in _OPTIONAL if (value := getattr(response, name, None)) is not None}
+    return json.dumps(stored | ids | place | more, ensure_ascii=False, separators=(",", ":"))
 
 
 def _restored(text: str) -> ModelResponse:
@@ -138,6 +142,7 @@ def _restored(text: str) -> ModelResponse:
     items: list[Any] = [construct_type(type_=TResponseOutputItem, value=item) for item in stored["output"]]
     response = ModelResponse([], deserialize_usage(stored["usage"]), stored["response_id"], stored["request_id"])
     response.output = items
+    vars(response).update({name: stored[name] for name in _OPTIONAL if name in stored})
     return response
 
 
@@ -146,19 +151,9 @@ def _response_of(completed: Any) -> ModelResponse:
     usage = _response_usage_to_usage(whole.usage) if whole.usage else Usage(requests=1)
     response = ModelResponse([], usage, whole.id, getattr(whole, "_request_id", None))
     response.output = whole.output
+    if (control := getattr(completed, "_agents_control", None)) is not None:
+        vars(response).update({name: getattr(control, name, None) for name in TURN_DECISION})
     return response
-
-
-def _completion_of(response: ModelResponse) -> Any:
-    usage = response.usage
-    tokens = {name: getattr(usage, name) for name in ("input_tokens", "output_tokens", "total_tokens")}
-    whole = {"id": response.response_id, "object": "response", "status": "completed", "usage": tokens}
-    event: Any = construct_type(
-        type_=ResponseCompletedEvent, value={"type": "response.completed", "sequence_number": 0, "response": whole}
-    )
-    _attach_normalized_usage(event.response.usage, usage)
-    event.response._request_id = response.request_id
-    return event
 
 
 def _turn(model: Model, response: ModelResponse) -> ModelTurn:

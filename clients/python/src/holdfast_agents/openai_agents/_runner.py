@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from agents import Agent, Runner, Session, StreamEvent, UserError
-from pydantic_core import to_jsonable_python
+from agents import Agent, Runner, RunResultStreaming, RunState, Session, StreamEvent, UserError
 
 import holdfast_agents as hf
 
 from .._adapters import contract
 from .._adapters.authors import conversation_path
-from .._adapters.conversation import input_text, original_thread, streaming
+from .._adapters.conversation import input_text, original_thread, run_is_live, streaming
+from .._adapters.kept_state import KeptState
 from .._adapters.stored_calls import INPUT, Factory, StoredCall, refusal
 from .._adapters.tables import (
     Tools,
@@ -22,14 +23,18 @@ from .._adapters.tables import (
 from .._adapters.tool_steps import recording_run, shown, wait_for
 from .._blocking import finish
 from .._client.options import Definition, Order, RunOptions
-from .._execution import recording
 from .._rules import CallRules
 from ._hooks import refuse_unrecordable_run
-from ._result import Input, Result, SDKResult, live_result, restored_result, summary
+from ._rejections import TRIPWIRES
+from ._result import Input, Result, SDKResult
 from ._scope import Scope, conversation_name, current_scope
 from ._session import RecordedSession
+from ._states import plain_input, run_id
+from ._streamed import Reader, StreamedResult
+from ._summary import is_interrupted, restored_result, summary
 from ._table import checked_table, reachable
 from ._thread_session import ThreadSession
+from ._trial import require_hooks
 
 _FRAMEWORK: str = "the OpenAI Agents SDK"
 _SDK_OPTIONS: frozenset[str] = frozenset(inspect.signature(Runner.run).parameters) - {"starting_agent", "input"}
@@ -46,6 +51,8 @@ class DurableRunner:
         stream_tokens: Whether the model's tokens go to the run's stream. False keeps all its text out. By default,
             runs from `start` and streamed calls send tokens, and other calls send each answer in one piece.
             Agents with guardrails send nothing by default, because readers would see it before the guardrails end.
+        interruptions: Whether `needs_approval` ends a call with the SDK's `interruptions`, and does not ask through
+            Holdfast. Go on by passing the RunState with the same `id`.
     """
 
     def __init__(
@@ -56,12 +63,14 @@ class DurableRunner:
         client: hf.Client | None = None,
         limits: hf.Limits | None = None,
         stream_tokens: bool | None = None,
+        interruptions: bool = False,
     ):
         self._tools: dict[str, CallRules] = read_table(tools)
         self._on_busy: hf.OnBusy = on_busy
         self._client: hf.Client | None = client
         self._limits: hf.Limits | None = limits
         self._stream_tokens: bool | None = stream_tokens
+        self._interrupts: bool = interruptions
 
     async def run(
         self,
@@ -84,6 +93,7 @@ class DurableRunner:
         """Like `Runner.run`, as a durable run in this process.
 
         After a crash, a worker that serves the agent continues the run. So does the same call, also after a failure.
+        If the run has completed, the SDK is replayed over its journal, with hooks but without tools and requests.
 
         Args:
             agent: The agent that begins. Workers know the run by its name.
@@ -105,29 +115,18 @@ class DurableRunner:
             hf.RunWaiting: A person must answer first.
         """
         given: dict[str, Any] = {name: value for name, value in locals().items() if name in contract.OPTION_NAMES}
-        options["session"] = session
-        _check(input, options)
-        live: list[SDKResult] = []
+        return await self._run(agent, input, on_event and Reader(on_event), given | options | {"session": session})
 
-        async def execute(run: hf.Run) -> dict[str, Any]:
-            live.append(await self._converse(run, StoredCall.read(run, _FRAMEWORK), agent, input, on_event, options))
-            return summary(live[-1], agent)
+    def run_streamed(self, agent: Agent[Any], input: Input, **options: Any) -> RunResultStreaming:
+        """Like `Runner.run_streamed`, as a durable run in this process. A recorded answer comes in one piece.
 
-        if id is None:
-            joined = recording_run()
-            if joined is None:
-                raise UserError(
-                    'a run needs an id by which it continues after a crash: pass id="…". '
-                    'If a tool runs this agent, give that tool the effect "delegate"'
-                )
-            if any(value for name, value in given.items() if name != "thread"):
-                raise TypeError("without an id the agent is part of the calling run: give that run these options")
-            return live_result(await self._converse(joined, None, agent, input, on_event, options), input)
-
-        given["thread"] = thread or (session.session_id if session is not None else None)
-        call: StoredCall = StoredCall(_FRAMEWORK, is_streamed=on_event is not None)
-        recorded: Any = await contract.execute(self._order(call, agent, input, options, given), execute)
-        return live_result(live[-1], input) if live else restored_result(recorded, agent, input)
+        Args:
+            agent: The agent that begins.
+            input: The user's message, or a list of items.
+            **options: Those of `run`, without `on_event`. Its errors come from the result's `stream_events`.
+        """
+        self._check(input, _sdk_options(options))
+        return StreamedResult(agent, input, lambda reader: self._run(agent, input, reader, options))
 
     def run_sync(self, agent: Agent[Any], input: Input, **options: Any) -> Result:
         """The blocking form of `run`."""
@@ -167,16 +166,59 @@ class DurableRunner:
                 raise refusal(run, f"it began with the session {call.details['session']!r}", "let the factory open it")
             options: dict[str, Any] = call.values | made
             input = options.pop(INPUT, input_text(run))
-            return summary(await self._converse(run, call, agent, input, None, options), agent)
+            await require_hooks()
+            return summary(await self._outcome(run, call, agent, input, None, options), agent)
 
         return self._durable(agent).served(factories, _SDK_OPTIONS, serve)
 
     def _durable(self, agent: Agent[Any]) -> contract.DurableAgent:
         return contract.DurableAgent(agent.name, Definition(framework=_FRAMEWORK, limits=self._limits))
 
+    async def _run(self, agent: Agent[Any], input: Input, reader: Reader | None, given: dict[str, Any]) -> Result:
+        options: dict[str, Any] = _sdk_options(given)
+        self._check(input, options)
+        await require_hooks()
+        session: Session | None = options.get("session")
+        finished = functools.partial(Result._of, input=input, has_session=session is not None)
+        if given.get("id") is None:
+            return finished(await self._converse(_calling_run(given), None, agent, input, reader, options))
+        given = given | {"id": run_id(given["id"], input)}
+        if session is not None:
+            given["thread"] = given.get("thread") or session.session_id
+        order: Order = self._order(StoredCall(_FRAMEWORK, is_streamed=reader is not None), agent, input, options, given)
+        live: list[SDKResult | Exception] = []
+
+        async def execute(run: hf.Run) -> dict[str, Any]:
+            live.append(await self._outcome(run, StoredCall.read(run, _FRAMEWORK), agent, input, reader, options))
+            if reader is not None and reader.cancel_mode is not None and _is_unfinished(live[-1]):
+                await run.client.aio._call_unrecorded("run.cancel", run=run.id, reason="its caller has cancelled it")
+                await run_is_live(run)
+            return summary(live[-1], agent)
+
+        recorded: Any = await contract.execute(order, execute)
+        if live:
+            if isinstance(live[-1], Exception):
+                raise live[-1]
+            return finished(live[-1])
+        restored: Result = restored_result(recorded, agent, input)
+        # `on_event` gets only the events of what is executed now.
+        reader = reader if reader is not None and reader.on_source is not None else None
+        if await contract.replay(order, execute) and live and not isinstance(live[-1], Exception):
+            live[-1].final_output = restored.final_output  # A default such as a random id must keep its first value.
+            return finished(live[-1])
+        if is_interrupted(recorded):
+            raise hf.Invalid(f"the run {given['id']} has interruptions, but its journal does not fit today's agent")
+        if (context := options.get("context")) is not None:
+            journal = await (order.options.client or hf.default_client()).aio.journal(given["id"])
+            KeptState("context", context).restore_all(given["id"], journal)
+            restored.context_wrapper.context = context
+        return restored
+
     async def _start(self, agent: Agent[Any], input: Input, given: dict[str, Any], blocks: bool) -> hf.RunHandle[Any]:
-        options: dict[str, Any] = {name: value for name, value in given.items() if name not in contract.OPTION_NAMES}
-        _check(input, options)
+        options: dict[str, Any] = _sdk_options(given)
+        self._check(input, options)
+        if self._interrupts:
+            raise UserError("a started run has no caller who could answer interruptions: let it ask through Holdfast")
         order: Order = self._order(StoredCall(_FRAMEWORK, is_started=True), agent, input, options, given)
         return await contract.start(order, lambda info: restored_result(info.result, agent, input), blocks)
 
@@ -184,8 +226,10 @@ class DurableRunner:
         self, call: StoredCall, agent: Agent[Any], input: Input, options: dict[str, Any], given: dict[str, Any]
     ) -> Order:
         ours: RunOptions = contract.run_options(given, on_busy=self._on_busy, client=self._client)
-        plain: Any = to_jsonable_python(input)
-        if not isinstance(described := shown(plain), str):
+        described: Any = shown(plain := plain_input(input))
+        if isinstance(input, RunState):
+            call.lacking.append(INPUT)
+        elif not isinstance(described, str):
             call.keep(INPUT, plain, ours.secrets)
         for name, value in options.items():
             if name in ("context", "run_config") and value is not None:  # They often have credentials.
@@ -196,13 +240,25 @@ class DurableRunner:
             call.details["session"] = options["session"].session_id
         return self._durable(agent).order(call, described, ours)
 
+    def _check(self, input: Input, options: dict[str, Any]) -> None:
+        if unknown := sorted(options.keys() - _SDK_OPTIONS):
+            raise TypeError(f"neither DurableRunner nor the SDK's Runner.run has the option {unknown[0]!r}")
+        refuse_unrecordable_run(input, options, self._interrupts)
+
+    async def _outcome(self, *arguments: Any) -> SDKResult | Exception:
+        """Like `_converse`. A tripwire completes the run: after a failure, the same call would try its luck again."""
+        try:
+            return await self._converse(*arguments)
+        except TRIPWIRES as rejection:
+            return rejection
+
     async def _converse(
         self,
         run: hf.Run,
         call: StoredCall | None,
         agent: Agent[Any],
         input: Input,
-        on_event: Callable[[StreamEvent], object] | None,
+        reader: Reader | None,
         options: dict[str, Any],
     ) -> SDKResult:
         name, outer = conversation_name(run, agent, input), current_scope()
@@ -210,6 +266,7 @@ class DurableRunner:
         table = await checked_table(self._tools, agent, options.get("context"), outer.table if outer else None)
         scope = Scope(run, table, name, agent, is_of_earlier_release)
         scope.author = conversation_path(run, name, outer.author if outer else None)
+        scope.interrupts, scope.context = self._interrupts, options.get("context")
         is_started: bool = call is not None and call.is_started
         if self._stream_tokens or (outer is None and not _has_guardrails(agent, options.get("run_config"))):
             scope.streaming = streaming(self._stream_tokens, is_started or (call is not None and call.is_streamed))
@@ -221,29 +278,34 @@ class DurableRunner:
         options = options | {"session": None if session is None else RecordedSession(session, scope, bool(original))}
         result: SDKResult
         with scope.entered():
-            if on_event is None:
+            if reader is None:
                 result = await Runner.run(agent, input, **options)
             else:
-                result = Runner.run_streamed(agent, input, **options)
-                try:
-                    async for event in result.stream_events():
-                        # A worker that continues the run has no such function, and would miss its steps.
-                        with recording.setting(recording.current, None):
-                            if inspect.isawaitable(handling := on_event(event)):
-                                await handling
-                finally:
-                    result.cancel()
-        if result.interruptions:
+                await reader.read(result := Runner.run_streamed(agent, input, **options))
+        if result.interruptions and not self._interrupts:
             raise UserError(
                 "a hosted MCP tool asks for an approval, which Holdfast cannot give: set on_approval_request"
             )
         return result
 
 
-def _check(input: Input, options: dict[str, Any]) -> None:
-    if unknown := sorted(options.keys() - _SDK_OPTIONS):
-        raise TypeError(f"neither DurableRunner nor the SDK's Runner.run has the option {unknown[0]!r}")
-    refuse_unrecordable_run(input, options)
+def _sdk_options(given: dict[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in given.items() if name not in contract.OPTION_NAMES}
+
+
+def _calling_run(given: dict[str, Any]) -> hf.Run:
+    if (run := recording_run()) is None:
+        raise UserError(
+            'a run needs an id by which it continues after a crash: pass id="…". '
+            'If a tool runs this agent, give that tool the effect "delegate"'
+        )
+    if any(given.get(name) for name in contract.OPTION_NAMES - {"thread"}):
+        raise TypeError("without an id the agent is part of the calling run: give that run these options")
+    return run
+
+
+def _is_unfinished(result: SDKResult | Exception) -> bool:
+    return not isinstance(result, Exception) and result.final_output is None and not result.interruptions
 
 
 def _has_guardrails(agent: Agent[Any], config: Any) -> bool:

@@ -9,13 +9,13 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from agents import Agent
-from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
 from .._adapters.authors import conversation_path
 from .._adapters.conversation import Streaming
 from .._adapters.tool_steps import digest, last_numbered, numbered
+from ._states import plain_input
 from ._table import Table
 
 
@@ -40,6 +40,12 @@ class Scope:
     """The id and the tool of each call in the latest answer."""
     author: str = ""
     """The path of this conversation, on whose reads its writes rest."""
+    interrupts: bool = False
+    """Whether `needs_approval` interrupts the SDK's run, and does not ask through Holdfast."""
+    has_hooks: bool = False
+    """Whether the run has hooks, which get the results of tools."""
+    context: Any = None
+    """The object that the runner's caller has given."""
 
     def key(self, *identity: object) -> str:
         return numbered(self.run, digest([self.name, *identity]))
@@ -51,7 +57,9 @@ class Scope:
 
     def inner(self, name: str, reserved_for: Agent[Any] | None = None) -> Scope:
         author = conversation_path(self.run, name, self.author)
-        return Scope(self.run, self.table, name, reserved_for, self.is_of_earlier_release, author=author)
+        scope = Scope(self.run, self.table, name, reserved_for, self.is_of_earlier_release, author=author)
+        scope.interrupts, scope.context = self.interrupts, self.context
+        return scope
 
     @contextmanager
     def entered(self) -> Iterator[None]:
@@ -79,4 +87,4 @@ def recording_scope() -> Scope | None:
 def conversation_name(run: hf.Run, agent: Agent[Any], input: Any) -> str:
     """The input is part of the name, so that agents which run side by side never get each other's answers."""
     outer = _current.get()
-    return numbered(run, digest([outer and outer.name, agent.name, to_jsonable_python(input)]))
+    return numbered(run, digest([outer and outer.name, agent.name, plain_input(input)]))

@@ -5,7 +5,6 @@ from __future__ import annotations
 import copy
 import functools
 import json
-import traceback
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
 from typing import Any
@@ -19,6 +18,7 @@ from agents import (
     ImageGenerationTool,
     ModelBehaviorError,
     ProgrammaticToolCallingTool,
+    RunContextWrapper,
     ShellTool,
     Tool,
     ToolSearchTool,
@@ -33,24 +33,22 @@ from agents.util._approvals import evaluate_function_tool_approval
 import holdfast_agents as hf
 
 from .._adapters.authors import Author, Reader, SharedState, as_json, validated
-from .._adapters.tables import (
-    reject_inside_step,
-)
+from .._adapters.kept_state import KeptState
+from .._adapters.tables import reject_inside_step
 from .._adapters.tool_steps import Outcome, ToolStep, place_among
 from .._rules import NO_RULES, CallRules
-from ._mcp import judging_answers, readable_content, refuse_own_retries
-from ._outputs import decoded, encoded, plain_output
-from ._scope import Scope
+from ._mcp import judging_answers, readable_content, refuse_incomplete, refuse_own_retries
+from ._outputs import decoded, encoded, has_lost_object, plain_output, verdicts_in
+from ._scope import Scope, recording_scope
+from ._verdicts import Verdicts
 
 # The provider executes these, as a part of the model's answer.
 _HOSTED_TOOLS: tuple[type, ...] = (
     CodeInterpreterTool, FileSearchTool, HostedMCPTool, ImageGenerationTool, ProgrammaticToolCallingTool,
     ToolSearchTool, WebSearchTool,
 )  # fmt: skip
-# The modules that a call passes before the SDK enters the tool's own code, or another agent.
-_BEFORE_THE_TOOL: frozenset[str] = frozenset(
-    {__name__, "agents.tool", "agents.agent", "agents.mcp.util", "asyncio.tasks", "contextlib"}
-)
+_ORIGIN: str = "_holdfast_origin"
+"""An attribute of a protected tool: the user's tool, and the scope in which the protected one records."""
 
 
 def refuse_unrecordable(agent: Agent[Any], tools: Iterable[Tool]) -> None:
@@ -80,10 +78,33 @@ def protected(agent: Agent[Any], tools: list[Tool], scope: Scope) -> list[Tool]:
     return [_as_step(agent, tool, scope, steps) if isinstance(tool, FunctionTool) else tool for tool in tools]
 
 
-def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope, steps: dict[str, FunctionTool]) -> FunctionTool:
-    """`steps` has all tools of the agent whose calls are steps."""
+def executable(tool: FunctionTool, context: ToolContext[Any], scope: Scope | None) -> FunctionTool:
+    """Protects a tool that the SDK has not taken from `protected` in this conversation, as those of a RunState."""
+    original, owner = getattr(tool, _ORIGIN, (tool, None))
+    if owner is scope:
+        return tool
+    if scope is None:
+        raise UserError(f"a DurableRunner has begun the call of {tool.name!r}: go on with that runner")
+    assert isinstance(context.agent, Agent)
+    scope.table.meet({original.qualified_name})
+    steps = {each.name: each for each in (*context.agent.tools, original) if isinstance(each, FunctionTool)}
+    return _as_step(context.agent, original, scope, steps, is_listed=False)
+
+
+def _as_step(
+    agent: Agent[Any], tool: FunctionTool, scope: Scope, steps: dict[str, FunctionTool], is_listed: bool = True
+) -> FunctionTool:
+    """`steps` has all tools of the agent whose calls are steps. The SDK asks only a listed tool for its guardrails."""
     name, rules = tool.qualified_name, scope.table.rules(tool)
     refuse_own_retries(tool, rules)
+    verdicts: Verdicts = Verdicts(agent, tool)
+    is_inspected: bool = bool(
+        agent.tool_use_behavior != "run_llm_again"
+        or (scope.has_hooks or agent.hooks or tool.tool_output_guardrails or tool.custom_data_extractor)
+    )
+
+    async def needs_approval(context: RunContextWrapper[Any], text: str, call: str) -> bool:
+        return (await evaluate_function_tool_approval(tool, context, text, call)).outcome == "require_approval"
 
     async def invoke(context: ToolContext[Any], text: str) -> Any:
         if not scope.is_recorded and rules.effect != "pure":
@@ -95,14 +116,10 @@ def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope, steps: dict[st
             return await _execute(tool, rules, context, text)
         arguments = parsed_arguments(text)
         key = scope.key(name, context.tool_call_id, arguments)
-        approval = await evaluate_function_tool_approval(tool, context, text, context.tool_call_id)
-        is_asked: bool = approval.outcome == "require_approval"
-
+        is_asked: bool = not scope.interrupts and await needs_approval(context, text, context.tool_call_id)
         if rules.effect == "delegate":
-            if is_asked:
-                answer = await scope.run.ask(name, {"call": key, "arguments": arguments})
-                if not answer.approved:
-                    return f"A person refused the call: {answer.reason}"
+            if is_asked and not (answer := await scope.run.ask(name, {"call": key, "arguments": arguments})).approved:
+                return f"A person refused the call: {answer.reason}"
             try:
                 with scope.inner(key, reserved_for=tool._agent_instance).entered():
                     return await _execute(tool, rules, context, text)
@@ -110,11 +127,14 @@ def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope, steps: dict[st
                 return decoded(Outcome("failed", str(refusal)))
 
         output: Any = None
+        written: list[Any] = []
 
         async def call(edited: Any) -> Any:
             nonlocal output
             output = await _execute(tool, rules, context, text if edited is None else json.dumps(edited))
-            return encoded(agent, tool, output)
+            judged: list[Any] = await verdicts.judge(context, output) if is_listed else []
+            written[:] = [encoded(tool, output, is_inspected, judged)]
+            return written[0]
 
         shared = SharedState(
             Author(scope.author, lambda: _readers(steps.values(), scope, context)),
@@ -127,14 +147,23 @@ def _as_step(agent: Agent[Any], tool: FunctionTool, scope: Scope, steps: dict[st
             arguments,
             replace(rules, approve=is_asked or rules.approve),
             scope.answer,
-            _readable(agent, tool),
+            plain_output if tool._mcp_server_ref is None else lambda value: readable_content(plain_output(value)),
             place=place_among([id for id, called in scope.calls if called in steps], context.tool_call_id),
             shared=shared,
+            state=KeptState("context", context.context, context.context is scope.context),
         )
-        return decoded(await recorded.perform(scope.run, call))
+        outcome: Outcome = await recorded.perform(scope.run, call)
+        # The record differs from what was written if the engine has masked a secret, which the model must not read.
+        is_live: bool = not outcome.note and json.dumps(written) == json.dumps([outcome.value])
+        verdicts.expect(context, verdicts_in(outcome), has_value=is_live or not has_lost_object(outcome))
+        return output if is_live else decoded(outcome)
 
     step = _calling(tool, invoke)
-    step.needs_approval = False
+    step.needs_approval = scope.interrupts and (
+        lambda context, arguments, call: needs_approval(context, json.dumps(arguments), call)
+    )
+    step.tool_output_guardrails = verdicts.guardrails()
+    setattr(step, _ORIGIN, (tool, scope))
     return step
 
 
@@ -146,12 +175,6 @@ def _readers(tools: Iterable[FunctionTool], scope: Scope, context: ToolContext[A
 
     reading = ((tool, rules) for tool in tools if (rules := scope.table.rules(tool)).is_read)
     return {tool.qualified_name: Reader(rules, functools.partial(read, tool, rules)) for tool, rules in reading}
-
-
-def _readable(agent: Agent[Any], tool: FunctionTool) -> Callable[[Any], Any] | None:
-    if tool._mcp_server_ref is not None:
-        return readable_content
-    return None if agent.tool_use_behavior == "run_llm_again" else plain_output
 
 
 def _inside_step(tool: FunctionTool, scope: Scope) -> FunctionTool:
@@ -184,23 +207,28 @@ def _calling(tool: FunctionTool, invoke: Callable[[ToolContext[Any], str], Await
 
 
 async def _execute(tool: FunctionTool, rules: CallRules, context: ToolContext[Any], text: str) -> Any:
+    _refuse_invalid(tool, context, text)
+    scope: Scope | None = recording_scope()
     with judging_answers(tool, rules):
         try:
             return await invoke_function_tool(function_tool=_strict(tool), context=context, arguments=text)
-        except (ModelBehaviorError, UserError) as error:
-            if _rejects_arguments(tool, error):
+        except ModelBehaviorError as error:
+            # An agent as a tool has rejected its arguments if that agent has not begun.
+            if tool._is_agent_tool and scope is not None and scope.reserved_for is tool._agent_instance:
                 raise hf.Refused(str(error)) from error
             raise
 
 
-def _rejects_arguments(tool: FunctionTool, error: Exception) -> bool:
-    """The place of the exception decides, because a tool can raise the same class and text after its effect."""
-    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
-    if isinstance(error, UserError):
-        return tool._mcp_server_ref is not None and any(
-            frame.f_code.co_name == "_validate_required_parameters" for frame in frames
-        )
-    return all(frame.f_globals.get("__name__") in _BEFORE_THE_TOOL for frame in frames)
+def _refuse_invalid(tool: FunctionTool, context: ToolContext[Any], text: str) -> None:
+    """Checks the arguments before the call, because a tool can raise the same class and text after its effect."""
+    if tool._mcp_server_ref is not None:
+        refuse_incomplete(tool, text)
+    elif (prepare := getattr(tool.on_invoke_tool, "prepare_arguments", None)) is not None:
+        try:
+            # The tool takes these in place of a second validation.
+            context._function_tool_arguments = prepare(text, tool.name)
+        except ModelBehaviorError as error:
+            raise hf.Refused(str(error)) from error
 
 
 def parsed_arguments(text: str) -> Any:
