@@ -6,10 +6,13 @@ result = await run(agent, "Refund order 7.", id="ticket-17", thread="customer-3"
 ```
 """
 
-from ._durability import HoldfastDurability
-from ._durability import check_hooks as _check_hooks
-from ._run import run, run_sync, served, start, start_sync
+from .._adapters.versions import PYDANTIC_AI as _FRAMEWORK
 
-_check_hooks()
+with _FRAMEWORK.importing():
+    from ._durability import HoldfastDurability
+    from ._durability import check_hooks as _check_hooks
+    from ._run import run, run_sync, served, start, start_sync
+
+    _check_hooks()
 
 __all__ = ["HoldfastDurability", "run", "run_sync", "served", "start", "start_sync"]

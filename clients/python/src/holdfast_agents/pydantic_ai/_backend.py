@@ -9,6 +9,7 @@ from typing import Any
 
 from pydantic import ValidationError
 from pydantic_ai import ModelAPIError, ModelResponse, ModelRetry, ToolFailed
+from pydantic_ai.capabilities import AbstractCapability, Hooks, ModelFallback, RetryOnModelErrors, WrapperCapability
 from pydantic_ai.durable_exec import (
     CapabilityOperationId,
     DurableOperation,
@@ -23,6 +24,7 @@ from pydantic_ai.durable_exec import (
 import holdfast_agents as hf
 
 from .._adapters.conversation import AskedCall, ModelTurn, record_turn
+from .._adapters.outages import request_step
 from .._adapters.tool_steps import Role, digest, numbered, own_step, recording_run
 from .._rules import CallRules
 from ._calls import Result, call_as_step
@@ -95,15 +97,18 @@ class _BoundOperation:
 
         # Calls of one turn run side by side, so each counts its own operations.
         context = getattr(params, "ctx", None) or getattr(params, "run_context", None)
-        key = numbered(run, digest([scope().name, getattr(context, "tool_call_id", None), name]))
-        name = "model" if is_model else name
+        stem: str = digest([scope().name, getattr(context, "tool_call_id", None), name])
         is_users = isinstance(params, WorkspaceCallParams) or isinstance(operation, CapabilityOperationId)
-        role: Role = "request" if is_model else None if is_users else "bookkeeping"
         try:
-            # The clients of models repeat requests by themselves.
-            recorded = await own_step(
-                run, role, execute, name=name, key=key, effect=effect, arguments=arguments, attempts=1
-            )
+            if is_model:
+                key, recorded = await request_step(
+                    run, lambda: numbered(run, stem), execute, waits=not _has_fallback(context)
+                )
+            else:
+                key = numbered(run, stem)
+                role: Role = None if is_users else "bookkeeping"
+                options: dict[str, Any] = {"name": name, "key": key, "effect": effect, "arguments": arguments}
+                recorded = await own_step(run, role, execute, attempts=1, **options)
         except hf.StepFailed as failure:
             if not isinstance(operation, ModelRequestId):
                 raise
@@ -144,6 +149,22 @@ class _BoundOperation:
             return has_declined
 
         return await call_as_step(run, params.name, params.tool_args, params.ctx, tool, rules, execute, had_no_effect)
+
+
+def _has_fallback(context: Any) -> bool:
+    """Whether a capability of the agent may get an answer elsewhere, and so must see a request's error at once."""
+    leaves: list[AbstractCapability[Any]] = []
+    context.root_capability.apply(leaves.append)
+    return any(map(_may_fall_back, leaves))
+
+
+def _may_fall_back(capability: AbstractCapability[Any]) -> bool:
+    if isinstance(capability, ModelFallback):
+        return bool(capability._remaining)
+    if isinstance(capability, Hooks):
+        return bool(capability._get("on_model_request_error"))
+    handles: bool = type(capability).on_model_request_error is not AbstractCapability.on_model_request_error
+    return handles and not isinstance(capability, RetryOnModelErrors | WrapperCapability)
 
 
 async def _are_invalid(name: str, arguments: dict[str, Any], context: Any) -> bool:

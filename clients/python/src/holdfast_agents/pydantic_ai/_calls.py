@@ -59,7 +59,8 @@ async def call_as_step(
     function = scope().functions.get(name)
     shared = SharedState(author(context), lambda: validated(function, {}, rules.name_arguments) | arguments)
     answer = digest([scope().name, context.run_step])
-    step = ToolStep(name, key, given, rules, answer, readable, place=_place(context), shared=shared)
+    state = scope().kept_state(context)
+    step = ToolStep(name, key, given, rules, answer, readable, place=_place(context), shared=shared, state=state)
     return _tool_result(await step.perform(run, call))
 
 

@@ -39,11 +39,13 @@ from .._adapters.tables import (
     reject_inside_step,
 )
 from .._adapters.tool_steps import digest, numbered, recording_run
+from .._collisions import warn
 from .._execution.recording import setting
 from .._rules import NO_RULES, CallRules
 from ._backend import StepBackend, response_of
 from ._inner_agents import Supplier, supplier
 from ._outputs import function_names, output_as_step, output_function
+from ._plain_calls import DURABLE_WAYS, refuse_skipped_rules
 from ._scope import Scope, asked_call, current_scope, scope, started
 from ._table import Table, is_built_in, leaf_name
 from ._tokens import emitting
@@ -51,7 +53,10 @@ from ._toolsets import AllTools, BackendTools
 
 
 class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
-    """Records the agent's model requests and tool calls as steps. Outside a run of Holdfast it does nothing.
+    """Records the agent's model requests and tool calls as steps.
+
+    Outside a run of Holdfast, a call is refused if a tool has an approval, a lock or a write. Any other call passes
+    unrecorded, with one warning.
 
     Args:
         tools: The effect or the options of tools, by name. All other tools are unprotected.
@@ -88,6 +93,7 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         self._table: Table = Table(read_table(tools))
         self._limits: hf.Limits | None = limits
         self._stream_tokens: bool | None = stream_tokens
+        self._has_warned: bool = False
 
     @property
     def in_durable_context(self) -> bool:
@@ -114,6 +120,8 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         if run is None:
             for name, rules in self._table.declared.items():
                 reject_inside_step(name, rules)
+            if hf.current_call() is None:
+                self._pass_unrecorded(ctx)
             return await super().wrap_run(ctx, handler=handler)
         # A workflow may run agents side by side, and they may start in another order after a crash. Pydantic AI's own
         # run_id cannot tell them apart, because it is random.
@@ -121,6 +129,7 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         own = Scope(numbered(run, digest([scope().name, self.name, prompt])), run=run)
         is_inner: bool = scope().run is run
         own.author = conversation_path(run, own.name, scope().author if is_inner else None)
+        own.callers_deps = scope().callers_deps if is_inner else ctx.deps
         if not is_inner and (start := started.get()) is not None and start.run is run:
             own.streaming, own.turn = streaming(self._stream_tokens, wants_tokens=True), start.turn
         elif not is_inner or self._stream_tokens:  # An inner agent speaks to the outer one, and not to the user.
@@ -202,6 +211,12 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         handler: EventStreamHandler[AgentDepsT] | None = super()._model_stream_event_handler()
         return handler if scope().streaming == "off" else emitting(handler)
 
+    def _pass_unrecorded(self, ctx: RunContext[AgentDepsT]) -> None:
+        refuse_skipped_rules(ctx, self._table.declared)
+        if not self._has_warned:
+            self._has_warned = True
+            warn(f"Holdfast does not record this call of the agent {self.name!r}. To make it durable, {DURABLE_WAYS}")
+
     def _is_recorded(self, ctx: RunContext[AgentDepsT], call: ToolCallPart, definition: ToolDefinition) -> bool:
         """Whether the call reaches `AllTools` or the backend, or needs no record."""
         tool = (ctx.tool_manager and ctx.tool_manager.tools or {}).get(call.tool_name)
@@ -215,10 +230,7 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
 def check_hooks() -> None:
     for name in ("_model_request_operation", "_model_request_stream_operation", "_model_stream_event_handler"):
         if not hasattr(BaseDurabilityCapability, name):
-            raise ImportError(
-                f"Holdfast cannot stream the answers of this Pydantic AI, which has no {name}: upgrade "
-                "holdfast-agents, or install an earlier version of pydantic-ai-slim"
-            )
+            raise ImportError(f"its durable engines have no {name}")
 
 
 async def _save_turn(context: RunContext[Any]) -> None:

@@ -22,7 +22,7 @@ supplier: ContextVar[Supplier | None] = ContextVar("holdfast_pydantic_ai_supplie
 
 _iter: Callable[..., Any] = Agent.iter
 if "capabilities" not in inspect.signature(_iter).parameters:
-    raise ImportError("this version of Pydantic AI would let inner agents run unrecorded: update holdfast-agents")
+    raise ImportError("its Agent.iter takes no capabilities, so inner agents would run unrecorded")
 
 
 @functools.wraps(_iter)

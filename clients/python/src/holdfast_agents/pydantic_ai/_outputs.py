@@ -82,7 +82,8 @@ async def output_as_step(
     key = numbered(run, digest([scope().name, context.tool_call_id, name, "output"]))
     arguments = arguments if isinstance(arguments, dict) else {"output": arguments}
     answer = digest([scope().name, context.run_step])
-    step = ToolStep(name, key, arguments, rules, answer, readable, shared=SharedState(author(context)))
+    shared, state = SharedState(author(context)), scope().kept_state(context)
+    step = ToolStep(name, key, arguments, rules, answer, readable, shared=shared, state=state)
     outcome = await step.perform(run, execute)
     if outcome.kind == "failed":
         raise ModelRetry(outcome.value)

@@ -17,6 +17,7 @@ import holdfast_agents as hf
 
 from .._adapters import contract
 from .._adapters.conversation import original_thread
+from .._adapters.kept_state import KeptState
 from .._adapters.served import workflow_of
 from .._adapters.stored_calls import Factory, StoredCall
 from .._adapters.tool_steps import shown, wait_for
@@ -86,7 +87,15 @@ async def run(
         return recorded
 
     recorded: Any = await contract.execute(order, execute)
-    return live[-1] if live else await _restored(recorded, agent, options, client)
+    if live:
+        return live[-1]
+    result: AgentRunResult[Any] = await _restored(recorded, agent, options, client)
+    # The caller's next run may rest on what this one has changed in these objects.
+    if options.get("deps") is not None:
+        KeptState("deps", options["deps"]).restore_all(id, await (client or hf.default_client()).aio.journal(id))
+    if (usage := options.get("usage")) is not None and usage.requests < result.usage.requests:
+        vars(usage).update(vars(result.usage))
+    return result
 
 
 def run_sync(
@@ -185,7 +194,7 @@ async def _converse(
         details["turn"] = turn.address
     output = details.pop("output")
     details |= stored_output(result.output, output, options.get("output_type") or agent.output_type)
-    return result, {"output": output, "details": json.dumps(details)}
+    return result, contract.run_result(output, details)
 
 
 async def _restored(

@@ -6,11 +6,12 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
 
-from pydantic_ai import AbstractToolset, ToolCallPart
+from pydantic_ai import AbstractToolset, RunContext, ToolCallPart
 
 import holdfast_agents as hf
 
 from .._adapters.conversation import Streaming
+from .._adapters.kept_state import KeptState
 from .._rules import CallRules
 from ._history import ThreadTurn
 
@@ -42,6 +43,11 @@ class Scope:
     turn: ThreadTurn | None = None
     """Is set if the thread remembers this agent's messages."""
     run: hf.Run | None = None
+    callers_deps: Any = None
+    """Those of the outermost agent."""
+
+    def kept_state(self, context: RunContext[Any]) -> KeptState:
+        return KeptState("deps", context.deps, context.deps is self.callers_deps)
 
 
 @dataclass(frozen=True)

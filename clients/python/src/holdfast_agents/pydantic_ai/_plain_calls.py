@@ -1,0 +1,26 @@
+"""Keeps a call outside of a run, such as `agent.run` or that of a UI adapter, from skipping the rules of a tool."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from pydantic_ai import AbstractToolset, FunctionToolset, RunContext, UserError
+
+from .._rules import CallRules
+from ..tools import rules_of
+
+DURABLE_WAYS: str = (
+    "call holdfast_agents.pydantic_ai.run(agent, …, id=…), or make this call inside a workflow, as in "
+    "hf.run_async(name, lambda run: main(), id=…)"
+)
+
+
+def refuse_skipped_rules(context: RunContext[Any], table: dict[str, CallRules]) -> None:
+    """Raises `UserError` if a tool has an approval, a lock or a write. Reads alone protect nothing."""
+    leaves: list[AbstractToolset[Any]] = []
+    for toolset in context.agent.toolsets if context.agent else ():
+        toolset.apply(leaves.append)
+    tools = (tool for leaf in leaves if isinstance(leaf, FunctionToolset) for tool in leaf.tools.values())
+    for name, rules in [*table.items(), *((tool.name, rules_of(tool.function)) for tool in tools)]:
+        if rules.approve not in (None, False) or rules.lock or rules.writes:
+            raise UserError(f"outside of a run, {name!r} would skip its approval, lock or writes: {DURABLE_WAYS}")
