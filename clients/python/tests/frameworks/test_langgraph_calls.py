@@ -21,7 +21,7 @@ from suite.scene import serve_mcp
 from support import PATIENCE
 
 import holdfast_agents as hf
-from holdfast_agents.langgraph import HoldfastSaver, _hooks, durable
+from holdfast_agents.langgraph import HoldfastSaver, _trial, durable
 from holdfast_agents.testing import crash_at
 
 pytestmark = [pytest.mark.usefixtures("cluster"), pytest.mark.filterwarnings("ignore:the graph has no")]
@@ -405,9 +405,12 @@ def test_a_task_with_an_effect_begins_when_all_before_it_is_stored(client, confi
     assert (step["tool"], step["arguments"]) == ("charge", '{"arguments":["7"]}')
 
 
-@pytest.mark.parametrize(("owner", "function"), [(_runner, "run_with_retry"), (BaseTool, "invoke")])
-def test_a_framework_that_has_changed_is_refused(monkeypatch, owner, function):
-    _hooks.check()
-    monkeypatch.setattr(owner, function, lambda other: None)
-    with pytest.raises(ImportError, match=f"{function} is not as it expects"):
-        _hooks.check()
+@pytest.mark.parametrize(
+    ("owner", "function", "hook"), [(_runner, "arun_with_retry", "arun_task"), (BaseTool, "run", "run_tool")]
+)
+def test_a_framework_that_gets_past_a_hook_is_refused(monkeypatch, owner, function, hook):
+    _trial.try_hooks()
+    monkeypatch.setattr(owner, function, getattr(owner, function).__wrapped__)
+    monkeypatch.setattr(_trial, "_has_passed", False)
+    with pytest.raises(ImportError, match=f"past the hook {hook}.*langgraph>=1.3"):
+        durable(entrypoint()(lambda input: input))

@@ -6,10 +6,13 @@ graph.invoke({"messages": ["Refund order 7."]}, {"configurable": {"thread_id": "
 ```
 """
 
-from . import _hooks
-from ._graph import DurableGraph, durable
-from ._saver import HoldfastSaver
+from .._adapters.versions import LANGGRAPH as _FRAMEWORK
+
+with _FRAMEWORK.importing():
+    from . import _hooks
+    from ._graph import DurableGraph, durable
+    from ._saver import HoldfastSaver
+
+    _hooks.install()
 
 __all__ = ["DurableGraph", "HoldfastSaver", "durable"]
-
-_hooks.install()

@@ -18,6 +18,7 @@ import holdfast_agents as hf
 
 from .. import calls
 from .._adapters.authors import SharedState
+from .._adapters.kept_state import KeptState
 from .._adapters.tool_steps import Outcome, Place, ToolStep, digest
 from .._execution.recording import setting
 from .._rules import CallRules
@@ -62,6 +63,7 @@ class Call:
             keeps_first_arguments=True,
             place=place,
             shared=shared,
+            state=KeptState("context", invocation.context),
         )
         self._invocation: Invocation = invocation
         self._key: str = key.text

@@ -38,6 +38,7 @@ from ._request import Request
 from ._saver import HoldfastSaver
 from ._streams import apull, pull
 from ._table import Table, current_tables
+from ._trial import require_hooks
 
 _FORWARDED: frozenset[str] = frozenset(
     {"checkpointer", "store", "config", "nodes", "channels", "builder", "context_schema", "clear_cache", "aclear_cache"}
@@ -89,6 +90,7 @@ def durable(
             f"a {type(graph.checkpointer).__name__} cannot refuse a thread's former owner: compile the graph without "
             "it. HoldfastSaver().import_threads(old_checkpointer) copies your threads"
         )
+    require_hooks()
     table = Table(graph, read_table(tools), read_table(nodes))
     table.interrupt_first = frozenset(listed(interrupt_first))
     table.check()
@@ -381,6 +383,9 @@ class DurableGraph(Runnable[Any, Any]):
         if is_inner:
             return None, theirs
         request: Request = self._new_request(input, config, id, ours, theirs)
+        # Of a dictionary, LangGraph makes an object of the graph's schema, which the caller does not see.
+        if self._graph.context_schema is None or not isinstance(theirs.get("context"), dict):
+            request.context = theirs.get("context")
         if workflow is not None:
             request.join(workflow)
         return request, theirs

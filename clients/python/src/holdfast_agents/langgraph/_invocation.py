@@ -8,6 +8,7 @@ It adds these keys to the map of its thread:
     invocation/ID/started       exists once LangGraph has stored the input, which must then not be given again
     invocation/ID/ended         what the invocation returned
     invocation/ID/overtaken     the run that went on with the thread, although this invocation had not ended
+    invocation/ID/outage        the latest pause for a model that was away
 
 Earlier releases wrote `invocation/carried`, `invocation/ID/begun` and `invocation/ID/result` in their place.
 """
@@ -16,6 +17,7 @@ from __future__ import annotations
 
 import functools
 import json
+import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
@@ -31,11 +33,13 @@ from langgraph.types import Command
 import holdfast_agents as hf
 
 from .._adapters.conversation import Streaming, masked, own_thread
+from .._adapters.kept_state import KeptState
 from .._adapters.tool_steps import Outcome
 from .._execution.recording import setting
 from ._endings import Ending
 from ._keys import current_task
 from ._masking import masked_value
+from ._outages import GraphOutage
 from ._records import Record, journal_records
 from ._saver import HoldfastSaver, Writer, current_writer
 from ._tokens import TextForwarder, TokenForwarder, current_forwarder
@@ -78,12 +82,25 @@ class Invocation:
         self._entries: hf.Map = saver.thread_map(thread)
         self._answers: dict[str, Any] | None = None
         self._first: str | None = None
+        self.outage: GraphOutage = GraphOutage(run, self._entries, _key(id, "outage"))
+        self.context: Any = None
+        """The graph's context. It is known once the first task has begun."""
+        self._journal: list[dict[str, Any]] = []
+        self._entering: threading.Lock = threading.Lock()
 
     @property
     def is_stopping(self) -> bool:
         """Whether the graph begins no further step."""
         status = None if self.root is None else self.root.status
         return self.is_interrupted or status in ("done", "interrupt_before", "interrupt_after")
+
+    def enter(self, loop: PregelLoop, context: Any) -> None:
+        """Each task calls this. LangGraph does not repeat finished tasks, so their changes come from the journal."""
+        with self._entering:
+            if self.root is None:
+                self.root, self.context = loop, context
+                if context is not None:
+                    KeptState("context", context).restore_all(self.run.id, self._journal)
 
     def fail(self, error: Exception) -> Exception:
         """Fails the run with this error, also if a handler or a fallback catches it."""
@@ -99,8 +116,9 @@ class Invocation:
         own_thread(self.run, self.saver.name, self.thread)
         # From here on the thread refuses its former owner, so what is read below stays true.
         self._entries.write(token=self.run.token)
-        own = [_key(self.id, name) for name in ("started", "begun", "overtaken")]
-        started, begun, overtaken, *others = self._entries.read([*own, _CURRENT, LATEST, _RELEASED_CALLS])
+        own = [_key(self.id, name) for name in ("started", "begun", "overtaken", "outage")]
+        started, begun, overtaken, outage, *others = self._entries.read([*own, _CURRENT, LATEST, _RELEASED_CALLS])
+        self.outage.load(outage)
         if (ending := read_ending(self.saver, self.thread, self.id)) is not None:
             return ending
         previous, previous_run = self._previous(*others[:2])
@@ -142,7 +160,7 @@ class Invocation:
         forwarder: TextForwarder = TokenForwarder() if streaming == "tokens" else TextForwarder()
         with (
             setting(current_writer, writer),
-            setting(current_recorder, TurnRecorder(self.run)),
+            setting(current_recorder, TurnRecorder(self.run, self.outage.errors)),
             setting(current_forwarder, None if streaming == "off" else forwarder),
             setting(current_task, None),
             setting(_current, self),
@@ -154,7 +172,7 @@ class Invocation:
         state = self._graph.get_state(self._address())
         ending = Ending.of(state, self._first)
         text, parts = ending.write(self.saver, self._entries, self.mask)
-        put, delete = {_key(self.id, "ended"): text}, [_key(self.id, "started")]
+        put, delete = {_key(self.id, "ended"): text}, [_key(self.id, "started"), self.outage.key]
         if state.tasks:
             # A later run continues these tasks. Finished ones count too, because `update_state` discards their writes.
             put |= self._carry(self.own)
@@ -203,11 +221,12 @@ class Invocation:
             self._entries.read([_key(previous, "ended"), _key(previous, "result")])
         )
         if previous == self.id:
-            self.own = journal_records(self.run.client, run, self.id)
+            self._journal = self.run.client.journal(run)
+            self.own = journal_records(self._journal, run, self.id)
         elif previous is not None and is_unfinished:
             put[_key(previous, "overtaken")] = self.run.id
             with suppress(hf.NotFound):
-                put |= self._carry(journal_records(self.run.client, run, previous))
+                put |= self._carry(journal_records(self.run.client.journal(run), run, previous))
         self._entries.write(put=put, token=self.run.token)
         return is_unfinished
 

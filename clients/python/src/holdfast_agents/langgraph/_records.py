@@ -48,10 +48,10 @@ def step_key(invocation: str, call: str) -> str:
     return f"{call}/{digest(invocation)[:8]}"
 
 
-def journal_records(client: hf.Client, run: str, invocation: str) -> dict[str, Record]:
-    """The calls of an invocation by their keys. Raises `hf.NotFound` if its run has expired."""
+def journal_records(journal: list[dict[str, Any]], run: str, invocation: str) -> dict[str, Record]:
+    """The calls of an invocation by their keys."""
     records: dict[str, Record] = {}
-    for key, record in _steps(run, client.journal(run)):
+    for key, record in _steps(run, journal):
         call, separator, _ = key.rpartition("/")
         # The keys of earlier releases have one part.
         if not separator or key == step_key(invocation, call):

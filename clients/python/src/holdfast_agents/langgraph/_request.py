@@ -18,6 +18,7 @@ import holdfast_agents as hf
 
 from .._adapters import contract
 from .._adapters.conversation import Streaming
+from .._adapters.kept_state import KeptState
 from .._adapters.stored_calls import StoredCall
 from .._adapters.tool_steps import numbered, shown
 from .._blocking import finish
@@ -67,6 +68,8 @@ class Request:
         self._ending: Ending | None = None
         self._has_executed: bool = False
         self._workflow: hf.Run | None = None
+        self.context: Any = None
+        """The caller's own object, which a repeated request changes as the tools have."""
 
     def join(self, workflow: hf.Run) -> None:
         """Makes the invocation a part of the workflow that calls the graph."""
@@ -85,31 +88,45 @@ class Request:
         else:
             self.call.details["blocking"] = True
             finish(contract.execute(self.order(), lambda view: self.perform(execute, view.aio), blocks=True))
-        return None if self._has_executed else self.earlier_ending()
+        return None if self._has_executed else self._repeated()
 
     async def arun(self, execute: AsyncExecute) -> Ending | None:
         if self._workflow is not None:
             await self.aperform(execute, self._workflow)
         else:
             await contract.execute(await asyncio.to_thread(self.order), functools.partial(self.aperform, execute))
-        return None if self._has_executed else await asyncio.to_thread(self.earlier_ending)
+        return None if self._has_executed else await asyncio.to_thread(self._repeated)
 
     def perform(self, execute: Execute, run: hf.Run) -> dict[str, Any]:
         """One execution. Returns the run's result."""
-        invocation, call = self._begin(run)
-        if isinstance(call, Ending):
-            return self._result(call)
-        with invocation.active(call[0], self._streaming):
-            execute(*call, invocation)
-        return self._end(invocation)
+        while True:
+            invocation, call = self._begin(run)
+            if isinstance(call, Ending):
+                return self._result(call)
+            finish(invocation.outage.wait(blocks=True))
+            try:
+                with invocation.active(call[0], self._streaming):
+                    execute(*call, invocation)
+            except Exception as error:
+                if not finish(invocation.outage.plan_pause(error, blocks=True)):
+                    raise
+            else:
+                return self._end(invocation)
 
     async def aperform(self, execute: AsyncExecute, run: hf.Run) -> dict[str, Any]:
-        invocation, call = await asyncio.to_thread(self._begin, run)
-        if isinstance(call, Ending):
-            return self._result(call)
-        with invocation.active(call[0], self._streaming):
-            await execute(*call, invocation)
-        return await asyncio.to_thread(self._end, invocation)
+        while True:
+            invocation, call = await asyncio.to_thread(self._begin, run)
+            if isinstance(call, Ending):
+                return self._result(call)
+            await invocation.outage.wait(blocks=False)
+            try:
+                with invocation.active(call[0], self._streaming):
+                    await execute(*call, invocation)
+            except Exception as error:
+                if not await invocation.outage.plan_pause(error, blocks=False):
+                    raise
+            else:
+                return await asyncio.to_thread(self._end, invocation)
 
     def _begin(self, run: hf.Run) -> tuple[Invocation, tuple[Any, RunnableConfig] | Ending]:
         invocation = Invocation(self._graph, self._saver, self.thread, self._id, run)
@@ -123,6 +140,11 @@ class Request:
     def _result(self, ending: Ending) -> dict[str, Any]:
         self._ending = ending
         return {"output": ending.answer(self._graph), "details": ending.checkpoint or ""}
+
+    def _repeated(self) -> Ending:
+        if self.context is not None and self._workflow is None:
+            KeptState("context", self.context).restore_all(self._id, self._saver.client.journal(self._id))
+        return self.earlier_ending()
 
     def earlier_ending(self, id: str | None = None) -> Ending:
         id = id or self._id

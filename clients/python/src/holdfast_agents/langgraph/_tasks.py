@@ -10,7 +10,14 @@ from dataclasses import replace
 from typing import Any
 
 from langchain_core.runnables import Runnable, RunnableConfig
-from langgraph._internal._constants import CONFIG_KEY_CALL, CONFIG_KEY_DURABILITY, CONFIG_KEY_SEND, PUSH, RESUME
+from langgraph._internal._constants import (
+    CONFIG_KEY_CALL,
+    CONFIG_KEY_DURABILITY,
+    CONFIG_KEY_RUNTIME,
+    CONFIG_KEY_SEND,
+    PUSH,
+    RESUME,
+)
 from langgraph._internal._runnable import RunnableSeq
 from langgraph.errors import GraphInterrupt
 from langgraph.pregel._algo import task_path_str
@@ -74,6 +81,12 @@ async def arun_task(
     return result
 
 
+def loop_of(call: Any) -> PregelLoop:
+    """`call` is the function with which a task starts other tasks."""
+    loop: PregelLoop = call.keywords["schedule_task"].__self__
+    return loop
+
+
 def _recording_invocation(task: PregelExecutableTask) -> Invocation | None:
     if (invocation := current_invocation()) is None:
         return None
@@ -90,7 +103,7 @@ class _RunningTask:
         self._task: PregelExecutableTask = task
         self._configurable: dict[str, Any] = configurable
         self._parent: Task | None = current_task.get()
-        self._loop: PregelLoop = configurable[CONFIG_KEY_CALL].keywords["schedule_task"].__self__
+        self._loop: PregelLoop = loop_of(configurable[CONFIG_KEY_CALL])
         loop, parent = self._loop, self._parent
         self.is_recorded: bool = (
             isinstance(loop.checkpointer, HoldfastSaver)
@@ -105,7 +118,7 @@ class _RunningTask:
     @contextmanager
     def entered(self) -> Iterator[tuple[PregelExecutableTask, dict[str, Any]]]:
         task, invocation = self._task, self._invocation
-        invocation.root = invocation.root or self._loop
+        invocation.enter(self._loop, task.config["configurable"][CONFIG_KEY_RUNTIME].context)
         rules = node_rules(task.name)
         code = task.proc if rules is None else _with_step(invocation, task, rules)
         if self.is_recorded:

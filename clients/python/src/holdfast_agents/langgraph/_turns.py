@@ -23,8 +23,10 @@ class TurnRecorder(BaseCallbackHandler):
     raise_error: bool = True
     run_inline: bool = True
 
-    def __init__(self, run: hf.Run) -> None:
+    def __init__(self, run: hf.Run, errors: list[tuple[BaseException, str]]) -> None:
+        """`errors` gets what the models raise outside of steps, each with its task."""
         self._run: hf.Run = run
+        self._errors: list[tuple[BaseException, str]] = errors
         self._models: dict[UUID, str] = {}
 
     def on_chat_model_start(self, serialized: dict[str, Any], messages: Any, *, run_id: UUID, **details: Any) -> None:
@@ -32,6 +34,11 @@ class TurnRecorder(BaseCallbackHandler):
 
     def on_llm_start(self, serialized: dict[str, Any], prompts: Any, *, run_id: UUID, **details: Any) -> None:
         self.on_chat_model_start(serialized, prompts, run_id=run_id, **details)
+
+    def on_llm_error(self, error: BaseException, *, run_id: UUID, **details: Any) -> None:
+        self._models.pop(run_id, None)
+        if (task := current_task.get()) is not None and hf.current_call() is None:
+            self._errors.append((error, task.task.id))
 
     def on_llm_end(self, response: LLMResult, *, run_id: UUID, **details: Any) -> None:
         requested = self._models.pop(run_id, "")
