@@ -1,0 +1,42 @@
+"""Finds the text in a model's server-sent events, in the formats of OpenAI and Anthropic."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+
+_END_OF_EVENT: re.Pattern[bytes] = re.compile(rb"\r?\n\r?\n")
+
+
+class EventReader:
+    def __init__(self) -> None:
+        self._rest: bytes = b""
+        self._start: int = 0
+        self._has_calls: bool = False
+
+    def texts(self, piece: bytes) -> Iterator[tuple[str, int | None]]:
+        """Yields each text with the offset of its event's end. That is None if a reader could act on the bytes."""
+        self._rest += piece
+        while (end := _END_OF_EVENT.search(self._rest)) is not None:
+            lines, self._rest = self._rest[: end.start()].splitlines(), self._rest[end.end() :]
+            self._start += end.end()
+            try:
+                event: Any = json.loads(b"\n".join(line[5:] for line in lines if line.startswith(b"data:")))
+                text: Any = self._text(event)
+            except (AttributeError, LookupError, TypeError, ValueError):  # The event has another format.
+                continue
+            if text and isinstance(text, str):
+                yield text, None if self._has_calls else self._start
+
+    def _text(self, event: dict[str, Any]) -> Any:
+        if "choices" in event:
+            choice: dict[str, Any] = event["choices"][0]
+            self._has_calls |= bool(choice["delta"].get("tool_calls") or choice.get("finish_reason"))
+            return choice["delta"].get("content")
+        begun: dict[str, Any] = event.get("item") or event.get("content_block") or {}
+        self._has_calls |= begun.get("type") not in (None, "message", "reasoning", "text", "thinking")
+        if event["type"] == "content_block_delta":
+            return event["delta"].get("text")
+        return event["delta"] if event["type"] == "response.output_text.delta" else None

@@ -1,0 +1,143 @@
+"""Records the requests to a model of any framework that lets you give it an HTTP client.
+
+```python
+llm = OpenAI(model="gpt-5", async_http_client=recorded(httpx.AsyncClient()))
+```
+"""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import functools
+import hashlib
+import inspect
+import sys
+from collections.abc import AsyncIterator, Awaitable, Callable
+from typing import Any, TypeVar
+
+import holdfast_agents as hf
+
+from ._adapters.outages import request_step
+from ._adapters.server_events import EventReader
+from ._adapters.tool_steps import digest, numbered, recording_run
+
+__all__ = ["recorded"]
+
+_Client = TypeVar("_Client")
+_Send = Callable[..., Awaitable[Any]]
+# Other headers describe the transfer, or have cookies and the names of accounts.
+_HEADERS: tuple[str, ...] = ("content-type", "retry-after")
+_LONGEST_ERROR: int = 3000
+
+
+def recorded(client: _Client) -> _Client:
+    """Makes each request of this client in a workflow's code a pure step, and returns the client.
+
+    A replay gets the recorded response, so the framework must send the same request again. The text of a streamed
+    answer in the formats of OpenAI and Anthropic also goes to the run's stream. Inside a step and outside a run, the
+    client works as before.
+
+    Args:
+        client: An `AsyncClient` of `httpx` or `httpx2`. Use it only for requests that are harmless to repeat.
+    """
+    own: Any = client
+    if not inspect.iscoroutinefunction(send := getattr(own, "send", None)):
+        raise hf.Invalid(f"recorded takes an AsyncClient of httpx, and not a {type(client).__name__}")
+
+    @functools.wraps(send)
+    async def recording_send(request: Any, *, stream: bool = False, **options: Any) -> Any:
+        if (run := recording_run()) is None:
+            return await send(request, stream=stream, **options)
+        response: Any = await _Exchange(request, functools.partial(send, stream=True, **options)).response(run)
+        if not stream:
+            await response.aread()
+        return response
+
+    own.send = recording_send
+    return client
+
+
+class _StatusError(Exception):
+    """Fails the step, so that a run which is continued after this error asks again."""
+
+    def __init__(self, status_code: int, headers: dict[str, str], text: str) -> None:
+        super().__init__(f"the model's server has answered with the status {status_code}")
+        self.status_code: int = status_code
+        self.headers: dict[str, str] = headers
+        self.text: str = text
+
+
+class _Exchange:
+    """One request. Text reaches the framework as it comes, and the rest of an answer only when it is recorded."""
+
+    def __init__(self, request: Any, send: _Send) -> None:
+        self._request: Any = request
+        self._send: _Send = send
+        self._httpx: Any = sys.modules[type(request).__module__.partition(".")[0]]
+        self._head: tuple[int, dict[str, str]] = (200, {})
+        self._pieces: asyncio.Queue[bytes | None] = asyncio.Queue()
+        self._passed: int = 0
+
+    async def response(self, run: hf.Run) -> Any:
+        body: str = hashlib.sha256(await self._request.aread()).hexdigest()
+        stem: str = digest([self._request.method, self._request.url.path, body])
+        # A framework that has read half an answer cannot take it back, so only a caller's own run passes text on early.
+        ask = functools.partial(self._ask, passes_text=run._execution.is_attached)
+        step = asyncio.ensure_future(request_step(run, lambda: numbered(run, stem), ask))
+        step.add_done_callback(lambda _: self._pieces.put_nowait(None))
+        try:
+            if (first := await self._pieces.get()) is not None:
+                return self._response(*self._head, self._stream(first, step))
+            answer: dict[str, Any] = step.result()[1]
+        except asyncio.CancelledError:
+            step.cancel()
+            raise
+        except (_StatusError, hf.StepFailed) as failure:
+            error = failure if isinstance(failure, _StatusError) else failure.__cause__
+            if not isinstance(error, _StatusError):
+                raise self._httpx.ConnectError(str(error or failure), request=self._request) from failure
+            return self._response(error.status_code, error.headers, error.text.encode())
+        return self._response(answer["status"], answer["headers"], _body(answer))
+
+    async def _ask(self, passes_text: bool) -> dict[str, Any]:
+        response: Any = await self._send(self._request)
+        body, events = bytearray(), EventReader()
+        try:
+            self._head = (
+                response.status_code,
+                {name: response.headers[name] for name in _HEADERS if name in response.headers},
+            )
+            async for piece in response.aiter_bytes():
+                body += piece
+                for text, end in events.texts(piece) if response.is_success else ():
+                    hf.emit_text(text)
+                    if passes_text and end is not None:
+                        self._pieces.put_nowait(bytes(body[self._passed : end]))
+                        self._passed = end
+        finally:
+            await response.aclose()
+        if response.is_error:
+            raise _StatusError(*self._head, body.decode(errors="replace")[:_LONGEST_ERROR])
+        try:
+            content: dict[str, str] = {"text": body.decode()}
+        except UnicodeDecodeError:
+            content = {"base64": base64.b64encode(body).decode()}
+        return {"status": self._head[0], "headers": self._head[1]} | content
+
+    async def _stream(self, first: bytes, step: asyncio.Future[tuple[str, Any]]) -> AsyncIterator[bytes]:
+        piece: bytes | None = first
+        try:
+            while piece is not None:
+                yield piece
+                piece = await self._pieces.get()
+            yield _body(step.result()[1])[self._passed :]
+        finally:
+            step.cancel()
+
+    def _response(self, status: int, headers: dict[str, str], content: bytes | AsyncIterator[bytes]) -> Any:
+        return self._httpx.Response(status, headers=headers, content=content, request=self._request)
+
+
+def _body(answer: dict[str, Any]) -> bytes:
+    return str(answer["text"]).encode() if "text" in answer else base64.b64decode(answer["base64"])

@@ -1,0 +1,133 @@
+"""The two examples of docs/other-frameworks.md, and the recorded HTTP client on which the second one rests."""
+
+import asyncio
+import re
+import subprocess
+import sys
+import threading
+from pathlib import Path
+
+import httpx
+import openai
+import pytest
+from support import PATIENCE
+
+import holdfast_agents as hf
+from holdfast_agents._adapters.server_events import EventReader
+from holdfast_agents.model_requests import recorded
+from holdfast_agents.testing import crash_at
+
+ROOT = Path(__file__).parents[4]
+REFUND = {"say": "One moment.", "calls": [{"tool": "refund", "arguments": {"order": "7", "cents": 500}}]}
+POLICY = {"calls": [{"tool": "policy", "arguments": {"input": "How much?"}}]}
+ANSWER = "You have your money back."
+
+pytestmark = pytest.mark.usefixtures("cluster")
+
+
+def shown_text(run):
+    parts = {}
+    for event in hf.default_client().handle(run).stream():
+        if event.kind == "text":
+            parts[event.part] = parts.get(event.part, "") + event.text
+        elif event.kind == "void":
+            parts.pop(event.part, None)
+    return list(parts.values())
+
+
+@pytest.mark.parametrize(
+    ("example", "turns"), [("openai_loop", [REFUND]), ("llama_index", [POLICY, {"say": "Five euros."}, REFUND])]
+)
+def test_an_example_streams_and_repeats_nothing_after_a_kill(scripted, name, tmp_path, example, turns):
+    path = ROOT / f"Examples/python/durable_{example}.py"
+    changed = re.findall(r"(.*)  # (?:new|changed)", path.read_text())
+    guide = (ROOT / "docs/other-frameworks.md").read_text()
+    assert len(changed) <= 10 and all(line.strip() in guide for line in changed if "import " not in line)
+
+    tries, gate = iter([*turns, {"say": "Nobody reads this."}, {"say": ANSWER}]), threading.Event()
+    model = scripted(lambda _: next(tries), on_token=lambda word: word == " this." and gate.wait())
+    command = [sys.executable, path, name, "Refund order 7."]
+    with subprocess.Popen(command, cwd=tmp_path, stderr=subprocess.PIPE) as first:
+        try:
+            seen = b""
+            while b"Nobody reads" not in seen:  # The program shows these words while the model is still writing.
+                assert (piece := first.stderr.read1()), seen.decode()
+                seen += piece
+        finally:
+            first.kill()
+            gate.set()
+    second = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE)
+    assert second.stdout == f"{ANSWER}\n", second.stderr
+    assert (tmp_path / "refunds.txt").read_text() == "7 500\n" and len(model.requests) == len(turns) + 2
+    assert shown_text(name) == ["One moment.", ANSWER]
+
+
+def asking(answer):
+    """A client of OpenAI's package whose server is this function."""
+    http = recorded(httpx.AsyncClient(transport=httpx.MockTransport(answer)))
+    client = openai.AsyncOpenAI(http_client=http, max_retries=0)
+
+    async def ask(text):
+        reply = await client.chat.completions.create(model="m", messages=[{"role": "user", "content": text}])
+        return reply.choices[0].message.content
+
+    return ask
+
+
+def saying(text):
+    return httpx.Response(200, json={"choices": [{"message": {"content": text}}]}, headers={"set-cookie": "private"})
+
+
+def test_an_error_is_replayed_if_the_code_went_on_and_asked_again_if_the_run_failed(client, name):
+    responses = [httpx.Response(400, text="too long"), saying("short"), httpx.Response(401), saying("again")]
+    ask = asking(lambda request: responses.pop(0))
+
+    async def code(run):
+        try:
+            first = await ask("A long text.")
+        except openai.BadRequestError as error:
+            first = f"{error.body}, {await ask('A short text.')}"
+        return [first, await ask("More.")]
+
+    with crash_at("model", "before", occurrence=3):
+        asyncio.run(hf.run_async(name, code, id=name))
+    with pytest.raises(openai.AuthenticationError):
+        asyncio.run(hf.run_async(name, code, id=name))
+    assert asyncio.run(hf.run_async(name, code, id=name, reopen=True)) == ["too long, short", "again"]
+    assert responses == [] and "private" not in str(client.journal(name))
+
+
+def test_another_request_in_a_replay_stops_the_run_before_it_is_sent(name):
+    sent, prompts = [], ["It is noon.", "It is night."]
+    ask = asking(lambda request: sent.append(request) or saying("Hello."))
+
+    async def code(run):
+        await ask(prompts.pop())
+        await run.step(lambda: None, name="pay", effect="idempotent")
+
+    with crash_at("pay"):
+        asyncio.run(hf.run_async(name, code, id=name))
+    with pytest.raises(hf.RunFailed):
+        asyncio.run(hf.run_async(name, code, id=name))
+    assert len(sent) == 1
+    assert asyncio.run(ask("Outside a run.")) == "Hello."
+    with pytest.raises(hf.Invalid, match="AsyncClient"):
+        recorded(httpx.Client())
+
+
+@pytest.mark.parametrize(
+    "events",
+    [
+        ['{"choices":[{"delta":{"content":"%s"}}]}', '{"choices":[{"delta":{"tool_calls":[{}]}}]}'],
+        ['{"type":"response.output_text.delta","delta":"%s"}', '{"type":"added","item":{"type":"function_call"}}'],
+        [
+            '{"type":"content_block_delta","delta":{"text":"%s"}}',
+            '{"type":"start","content_block":{"type":"tool_use"}}',
+        ],
+    ],
+)
+def test_nothing_behind_the_beginning_of_a_call_is_passed_on_before_it_is_recorded(events):
+    text, call = (f"event: any\r\ndata: {event}\r\n\r\n" for event in events)
+    body, reader = f"{text % 'a'}{call}{text % 'b'}data: [DONE]\n\n".encode(), EventReader()
+    found = [each for index in range(len(body)) for each in reader.texts(body[index : index + 1])]
+    assert found == [("a", len(text % "a")), ("b", None)]
