@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
 # Runs the suite of the Python frameworks with the oldest and the newest versions that clients/python/pyproject.toml
-# allows. It uses the debug build, or HOLDFAST_PROGRAM. Arguments replace the suite: tests/frameworks/test_langgraph.py
+# allows, and with each version of the OpenAI Agents SDK between them, whose private parts change with each one.
+# It uses the debug build, or HOLDFAST_PROGRAM. Arguments replace the suite: tests/frameworks/test_langgraph.py
 set -euo pipefail
 cd "$(dirname "$0")/.."
 directory="$PWD/.build/frameworks"
 HOLDFAST_PROGRAM="${HOLDFAST_PROGRAM:-$("${SWIFT:-swift}" build --show-bin-path)/holdfast}"
 export HOLDFAST_PROGRAM PYTHONPATH="$PWD/clients/python/src"
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE='' HOLDFAST_ALL_CELLS=1
-(($# > 0)) || set -- tests/frameworks/suite tests/frameworks/grid
+(($# > 0)) || set -- tests/frameworks/{suite,grid} tests/frameworks/test_{openai,pydantic_ai,langgraph}*.py
 
-# The packages, and the names that their drivers have in the suite.
-declare -A drivers=([langgraph]=langgraph [openai-agents]=openai_agents [pydantic-ai-slim]=pydantic_ai)
+# The packages, and the words in the names of their tests.
+declare -A drivers=([langgraph]=langgraph [openai-agents]=openai [pydantic-ai-slim]=pydantic)
 frameworks="($(IFS='|' && echo "${!drivers[*]}"))"
 
 # Unlike pip, uv can look for the oldest versions.
@@ -40,9 +41,16 @@ for package in "${!drivers[@]}"; do
     if grep -qxF "$version" <<<"$newest"; then
         echo "$version is both the oldest and the newest version, so it is tested once."
     else
-        newer+=("${drivers[$package]}")
+        newer+=("$package")
     fi
 done
+
+# Prints pytest's expression for the tests of the given packages.
+selection() {
+    local words=''
+    for package; do words+=" or ${drivers[$package]}"; done
+    echo "${words# or }"
+}
 
 status=0
 test_with() {
@@ -52,7 +60,10 @@ test_with() {
 }
 test_with oldest "$oldest" "$@"
 if ((${#newer[@]} > 0)); then
-    selection="$(printf ' or %s' "${newer[@]}")"
-    test_with newest "$newest" -k "${selection# or }" "$@"
+    test_with newest "$newest" -k "$(selection "${newer[@]}")" "$@"
 fi
+minor() { sed -nE 's/^openai-agents==0\.([0-9]+).*/\1/p' <<<"$1"; }
+for ((between = $(minor "$oldest") + 1; between < $(minor "$newest"); between++)); do
+    test_with between "openai-agents==0.$between.*" -k "$(selection openai-agents)" "$@"
+done
 exit "$status"
