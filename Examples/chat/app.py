@@ -5,7 +5,9 @@ The example has no log-in, so a chat's random id is its only protection.
 
 import asyncio
 import json
+import logging
 import os
+from http import HTTPStatus
 from pathlib import Path
 from typing import Annotated, Any
 from uuid import UUID
@@ -13,7 +15,7 @@ from uuid import UUID
 import bank
 import holdfast_agents as hf
 from agent import graph
-from fastapi import Body, FastAPI, Header, Request
+from fastapi import Body, FastAPI, Header, HTTPException, Request
 from fastapi.responses import JSONResponse, RedirectResponse, StreamingResponse
 from fastapi.staticfiles import StaticFiles
 
@@ -43,10 +45,16 @@ async def stream(chat: UUID, message: UUID, last_event_id: Annotated[str | None,
 async def decide(
     chat: UUID, message: UUID, question: Annotated[str, Body()], approved: Annotated[bool, Body()]
 ) -> None:
-    """Answers only a question of this message, and only while that is open."""
+    """Answers only a request for permission of this message, and only while that is open.
+
+    Whether a payment with an unknown outcome is made again is for an operator, who can ask the bank.
+    """
     for asked in await client.questions(f"{chat}.{message}"):
-        if asked.id == question:
-            await (client.approve if approved else client.deny)(asked, by="the chat's user")
+        if asked.id != question:
+            continue
+        if asked.reason != "permission":
+            raise HTTPException(403, "Our staff must answer this question.")
+        await (client.approve if approved else client.deny)(asked, by="the chat's user")
 
 
 @app.put("/chats/{chat}/messages/{message}/stop")
@@ -56,15 +64,17 @@ async def stop(chat: UUID, message: UUID) -> None:
 
 
 @app.get("/chats/{chat}/messages")
-async def history(chat: UUID) -> list[dict[str, str]]:
-    """The user's latest 100 messages. The page reads each answer from its stream."""
+async def history(chat: UUID) -> list[dict[str, str | None]]:
+    """The user's latest 100 messages, each with its final answer. The streams add the words and approvals before it."""
     runs: list[hf.ListedRun] = sorted(await client.runs(labels={"chat": str(chat)}), key=lambda run: run.created)
-    return await asyncio.gather(*(sent_message(run.id) for run in runs))
+    return await asyncio.gather(*(sent_message(run) for run in runs))
 
 
-async def sent_message(run: str) -> dict[str, str]:
-    created: dict[str, Any] = (await client.journal(run))[0]
-    return {"id": run.partition(".")[2], "text": json.loads(created["data"]["input"])["messages"][0]["content"]}
+async def sent_message(run: hf.ListedRun) -> dict[str, str | None]:
+    created: dict[str, Any] = (await client.journal(run.id))[0]
+    text: str = json.loads(created["data"]["input"])["messages"][0]["content"]
+    answer: str | None = (await client.handle(run.id).result())["output"] if run.status == "completed" else None
+    return {"id": run.id.partition(".")[2], "text": text, "answer": answer}
 
 
 @app.get("/ledger")
@@ -79,7 +89,10 @@ def dashboard() -> RedirectResponse:
 
 @app.exception_handler(hf.Error)
 def explain(request: Request, error: hf.Error) -> JSONResponse:
-    return JSONResponse({"detail": str(error)}, STATUSES.get(type(error), 503))
+    """The error's text may name our servers, so only the log gets it."""
+    logging.getLogger("chat").warning("%s %s: %s", request.method, request.url.path, error)
+    status: HTTPStatus = HTTPStatus(STATUSES.get(type(error), 503))
+    return JSONResponse({"detail": status.phrase}, status)
 
 
 app.mount("/", StaticFiles(directory=Path(__file__).parent / "static", html=True))

@@ -34,13 +34,22 @@ async function request(path, body) {
 function follow(path, answer) {
   const [parts, questions] = [new Map(), new Map()];
   const source = new EventSource(`${path}/stream`);
-  const on = (kind, handle) => source.addEventListener(kind, (event) => handle(JSON.parse(event.data)));
-  let hasGap = false;
+  const on = (kind, handle) =>
+    source.addEventListener(kind, (event) => {
+      // The stream's first event replaces the answer from the history.
+      if (!hasBegun) answer.replaceChildren();
+      hasBegun = true;
+      handle(JSON.parse(event.data));
+    });
+  let [hasGap, hasBegun] = [false, false];
   Object.assign(find("#stop"), { hidden: false, onclick: () => request(`${path}/stop`, {}) });
 
   on("text", ({ part, text }) => {
     if (!parts.has(part)) parts.set(part, add(answer, "p", "", "text"));
     parts.get(part).append(text);
+  });
+  on("custom", ({ part, name }) => {
+    if (name === "waiting") parts.set(part, add(answer, "p", "The assistant is busy, and will answer later.", "problem"));
   });
   on("void", ({ part }) => {
     parts.get(part)?.remove();
@@ -58,14 +67,14 @@ function follow(path, answer) {
       resolve(follow(path, answer));
     }
     on("reset", startOver);
-    on("end", ({ status, reason, text }) => {
+    on("end", ({ status, text }) => {
       source.close();
       find("#stop").hidden = true;
       answer.querySelectorAll("footer:has(button)").forEach((footer) => footer.remove());
       if (status === "cancelled") {
         add(answer, "p", "Stopped.", "problem");
       } else if (status !== "completed") {
-        add(answer, "p", `The answer ended early: ${reason || status}`, "problem");
+        add(answer, "p", "Something went wrong. Our staff can continue this answer.", "problem");
       } else if (hasGap || parts.size === 0) {
         // An old stream is gone, but the run still has its result.
         parts.forEach((part) => part.remove());
@@ -84,7 +93,9 @@ function follow(path, answer) {
 
 function ask(path, question, answer) {
   const card = answer.appendChild(find("#question").content.firstElementChild.cloneNode(true));
-  card.querySelector("h3").textContent = question.reason === "unknown" ? "Try it again?" : "Make this payment?";
+  const isOurs = question.reason !== "permission";
+  card.querySelector("h3").textContent = isOurs ? "Our staff are checking this payment" : "Make this payment?";
+  if (isOurs) card.querySelector("footer").remove();
   for (const [name, value] of Object.entries(question.arguments)) {
     add(card.querySelector("dl"), "dt", name);
     add(card.querySelector("dl"), "dd", value);
@@ -114,9 +125,10 @@ async function showLedger() {
 // A chat answers its messages in order, so one open stream is enough.
 let earlier = Promise.resolve();
 
-function show({ id, text }, accepted) {
+function show({ id, text, answer: known }, accepted) {
   add(find("#messages"), "p", text, "user");
   const answer = add(find("#messages"), "div", "", "answer");
+  if (known) add(answer, "p", known, "text");
   answer.ariaBusy = true;
   earlier = earlier
     .then(() => accepted)

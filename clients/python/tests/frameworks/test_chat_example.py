@@ -3,11 +3,13 @@
 import json
 import os
 import re
+import runpy
 import shutil
 import socket
 import subprocess
 import sys
 import threading
+import uuid
 from pathlib import Path
 
 import pytest
@@ -16,6 +18,7 @@ from langchain_openai import ChatOpenAI
 from selenium import webdriver
 from support import PATIENCE, eventually
 
+import holdfast_agents as hf
 from holdfast_agents.testing import ScriptedModel
 
 HERE = Path(__file__).parent
@@ -148,6 +151,33 @@ def test_the_demo_starts_with_one_command_and_asks_on_its_own_page(page):
         assert demo.wait(PATIENCE) == 0
 
 
+def test_a_customer_answers_approvals_only_and_finds_the_history(scripted, client, effects, monkeypatch):
+    def transfer(*payment):
+        effects.add("paid")
+        raise hf.NotStorable("The bank's answer is unreadable.")
+
+    model = scripted(
+        [{"calls": [{"tool": "pay", "arguments": {"invoice": 17, "payee": "A", "euros": 1}}]}, {"say": REPORT}]
+    )
+    monkeypatch.syspath_prepend(EXAMPLE)
+    monkeypatch.setenv("CHAT_MODEL", "scripted")
+    monkeypatch.setattr("bank.transfer", transfer)
+    chat, message = uuid.uuid4(), uuid.uuid4()
+    path, run = f"/chats/{chat}/messages/{message}", f"{chat}.{message}"
+    with TestClient(runpy.run_path(str(EXAMPLE / "app.py"))["app"]) as browser:
+        browser.put(path, json={"text": "Pay."}).raise_for_status()
+        for reason, status in (("permission", 200), ("unknown", 403)):
+            (question,) = eventually(lambda: [each for each in client.questions(run) if each.reason == reason])  # noqa: B023
+            assert (
+                browser.put(f"{path}/decision", json={"question": question.id, "approved": True}).status_code == status
+            )
+        client.settle(question, {"receipt": 1})
+        client.handle(run).result()
+        assert browser.get(f"/chats/{chat}/messages").json() == [{"id": str(message), "text": "Pay.", "answer": REPORT}]
+        assert browser.get(f"/chats/{chat}/messages/{chat}/stream").json() == {"detail": "Not Found"}
+    assert effects.lines() == ["paid"] and len(model.requests) == 2
+
+
 def test_the_guide(scripted, client, name, effects):
     def pay() -> None:
         """Pays."""
@@ -156,11 +186,12 @@ def test_the_guide(scripted, client, name, effects):
     model = scripted([{"calls": [{"tool": "pay"}]}, {"say": REPORT}])
     names = {"pay": pay, "model": ChatOpenAI(model="scripted", base_url=model.url)}
     guide = (EXAMPLE.parents[1] / "docs/chat.md").read_text()
-    exec("".join(re.findall(r"```python\n(.*?)```", guide, re.DOTALL)[:3]), names)
+    exec("".join(re.findall(r"```python\n(.*?)```", guide, re.DOTALL)[:4]), names)
     with TestClient(names["app"]) as browser:
         for _ in range(2):
             browser.put(f"/chats/{name}/messages/{name}", json={"text": "Pay."}).raise_for_status()
-        client.approve(*client.wait(name).questions)
+        (question,) = client.wait(name).questions
+        browser.put(f"/answers/{name}/approvals/{question.id}").raise_for_status()
 
         def events(cursor=""):
             body = browser.get(f"/answers/{name}", headers={"Last-Event-ID": cursor}).text
@@ -170,3 +201,4 @@ def test_the_guide(scripted, client, name, effects):
         whole = events()
         assert [event["kind"] for event in whole] == ["question", "decision", "text", "end"]
         assert whole[2]["text"] == REPORT and events(whole[1]["cursor"]) == whole[2:] and effects.lines() == ["paid"]
+        assert browser.get(f"/chats/{name}").json() == [["human", "Pay."], ["ai", REPORT]]
