@@ -49,7 +49,7 @@ function follow(path, answer) {
     parts.get(part).append(text);
   });
   on("custom", ({ part, name }) => {
-    if (name === "waiting") parts.set(part, add(answer, "p", "The assistant is busy, and will answer later.", "problem"));
+    if (name === "waiting") parts.set(part, add(answer, "p", "The assistant will answer later.", "problem"));
   });
   on("void", ({ part }) => {
     parts.get(part)?.remove();

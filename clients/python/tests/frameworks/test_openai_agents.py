@@ -1,6 +1,7 @@
 import asyncio
 import json
 import uuid
+from typing import Annotated
 
 import pytest
 from agents import (
@@ -21,7 +22,7 @@ from agents import (
 from agents.mcp import MCPServerStreamableHttp
 from agents.run_internal import run_loop, tool_execution
 from openai import AsyncOpenAI
-from pydantic import BaseModel, Field, SecretStr
+from pydantic import AfterValidator, BaseModel, Field, SecretStr
 from suite.scene import serve_mcp
 
 import holdfast_agents as hf
@@ -233,6 +234,18 @@ def test_a_run_of_an_earlier_release_does_not_repeat_the_calls_of_a_plain_agent(
     with pytest.raises(UserError, match="an earlier release began this run"):
         DurableRunner({"clerk": "delegate"}).run_sync(agent, "Go.", id=name)
     assert payments == []
+
+
+def test_invalid_arguments_reach_the_model_and_valid_ones_are_validated_once(scripted, name, payments):
+    validated = []
+
+    def pay(cents: Annotated[int, AfterValidator(lambda cents: validated.append(cents) or cents)] = 0) -> str:
+        payments.append(cents)
+        return "paid"
+
+    model = scripted([calling("pay", cents="many"), calling("pay", cents="5"), {"say": "Paid."}])
+    DurableRunner().run_sync(Agent("a", tools=[function_tool(pay)]), "Pay.", id=name)
+    assert "The call failed" in results(model)[0] and payments == validated == [5]
 
 
 def test_the_words_of_an_exception_do_not_make_it_a_refusal(scripted, name):

@@ -207,7 +207,7 @@ def _calling(tool: FunctionTool, invoke: Callable[[ToolContext[Any], str], Await
 
 
 async def _execute(tool: FunctionTool, rules: CallRules, context: ToolContext[Any], text: str) -> Any:
-    _refuse_invalid(tool, context, text)
+    refuse_invalid(tool, context, text)
     scope: Scope | None = recording_scope()
     with judging_answers(tool, rules):
         try:
@@ -219,14 +219,16 @@ async def _execute(tool: FunctionTool, rules: CallRules, context: ToolContext[An
             raise
 
 
-def _refuse_invalid(tool: FunctionTool, context: ToolContext[Any], text: str) -> None:
+def refuse_invalid(tool: FunctionTool, context: ToolContext[Any], text: str) -> None:
     """Checks the arguments before the call, because a tool can raise the same class and text after its effect."""
+    inspect_arguments: Any = getattr(tool.on_invoke_tool, "prepare_arguments", None)
     if tool._mcp_server_ref is not None:
         refuse_incomplete(tool, text)
-    elif (prepare := getattr(tool.on_invoke_tool, "prepare_arguments", None)) is not None:
+    # The SDK's inspection hides errors. Its result for a text that is no JSON only leads to the real validation.
+    elif inspect_arguments is not None and (inspected := inspect_arguments("{", tool.name)) is not None:
         try:
             # The tool takes these in place of a second validation.
-            context._function_tool_arguments = prepare(text, tool.name)
+            context._function_tool_arguments = inspected.owner(text, tool.name)
         except ModelBehaviorError as error:
             raise hf.Refused(str(error)) from error
 

@@ -7,13 +7,17 @@ import contextvars
 from collections.abc import AsyncIterator
 from typing import Any
 
-from agents import Agent, Model, ModelResponse, RunConfig, Runner, Usage
+from agents import Agent, Model, ModelResponse, RunConfig, Runner, Usage, function_tool
 from agents.mcp import MCPServer
+from agents.tool_context import ToolContext
 from mcp.types import CallToolResult, Tool
 from openai.types.responses import ResponseFunctionToolCall
 
-from .._adapters.versions import OPENAI_AGENTS
+import holdfast_agents as hf
+
+from .._adapters.versions import OPENAI_AGENTS, note_hook
 from ._events import completion_of
+from ._tools import refuse_invalid
 
 _HOOKS: tuple[str, ...] = ("get_all_tools", "get_model", "invoke_tool", "extract_custom_data")
 _has_passed: bool = False
@@ -38,6 +42,23 @@ async def try_hooks() -> None:
     with OPENAI_AGENTS.probing("run_streamed", *_HOOKS):
         async for _ in Runner.run_streamed(agent, "Go.", run_config=RunConfig(tracing_disabled=True)).stream_events():
             pass
+    with OPENAI_AGENTS.probing("for valid arguments", "for invalid arguments"):
+        await _try_arguments()
+
+
+async def _try_arguments() -> None:
+    @function_tool
+    async def trial(count: int) -> None:
+        if count == 7:
+            note_hook("for valid arguments")
+
+    context: ToolContext[None] = ToolContext(None, tool_name="trial", tool_call_id="trial", tool_arguments="")
+    try:
+        refuse_invalid(trial, context, "{}")
+    except hf.Refused:
+        note_hook("for invalid arguments")
+    refuse_invalid(trial, context, text := '{"count": "7"}')
+    await trial.on_invoke_tool(context, text)
 
 
 class _Calling(Model):
