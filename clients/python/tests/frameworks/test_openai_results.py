@@ -220,3 +220,14 @@ def test_the_sdks_approval_loop_pays_once(scripted, name, pay, payments, way):
     assert [asyncio.run(loop()) for _ in range(2)] == ["paid"] * 2 and payments == [1]
     with pytest.raises(hf.OtherRequest):
         asyncio.run(loop(RunState.reject))
+
+
+def test_the_sdks_own_runner_skips_no_approval_in_silence(scripted, pay, payments):
+    scripted([PAY, {"say": "Paid."}])
+    with pytest.raises(UserError, match="skips the approval"):
+        asyncio.run(Runner.run(Agent("a", tools=[function_tool(hf.tool(approve=True)(pay))]), "Pay."))
+    assert payments == []
+    _runner = DurableRunner({"pay": {"approve": True}})
+    with pytest.warns(UserWarning, match="skips the approval"):
+        asyncio.run(Runner.run(Agent("a", tools=[function_tool(pay)]), "Pay."))
+    assert payments == [1]

@@ -64,6 +64,11 @@ def rules_under(entry: CallRules, function: object) -> CallRules:
     return _checked(declared.name, rules_of(declared, entry))
 
 
+def needs_run(rules: CallRules) -> bool:
+    """Whether a call outside of a run would skip a protection. Reads alone protect nothing."""
+    return rules.approve not in (None, False) or bool(rules.lock or rules.writes)
+
+
 def refuse_unknown_names(declared: Collection[str], known: Collection[str]) -> None:
     """For agents whose tools are fixed. The tool that a wrong name was meant for would skip its rules."""
     if unknown := sorted(set(declared) - set(known)):

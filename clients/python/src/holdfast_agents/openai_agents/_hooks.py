@@ -16,9 +16,12 @@ from agents.mcp import MCPUtil
 from agents.run import AgentRunner
 from agents.run_internal import run_loop, tool_execution
 
+import holdfast_agents as hf
+
 from .._adapters.versions import note_hook
 from ._mcp import check_result
 from ._models import RecordedModel
+from ._plain_calls import check_plain_call
 from ._scope import conversation_name, current_scope, recording_scope
 from ._session import RecordedSession
 from ._table import reachable
@@ -94,6 +97,8 @@ def _conversation(agent: Agent[Any], input: Any, options: dict[str, Any]) -> Ite
     """Gives an agent that starts inside a durable run its scope, and yields the options to start it with."""
     outer = recording_scope()
     if outer is None:
+        if hf.current_run() is None and hf.current_call() is None:
+            check_plain_call(agent)
         yield options
         return
     refuse_unrecordable_run(input, options, outer.interrupts)

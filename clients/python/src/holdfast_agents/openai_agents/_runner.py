@@ -25,6 +25,7 @@ from .._blocking import finish
 from .._client.options import Definition, Order, RunOptions
 from .._rules import CallRules
 from ._hooks import refuse_unrecordable_run
+from ._plain_calls import tables
 from ._rejections import TRIPWIRES
 from ._result import Input, Result, SDKResult
 from ._scope import Scope, conversation_name, current_scope
@@ -66,6 +67,7 @@ class DurableRunner:
         interruptions: bool = False,
     ):
         self._tools: dict[str, CallRules] = read_table(tools)
+        tables[self] = self._tools
         self._on_busy: hf.OnBusy = on_busy
         self._client: hf.Client | None = client
         self._limits: hf.Limits | None = limits

@@ -6,6 +6,7 @@ from typing import Any
 
 from pydantic_ai import AbstractToolset, FunctionToolset, RunContext, UserError
 
+from .._adapters.tables import needs_run
 from .._rules import CallRules
 from ..tools import rules_of
 
@@ -16,11 +17,11 @@ DURABLE_WAYS: str = (
 
 
 def refuse_skipped_rules(context: RunContext[Any], table: dict[str, CallRules]) -> None:
-    """Raises `UserError` if a tool has an approval, a lock or a write. Reads alone protect nothing."""
+    """Raises `UserError` if a tool has an approval, a lock or a write."""
     leaves: list[AbstractToolset[Any]] = []
     for toolset in context.agent.toolsets if context.agent else ():
         toolset.apply(leaves.append)
     tools = (tool for leaf in leaves if isinstance(leaf, FunctionToolset) for tool in leaf.tools.values())
     for name, rules in [*table.items(), *((tool.name, rules_of(tool.function)) for tool in tools)]:
-        if rules.approve not in (None, False) or rules.lock or rules.writes:
+        if needs_run(rules):
             raise UserError(f"outside of a run, {name!r} would skip its approval, lock or writes: {DURABLE_WAYS}")
