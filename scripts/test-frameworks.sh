@@ -8,7 +8,7 @@ directory="$PWD/.build/frameworks"
 HOLDFAST_PROGRAM="${HOLDFAST_PROGRAM:-$("${SWIFT:-swift}" build --show-bin-path)/holdfast}"
 export HOLDFAST_PROGRAM PYTHONPATH="$PWD/clients/python/src"
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE='' HOLDFAST_ALL_CELLS=1
-(($# > 0)) || set -- tests/frameworks/{suite,grid} tests/frameworks/test_{openai,pydantic_ai,langgraph}*.py
+(($# > 0)) || set -- tests/frameworks/{suite,grid} tests/frameworks/test_{openai,pydantic,langgraph,other,provider}*.py
 
 # The packages, and the words in the names of their tests.
 declare -A drivers=([langgraph]=langgraph [openai-agents]=openai [pydantic-ai-slim]=pydantic)
@@ -28,7 +28,7 @@ versions() {
 install() {
     uv venv --allow-existing --python python3 "$directory/$1"
     {
-        echo "$2"
+        printf '%s\n' "$2" llama-index-core llama-index-llms-openai
         sed -E '/^#/d; s/==.*//' clients/python/tests/requirements.txt clients/python/tests/frameworks/requirements.txt
     } | uv pip install --exact --upgrade --python "$directory/$1/bin/python" --requirement -
 }

@@ -1,6 +1,7 @@
 """The two examples of docs/other-frameworks.md, and the recorded HTTP client on which the second one rests."""
 
 import asyncio
+import os
 import re
 import subprocess
 import sys
@@ -44,6 +45,8 @@ def test_an_example_streams_and_repeats_nothing_after_a_kill(scripted, name, tmp
     guide = (ROOT / "docs/other-frameworks.md").read_text()
     assert len(changed) <= 10 and all(line.strip() in guide for line in changed if "import " not in line)
 
+    if example == "llama_index" and not os.environ.get("HOLDFAST_ALL_CELLS"):
+        pytest.skip("only `make test-frameworks` installs LlamaIndex, which takes long")
     tries, gate = iter([*turns, {"say": "Nobody reads this."}, {"say": ANSWER}]), threading.Event()
     model = scripted(lambda _: next(tries), on_token=lambda word: word == " this." and gate.wait())
     command = [sys.executable, path, name, "Refund order 7."]
