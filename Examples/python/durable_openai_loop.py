@@ -11,16 +11,11 @@ import sys
 from typing import Any
 
 import holdfast_agents as hf  # new
-from openai import OpenAI, pydantic_function_tool
+from openai import OpenAI
 from openai.types.chat import ChatCompletionMessage
-from pydantic import BaseModel
 
-
-class Refund(BaseModel):
-    """Pays money back for an order."""
-
-    order: str
-    cents: int
+PARAMETERS: Any = {"type": "object", "properties": {"order": {"type": "string"}, "cents": {"type": "integer"}}}
+TOOLS: list[Any] = [{"type": "function", "function": {"name": "refund", "parameters": PARAMETERS}}]
 
 
 @hf.tool  # new
@@ -32,8 +27,7 @@ def refund(order: str, cents: int) -> str:
 
 @hf.tool(effect="pure")  # new
 def ask(messages: list[Any]) -> ChatCompletionMessage:
-    tools = [pydantic_function_tool(Refund, name="refund")]
-    with OpenAI().chat.completions.stream(model="gpt-6.1-terra", messages=messages, tools=tools) as stream:
+    with OpenAI().chat.completions.stream(model="gpt-6.1-terra", messages=messages, tools=TOOLS) as stream:
         for event in stream:
             if event.type == "content.delta":
                 print(event.delta, end="", file=sys.stderr, flush=True)

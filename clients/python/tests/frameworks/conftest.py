@@ -13,7 +13,6 @@ import pytest
 # No framework may send traces or look for updates.
 os.environ.update(OPENAI_AGENTS_DISABLE_TRACING="1", LANGSMITH_TRACING="false", PYDANTIC_AI_NO_BANNER="1")
 os.environ.update(OPENAI_BASE_URL="http://127.0.0.1:1/v1", OPENAI_API_KEY="none", NO_PROXY="127.0.0.1")
-os.environ.update(OPENAI_API_BASE=os.environ["OPENAI_BASE_URL"])  # LlamaIndex reads only this name.
 
 
 @pytest.fixture
@@ -27,7 +26,6 @@ def scripted(monkeypatch):
             model = models.enter_context(ScriptedModel(script, **options))
             for variable, value in model.environment.items():
                 monkeypatch.setenv(variable, value)
-            monkeypatch.setenv("OPENAI_API_BASE", model.url)
             return model
 
         yield start

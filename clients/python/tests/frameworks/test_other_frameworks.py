@@ -39,7 +39,7 @@ def shown_text(run):
 @pytest.mark.parametrize(
     ("example", "turns"), [("openai_loop", [REFUND]), ("llama_index", [POLICY, {"say": "Five euros."}, REFUND])]
 )
-def test_an_example_streams_and_repeats_nothing_after_a_kill(scripted, name, tmp_path, example, turns):
+def test_an_example_streams_and_repeats_nothing_after_a_kill(scripted, monkeypatch, name, tmp_path, example, turns):
     path = ROOT / f"Examples/python/durable_{example}.py"
     changed = re.findall(r"(.*)  # (?:new|changed)", path.read_text())
     guide = (ROOT / "docs/other-frameworks.md").read_text()
@@ -49,6 +49,7 @@ def test_an_example_streams_and_repeats_nothing_after_a_kill(scripted, name, tmp
         pytest.skip("only `make test-frameworks` installs LlamaIndex, which takes long")
     tries, gate = iter([*turns, {"say": "Nobody reads this."}, {"say": ANSWER}]), threading.Event()
     model = scripted(lambda _: next(tries), on_token=lambda word: word == " this." and gate.wait())
+    monkeypatch.setenv("OPENAI_API_BASE", model.url)  # LlamaIndex reads only this name.
     command = [sys.executable, path, name, "Refund order 7."]
     with subprocess.Popen(command, cwd=tmp_path, stderr=subprocess.PIPE) as first:
         try:
