@@ -414,3 +414,30 @@ def test_a_framework_that_gets_past_a_hook_is_refused(monkeypatch, owner, functi
     monkeypatch.setattr(_trial, "_has_passed", False)
     with pytest.raises(ImportError, match=f"past the hook {hook}.*langgraph>=1.3"):
         durable(entrypoint()(lambda input: input))
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+@pytest.mark.parametrize("options", [{}, {"subgraphs": True}, {"version": "v2"}])
+def test_a_stream_shows_no_trace_of_a_crash(name, config, is_async, options):
+    @task
+    def think(text):
+        return text.upper()
+
+    @entrypoint()
+    def chat(text):
+        return think(text).result()
+
+    graph = durable(chat, nodes={"think": "pure"})
+
+    def chunks(text):
+        arguments = {"id": f"{name}-{text}", "stream_mode": ["values", "updates"]} | options
+
+        async def read():
+            return [chunk async for chunk in graph.astream(text, config, **arguments)]
+
+        return str(asyncio.run(read()) if is_async else list(graph.stream(text, config, **arguments)))
+
+    first = chunks("ann")
+    with crash_at("think"):
+        chunks("bob")
+    assert chunks("bob") == first.replace("ANN", "BOB")

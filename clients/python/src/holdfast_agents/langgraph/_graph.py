@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 import copy
 import inspect
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
 from contextlib import aclosing, closing
+from itertools import chain
 from typing import Any, cast
 
 from langchain_core.runnables import Runnable, RunnableConfig, RunnableLambda
@@ -32,6 +33,7 @@ from .._execution.recording import setting
 from .._execution.threads import in_thread
 from .._rules import Names, listed
 from ._arguments import FRAMEWORK, restored_arguments, stored_call
+from ._continued import ContinuedChunks
 from ._endings import Ending
 from ._invocation import Invocation, current_invocation
 from ._request import Request
@@ -279,8 +281,9 @@ class DurableGraph(Runnable[Any, Any]):
 
             def execute(input: Any, config: RunnableConfig | None, invocation: Invocation | None = None) -> None:
                 last.clear()
+                clean = self._cleaning(config, invocation, options)
                 with closing(cast(Any, self._graph.stream(input, config, **options))) as chunks:
-                    for chunk in chunks:
+                    for chunk in chain.from_iterable(map(clean, chunks)):
                         if last or (invocation is not None and invocation.is_stopping):
                             last.append(chunk)
                         else:
@@ -305,7 +308,14 @@ class DurableGraph(Runnable[Any, Any]):
         async def repeat(ending: Ending, thread: str) -> list[Any]:
             return await asyncio.to_thread(list, ending.chunks(self._graph, thread, options))
 
-        return self._astream(request, input, config, lambda *call: self._graph.astream(*call, **options), repeat)
+        async def chunks(input: Any, config: RunnableConfig | None, invocation: Invocation | None) -> Any:
+            clean = await asyncio.to_thread(self._cleaning, config, invocation, options)
+            async with aclosing(cast(Any, self._graph.astream(input, config, **options))) as source:
+                async for chunk in source:
+                    for kept in clean(chunk):
+                        yield kept
+
+        return self._astream(request, input, config, chunks, repeat)
 
     def astream_events(  # type: ignore[override]
         self,
@@ -328,7 +338,7 @@ class DurableGraph(Runnable[Any, Any]):
             result = RunnableLambda(lambda _: ending.result(self._graph, thread, {}), name=self.name)
             return [event async for event in result.astream_events(input, config, **filters)]
 
-        def events(input: Any, config: RunnableConfig | None) -> Any:
+        def events(input: Any, config: RunnableConfig | None, _: object) -> Any:
             return self._graph.astream_events(input, config, **filters, **options)
 
         return self._astream(request, input, config, events, repeat)
@@ -338,7 +348,7 @@ class DurableGraph(Runnable[Any, Any]):
         request: Request | None,
         input: Any,
         config: RunnableConfig | None,
-        source: Callable[[Any, RunnableConfig | None], Any],
+        source: Callable[[Any, RunnableConfig | None, Invocation | None], Any],
         repeat: Callable[[Ending, str], Awaitable[list[Any]]],
     ) -> AsyncIterator[Any]:
         async def produce(emit: Callable[[Any], Awaitable[None]]) -> None:
@@ -346,7 +356,7 @@ class DurableGraph(Runnable[Any, Any]):
 
             async def execute(input: Any, config: RunnableConfig | None, invocation: Invocation | None = None) -> None:
                 last.clear()
-                async with aclosing(source(input, config)) as chunks:
+                async with aclosing(source(input, config, invocation)) as chunks:
                     async for chunk in chunks:
                         if last or (invocation is not None and invocation.is_stopping):
                             last.append(chunk)
@@ -367,6 +377,13 @@ class DurableGraph(Runnable[Any, Any]):
     def _agent(self) -> contract.DurableAgent:
         definition = Definition(framework=FRAMEWORK, checkpoints=True, limits=self._limits)
         return contract.DurableAgent(self._graph.name or "graph", definition)
+
+    def _cleaning(
+        self, config: RunnableConfig | None, invocation: Invocation | None, options: dict[str, Any]
+    ) -> Callable[[Any], Iterable[Any]]:
+        if config is None or invocation is None or not invocation.is_continued:
+            return lambda chunk: (chunk,)
+        return ContinuedChunks(self._graph, config, options).cleaned
 
     def _with_table(self) -> Any:
         outer = current_tables.get() if current_invocation() is not None else ()

@@ -71,6 +71,8 @@ class Invocation:
         self.mask: Callable[[str], str] = functools.partial(masked, run)
         self.is_released: bool = False
         """Whether an earlier release has begun it, whose steps have other keys."""
+        self.is_continued: bool = False
+        """Whether an earlier execution has stored the input."""
         self.earlier: dict[str, Record] = {}
         """The calls of earlier runs whose tasks have not finished."""
         self.own: dict[str, Record] = {}
@@ -133,7 +135,7 @@ class Invocation:
         self.is_released = begun is not None
         follows_unfinished = self._take_over(previous, previous_run, others[2], latest)
         if (marker := started or begun) is not None:
-            stored = self.saver.decode(marker)
+            self.is_continued, stored = True, self.saver.decode(marker)
             self._answers, self._first = (stored, None) if self.is_released else stored
             address = {name: value for name, value in config["configurable"].items() if name != "checkpoint_id"}
             config = {**config, "configurable": address}
