@@ -35,8 +35,15 @@ class Snapshot:
     @classmethod
     def of(cls, value: Any, outer: tuple[int, ...] = ()) -> Snapshot:
         """`outer` has the ids of the objects around this one."""
+        try:
+            return cls._of(value, outer)
+        except Exception:  # A proxy may raise when it is looked at, and must not fail the tool.
+            return cls(value)
+
+    @classmethod
+    def _of(cls, value: Any, outer: tuple[int, ...]) -> Snapshot:
         snapshot: Snapshot = cls(value)
-        if _is_scalar(value) or len(outer) > _DEEPEST or id(value) in outer:
+        if _is_scalar(value) or _is_row(value) or len(outer) > _DEEPEST or id(value) in outer:
             return snapshot
         parts: dict[Any, Any]
         if isinstance(value, (dict, deque, *COLLECTIONS)):
@@ -84,6 +91,12 @@ class Snapshot:
 
 def _is_scalar(value: Any) -> bool:
     return type(value) in SCALARS or isinstance(value, (bytes, enum.Enum, type, types.ModuleType, *TEXTUAL))
+
+
+def _is_row(value: Any) -> bool:
+    """The database keeps the objects of SQLAlchemy and Django. Their next commit would write a restored old value."""
+    attributes: Mapping[str, Any] = getattr(value, "__dict__", {})
+    return "_sa_instance_state" in attributes or "_state" in attributes and hasattr(type(value), "_meta")
 
 
 def _is_record(value: Any) -> bool:

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 from pydantic import BaseModel, SecretStr
+from sqlalchemy.orm import DeclarativeBase, Mapped, MappedAsDataclass, mapped_column
 
 from holdfast_agents._adapters.kept_state import STATE, KeptState, _warn_of_loss
 
@@ -110,4 +111,16 @@ def test_a_replay_does_not_turn_back_an_object_that_runs_share():
 
 def test_a_tool_that_only_uses_its_connection_has_no_changes(caplog):
     assert watch(Shop(), lambda shop: shop.database.execute("CREATE TABLE t (a)"))[1] is None
+    assert caplog.text == ""
+
+
+def test_the_rows_of_a_database_are_left_to_it(caplog):
+    class Base(MappedAsDataclass, DeclarativeBase):
+        pass
+
+    class Account(Base):
+        __tablename__ = "accounts"
+        cents: Mapped[int] = mapped_column(primary_key=True)
+
+    assert watch({"account": Account(5)}, lambda state: setattr(state["account"], "cents", 7))[1] is None
     assert caplog.text == ""
