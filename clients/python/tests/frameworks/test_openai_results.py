@@ -156,6 +156,29 @@ def test_a_tripwire_is_an_outcome_although_the_guardrail_changes_its_mind(script
     assert moods == [False] and len(model.requests) <= 2 and client.info(name).status == "completed"
 
 
+def test_the_sessions_next_run_learns_of_a_payment_before_a_tripwire(scripted, name, pay):
+    model, session = scripted([PAY, {"say": "It was paid."}]), SQLiteSession(name)
+    strict = tool_output_guardrail(lambda data: ToolGuardrailFunctionOutput.raise_exception())
+    agent = Agent("a", tools=[function_tool(pay, tool_output_guardrails=[strict])])
+    with pytest.raises(ToolOutputGuardrailTripwireTriggered):
+        DurableRunner().run_sync(agent, "Pay.", id=name, session=session)
+    DurableRunner().run_sync(agent, "Again.", id=f"{name}-2", session=session)
+    session.close()
+    assert "was made and succeeded" in results(model)[0]
+
+
+def test_a_run_ends_although_its_reader_leaves_early(scripted, client, name, pay):
+    scripted([PAY, {"say": "Paid."}])
+
+    async def glance():
+        events = DurableRunner().run_streamed(Agent("a", tools=[function_tool(pay)]), "Pay.", id=name).stream_events()
+        await anext(events)
+        await events.aclose()
+
+    asyncio.run(glance())
+    assert client.info(name).status == "completed"
+
+
 async def read(result):
     kinds = []
     async for event in result.stream_events():

@@ -1,4 +1,4 @@
-"""Tells a session's next run about the calls that a run has left open, because it was cancelled or has failed.
+"""Tells a session's next run about the calls that a run has left open, because it did not reach its answer.
 
 The SDK adds an answer to the session only when all its calls have ended. A model that never learns of a payment among
 them would pay again.
@@ -16,6 +16,7 @@ import holdfast_agents as hf
 from .._adapters.conversation import own_map, own_thread
 from .._adapters.tool_steps import digest
 from ._models import qualified
+from ._rejections import is_rejected
 from ._tools import parsed_arguments
 
 _NAMESPACE: str = "openai-agents"
@@ -45,7 +46,7 @@ async def open_calls_of_earlier_run(run: hf.Run, session_id: str) -> list[Any]:
     client = run.client.aio
     (earlier,) = await session_map(run, session_id).read(["run"])
     info = None if earlier in (None, run.id) else await client.info(str(earlier))
-    if info is None or info.status not in ("cancelled", "stopped", "failed"):
+    if info is None or not (info.status in ("cancelled", "stopped", "failed") or is_rejected(info)):
         return []
     steps = _steps(await client.journal(info.id))
     for position in reversed(range(len(steps))):

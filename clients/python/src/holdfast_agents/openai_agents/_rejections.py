@@ -20,6 +20,9 @@ from agents import (
     ToolOutputGuardrailTripwireTriggered,
 )
 
+import holdfast_agents as hf
+
+from .._adapters.contract import run_result
 from ._outputs import restored, stored
 from ._table import reachable
 
@@ -31,6 +34,14 @@ _KINDS: dict[str, tuple[Any, Any]] = {
     "tool_output_guardrails": (ToolOutputGuardrailTripwireTriggered, ToolOutputGuardrail),
 }
 TRIPWIRES: tuple[type[Exception], ...] = tuple(error for error, _ in _KINDS.values())
+_REJECTED: str = run_result(None, {"rejection": {}})["details"].removesuffix("}}")
+"""The beginning of the details of a rejected run."""
+
+
+def is_rejected(info: hf.RunInfo) -> bool:
+    """The run may also be a workflow, with any result."""
+    result: Any = info.result if info.status == "completed" else None
+    return isinstance(result, dict) and str(result.get("details")).startswith(_REJECTED)
 
 
 def stored_rejection(error: Exception) -> dict[str, Any]:

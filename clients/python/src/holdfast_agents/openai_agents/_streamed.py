@@ -70,10 +70,14 @@ class StreamedResult(RunResultStreaming):
                     self._durable_events.task_done()
         except asyncio.CancelledError:
             self._durable_task.cancel()
-            await asyncio.wait([self._durable_task])
             raise
         finally:
             self._is_read = False
+            # Like the SDK, this lets the run end if its reader leaves early.
+            while not self._durable_events.empty():
+                self._durable_events.get_nowait()
+                self._durable_events.task_done()
+            await asyncio.wait([self._durable_task])
         self._durable_task.result()
 
     def cancel(self, mode: CancelMode = "immediate") -> None:
