@@ -27,8 +27,6 @@ class Framework:
             raise self.refusal("it is too old")
         try:
             yield
-        except _Refusal:
-            raise
         except (ImportError, AttributeError) as error:
             raise self.refusal(str(error)) from error
 
@@ -47,7 +45,7 @@ class Framework:
             raise self.refusal(f"a trial run gets past the hook {missing[0]}, so its tools could run unrecorded")
 
     def refusal(self, reason: str) -> ImportError:
-        return _Refusal(
+        return (ImportError if self._installed else ModuleNotFoundError)(
             f"Holdfast cannot use {self.package} {self._installed or '(not installed)'}: {reason}. It needs "
             f'{self.package}>={self.oldest}; run `pip install --upgrade "holdfast-agents[{self.extra}]"`, or install '
             "an earlier version of that range if this one is newer than Holdfast"
@@ -59,10 +57,6 @@ class Framework:
             return metadata.version(self.package)
         except metadata.PackageNotFoundError:
             return None
-
-
-class _Refusal(ImportError):
-    pass
 
 
 LANGGRAPH: Framework = Framework("langgraph", "1.3", "langgraph")

@@ -251,7 +251,7 @@ async def test_pydantic_ai_goes_on_with_its_callers_history_and_options(scripted
     async def ignore(context, events):
         pass
 
-    earlier = await chat.thing.run("Hi.")
+    earlier = await pydantic_ai.Agent(chat.thing.model).run("Hi.")
     options = {given: earlier.conversation if given == "conversation" else earlier.all_messages()}
     options["instructions"] = "Be brief."
     options |= {"usage_limits": pydantic_ai.UsageLimits(request_limit=5), "event_stream_handler": ignore}
