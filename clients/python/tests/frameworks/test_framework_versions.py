@@ -20,6 +20,7 @@ ADAPTERS = {
 @pytest.mark.parametrize(("version", "reason"), [("0.9.1", "it is too old"), ("99.0", "import of .* halted")])
 def test_a_framework_that_does_not_fit_is_refused_with_the_range(monkeypatch, adapter, version, reason):
     framework, needed = ADAPTERS[adapter]
+    importlib.import_module(f"holdfast_agents.{adapter}")  # The framework itself must be whole for the other tests.
     for module in [module for module in sys.modules if module.startswith(f"holdfast_agents.{adapter}")]:
         monkeypatch.delitem(sys.modules, module)
     monkeypatch.setitem(sys.modules, needed, None)

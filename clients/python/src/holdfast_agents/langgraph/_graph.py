@@ -94,7 +94,7 @@ def durable(
         )
     require_hooks()
     table = Table(graph, read_table(tools), read_table(nodes))
-    table.interrupt_first = frozenset(listed(interrupt_first))
+    table.interrupt_first = frozenset(map(str, listed(interrupt_first)))
     table.check()
     saver = graph.checkpointer if isinstance(graph.checkpointer, HoldfastSaver) else HoldfastSaver()
     # `graph.copy` would validate the graph again, and forget which types its state may deserialize.
