@@ -21,7 +21,7 @@ from suite.scene import serve_mcp
 from support import PATIENCE
 
 import holdfast_agents as hf
-from holdfast_agents.langgraph import HoldfastSaver, _hooks, durable
+from holdfast_agents.langgraph import HoldfastSaver, _trial, durable
 from holdfast_agents.testing import crash_at
 
 pytestmark = [pytest.mark.usefixtures("cluster"), pytest.mark.filterwarnings("ignore:the graph has no")]
@@ -405,9 +405,39 @@ def test_a_task_with_an_effect_begins_when_all_before_it_is_stored(client, confi
     assert (step["tool"], step["arguments"]) == ("charge", '{"arguments":["7"]}')
 
 
-@pytest.mark.parametrize(("owner", "function"), [(_runner, "run_with_retry"), (BaseTool, "invoke")])
-def test_a_framework_that_has_changed_is_refused(monkeypatch, owner, function):
-    _hooks.check()
-    monkeypatch.setattr(owner, function, lambda other: None)
-    with pytest.raises(ImportError, match=f"{function} is not as it expects"):
-        _hooks.check()
+@pytest.mark.parametrize(
+    ("owner", "function", "hook"), [(_runner, "arun_with_retry", "arun_task"), (BaseTool, "run", "run_tool")]
+)
+def test_a_framework_that_gets_past_a_hook_is_refused(monkeypatch, owner, function, hook):
+    _trial.try_hooks()
+    monkeypatch.setattr(owner, function, getattr(owner, function).__wrapped__)
+    monkeypatch.setattr(_trial, "_has_passed", False)
+    with pytest.raises(ImportError, match=f"past the hook {hook}.*langgraph>=1.3"):
+        durable(entrypoint()(lambda input: input))
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+@pytest.mark.parametrize("options", [{}, {"subgraphs": True}, {"version": "v2"}])
+def test_a_stream_shows_no_trace_of_a_crash(name, config, is_async, options):
+    @task
+    def think(text):
+        return text.upper()
+
+    @entrypoint()
+    def chat(text):
+        return think(text).result()
+
+    graph = durable(chat, nodes={"think": "pure"})
+
+    def chunks(text):
+        arguments = {"id": f"{name}-{text}", "stream_mode": ["values", "updates"]} | options
+
+        async def read():
+            return [chunk async for chunk in graph.astream(text, config, **arguments)]
+
+        return str(asyncio.run(read()) if is_async else list(graph.stream(text, config, **arguments)))
+
+    first = chunks("ann")
+    with crash_at("think"):
+        chunks("bob")
+    assert chunks("bob") == first.replace("ANN", "BOB")

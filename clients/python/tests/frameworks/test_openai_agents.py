@@ -1,6 +1,7 @@
 import asyncio
 import json
 import uuid
+from typing import Annotated
 
 import pytest
 from agents import (
@@ -19,14 +20,14 @@ from agents import (
     tool_namespace,
 )
 from agents.mcp import MCPServerStreamableHttp
-from agents.run_internal import run_loop
+from agents.run_internal import run_loop, tool_execution
 from openai import AsyncOpenAI
-from pydantic import BaseModel, Field, SecretStr
+from pydantic import AfterValidator, BaseModel, Field, SecretStr
 from suite.scene import serve_mcp
 
 import holdfast_agents as hf
 from holdfast_agents.openai_agents import DurableRunner
-from holdfast_agents.openai_agents._hooks import check_sdk
+from holdfast_agents.openai_agents._trial import try_hooks
 from holdfast_agents.testing import crash_at
 
 pytestmark = pytest.mark.usefixtures("cluster")
@@ -235,6 +236,18 @@ def test_a_run_of_an_earlier_release_does_not_repeat_the_calls_of_a_plain_agent(
     assert payments == []
 
 
+def test_invalid_arguments_reach_the_model_and_valid_ones_are_validated_once(scripted, name, payments):
+    validated = []
+
+    def pay(cents: Annotated[int, AfterValidator(lambda cents: validated.append(cents) or cents)] = 0) -> str:
+        payments.append(cents)
+        return "paid"
+
+    model = scripted([calling("pay", cents="many"), calling("pay", cents="5"), {"say": "Paid."}])
+    DurableRunner().run_sync(Agent("a", tools=[function_tool(pay)]), "Pay.", id=name)
+    assert "The call failed" in results(model)[0] and payments == validated == [5]
+
+
 def test_the_words_of_an_exception_do_not_make_it_a_refusal(scripted, name):
     def pay() -> str:
         raise ModelBehaviorError("Invalid JSON input for tool pay")
@@ -301,14 +314,17 @@ def test_what_cannot_be_recorded_is_refused_before_the_first_request(scripted, c
     assert model.requests == [] and client.info(f"{name}-2") is None
 
 
-def test_a_changed_sdk_is_refused(monkeypatch):
-    async def run_single_turn():
-        """Finds its tools in another way."""
-
-    check_sdk()
-    monkeypatch.setattr(run_loop, "run_single_turn", run_single_turn)
-    with pytest.raises(ImportError, match="run_single_turn is not as expected"):
-        check_sdk()
+@pytest.mark.parametrize(
+    ("owner", "function", "hook"),
+    [(run_loop, "get_model", "get_model"), (tool_execution, "_invoke_function_tool_with_metadata", "invoke_tool")],
+)
+def test_an_sdk_that_gets_past_a_hook_is_refused_before_the_run(monkeypatch, client, name, owner, function, hook):
+    asyncio.run(try_hooks())
+    monkeypatch.setattr(owner, function, getattr(owner, function).__wrapped__)
+    monkeypatch.setattr("holdfast_agents.openai_agents._trial._has_passed", False)
+    with pytest.raises(ImportError, match=f"past the hook {hook}.*openai-agents>=0.28"):
+        DurableRunner().run_sync(Agent("a"), "Go.", id=name)
+    assert client.info(name) is None
 
 
 def test_a_failure_of_an_mcp_tool_is_an_unknown_outcome(scripted, client, name, payments):
