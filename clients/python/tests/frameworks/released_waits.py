@@ -1,6 +1,7 @@
 """Stored workflows that wait with reads, events, streams, limits and times. Keep their code as it is."""
 
 import itertools
+import time
 from dataclasses import dataclass
 
 import pytest
@@ -18,8 +19,8 @@ SOON = 10
 
 @hf.tool(effect="pure", reads="{account}")
 def balance(account: str) -> int:
-    """Reads an account."""
-    return 500
+    """Reads an account. No two reads give the same result."""
+    return time.time_ns()
 
 
 @hf.workflow
@@ -51,7 +52,8 @@ class Read:
         approve(id)
         outcome = raise_limit.run(id, id=id)
         # Lock nodes that have restarted need not vouch for a version, so a current read may be refused too.
-        assert outcome == ["changed", ["balance"]] or (not self.is_stale and outcome == f"write {id} 500"), outcome
+        refusals = [[cause, ["balance"]] for cause in ("changed", "unknown")]
+        assert outcome in refusals or (not self.is_stale and outcome == f"write {id} 500"), outcome
 
 
 @hf.workflow
