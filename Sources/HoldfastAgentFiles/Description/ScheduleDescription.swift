@@ -15,11 +15,10 @@ struct ScheduleDescription: Codable, Sendable, Hashable {
 extension AgentCatalogue {
     /// Makes the schedules in the store agree with those of these files.
     public func publishSchedules(to runs: AgentRuns) async throws {
-        let known: Set<String> = Set(try await runs.schedules().map(\.name))
         for agent in agents {
             let name: String = "agent-file-\(agent.name)"
             guard let schedule = agent.schedule else {
-                if known.contains(name) { try await runs.unschedule(name) }
+                try await runs.unschedule(name)
                 continue
             }
             // Without settings, each run uses the file as it is then.

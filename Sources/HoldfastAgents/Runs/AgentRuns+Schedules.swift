@@ -26,7 +26,7 @@ extension AgentRuns {
             throw RunError.invalid("a schedule cannot hold secrets or attachments: give the workers a variable instead")
         }
         try Self.check(request, id: name)
-        if try await cron.entries().contains(where: { $0.name == name && RunSchedule($0) == nil }) {
+        if let entry = try await cron.definition(of: name), RunSchedule(entry) == nil {
             throw RunError.invalid("the cron entry \(name) enqueues another job: choose another name")
         }
         let call: JSONValue = ["request": request.json, "policy": .string(policy.rawValue)]
@@ -45,8 +45,13 @@ extension AgentRuns {
     /// - Returns: whether there was one.
     @discardableResult
     public func unschedule(_ name: String) async throws(JobsError) -> Bool {
-        guard try await schedules().contains(where: { $0.name == name }) else { return false }
+        guard try await request(ofSchedule: name) != nil else { return false }
         return try await cron.remove(name)
+    }
+
+    /// Nil if no schedule of runs has this name.
+    package func request(ofSchedule name: String) async throws(JobsError) -> RunRequest? {
+        try await cron.definition(of: name).flatMap(RunSchedule.init)?.request
     }
 
     private var cron: CronTable { CronTable(client: client, keys: store.keys) }

@@ -41,7 +41,7 @@ extension GatewayServices {
     /// A token that reaches only its own runs changes only its own schedules. Tokens with limits do not get here.
     private func check(schedule name: String, _ caller: Caller) async throws {
         if caller.reach.isEverything { return }
-        if try await runs.schedules().contains(where: { $0.name == name && $0.request.startedBy != caller.name }) {
+        if let scheduled = try await runs.request(ofSchedule: name), scheduled.startedBy != caller.name {
             throw Refusal(missing: .read, of: caller)
         }
     }

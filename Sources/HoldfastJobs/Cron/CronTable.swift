@@ -47,6 +47,14 @@ public struct CronTable: Sendable {
             .sorted { $0.name < $1.name }
     }
 
+    /// The entry with this name, without its times. It reads no other entry.
+    /// - Throws: ``JobsError`` with `redis`, or `unreadable` if the entry cannot be read.
+    package func definition(of name: String) async throws(JobsError) -> StoredCronEntry? {
+        let replies: [RedisReply] = try await ask { RedisCommand("HGET", $0, RedisArgument(name)) }
+        guard let json = replies.compactMap(\.text).first else { return nil }
+        return try StoredCronEntry(name: name, json: json, due: nil)
+    }
+
     /// The names of all entries, also of those that cannot be read.
     package func names() async throws(JobsError) -> [String] {
         try await ask { RedisCommand("HKEYS", $0) }.flatMap { $0.array ?? [] }.compactMap(\.text)
