@@ -18,7 +18,7 @@ extension TestCluster {
         let deadline: Instant = runtime.now.advanced(by: patience)
         while true {
             let info: RunInfo = try await runs.wait(for: run, patience: .milliseconds(50))
-            if let end = try await runs.end(of: run) { return end }
+            if info.status.isOver, let end = try await runs.end(of: info.id) { return end }
             for approval in try await runs.approvals(of: run) {
                 guard let person else {
                     throw UnfinishedRun(

@@ -85,8 +85,8 @@ extension AgentRuns {
     public func result<Input, Output>(
         of run: String, _ workflow: Workflow<Input, Output>, patience: Duration
     ) async throws -> Output? {
-        _ = try await wait(for: run, patience: patience)
-        guard let end = try await end(of: run) else { return nil }
+        let info: RunInfo = try await wait(for: run, patience: patience)
+        guard info.status.isOver, let end = try await end(of: info.id) else { return nil }
         guard end.status == .completed else { throw WorkflowFailure(run: run, end: end) }
         return try Stored.input(end.text ?? "", as: Output.self)
     }

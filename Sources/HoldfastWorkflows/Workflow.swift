@@ -45,6 +45,10 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
                 let input = try Stored.input(request.input, as: Input.self)
                 let output = try await body(WorkflowRun(driver), input)
                 return RunEnd(.completed, reason: "completed", text: try Stored.text(output))
+            } catch let next as WorkflowContinuation {
+                // The new run would fail at once, and keep the events that wait.
+                do { _ = try Stored.input(next.input, as: Input.self) } catch { return RunEnd(changed: "\(error)") }
+                return RunEnd(continuingWith: next.input)
             } catch {
                 if case RunError.changed = error { return RunEnd(changed: "\(error)") }
                 return RunEnd(.failed, reason: "\(error)")

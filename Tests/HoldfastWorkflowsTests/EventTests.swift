@@ -21,6 +21,36 @@ import Testing
         }
     }
 
+    @Test func aNewRunGetsTheEventsThatWait() async throws {
+        try await WorkflowFixture.with { fixture in
+            let workflow = Workflow("test") { (run: WorkflowRun, seen: [Int]) -> [Int] in
+                guard let number = try await run.receive("next", as: Int.self), number > 0 else { return seen }
+                try run.continueAsNew(seen + [number])
+            }
+            try await fixture.runs.start(workflow, [], id: "r")
+            for number: Int64 in [1, 2, 0] { try await fixture.runs.send("next", .integer(number), to: "r") }
+            let last: RunInfo = try await fixture.runs.resume("r", workflow)
+            #expect(try await fixture.runs.latest(of: "r") == last.id)
+            #expect(try await fixture.end().successor != nil)
+            #expect(try await fixture.runs.result(of: "r", workflow, patience: .seconds(30)) == [1, 2])
+        }
+    }
+
+    @Test func retentionSparesTheFirstRunOfALiveChain() async throws {
+        try await WorkflowFixture.with { fixture in
+            let workflow = Workflow("test") { (run: WorkflowRun, number: Int) -> Bool in
+                if number < 4 { try run.continueAsNew(number + 1) }
+                return try await run.ask("go on", about: 0).isApproved
+            }
+            var runs: AgentRuns = fixture.runs
+            runs.mostKept = 1
+            let last: RunInfo = try await runs.run(workflow, 0, id: "r")
+            #expect(last.status == .waiting)
+            #expect(try await runs.latest(of: "r") == last.id)
+            #expect(try await runs.list([.completed]).count < 4)
+        }
+    }
+
     @Test func aReplayEmitsNothingTwice() async throws {
         try await WorkflowFixture.with { fixture in
             let workflow = Workflow("test") { (run, _: String) in

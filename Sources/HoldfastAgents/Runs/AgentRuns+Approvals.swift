@@ -8,7 +8,7 @@ extension AgentRuns {
     /// - Parameter run: Limits the list to the questions of this run and of the runs below it.
     /// - Throws: ``RunError``
     public func approvals(of run: String? = nil, limit: Int = 100) async throws(RunError) -> [RunApproval] {
-        if let run { return try await store.holding(run).approvals(of: run, limit: limit) }
+        if let run { return try await store.holding(run).approvals(of: latest(of: run), limit: limit) }
         let parts: [[RunApproval]] = try await store.partitions.gather { part throws(RunError) in
             try await part.approvals(of: nil, limit: limit)
         }

@@ -13,7 +13,7 @@ extension AgentRuns {
         guard let status = try await store.holding(run).cancel(run, reason: reason, by: by) else {
             throw Self.notFound(run)
         }
-        if !status.isOver { await endIfUnattended(run) }
+        if !status.isOver { await endIfUnattended((try? await latest(of: run)) ?? run) }
         return !status.isOver
     }
 
@@ -23,7 +23,7 @@ extension AgentRuns {
     /// - Parameter turns: How many more answers the model may give.
     /// - Throws: ``RunError``: `notFound`, `threadBusy`, `store`; `wrongState`, also for a run that was undone.
     public func reopen(_ run: String, turns: Int = AgentLimits().turns, by: String = "") async throws(RunError) {
-        if try await entries(of: run).undoProgress == .finished {
+        if try await entries(of: latest(of: run)).undoProgress == .finished {
             throw .wrongState(
                 "the steps of the run \(run) were undone or cleaned up, so it cannot go on: start a new run")
         }

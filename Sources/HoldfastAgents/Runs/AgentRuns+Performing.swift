@@ -1,6 +1,7 @@
 import HoldfastJobs
 import HoldfastRedis
 import HoldfastRuntime
+import Synchronization
 
 extension AgentRuns {
     /// The lease of a run that a process executes itself. It is short, so that another process can continue soon when
@@ -36,7 +37,7 @@ extension AgentRuns {
 
     /// A run that this process is about to execute.
     package struct Begun: Sendable {
-        package let id: String
+        package fileprivate(set) var id: String
         package let isNew: Bool
         let execution: String
         /// Set if the start has taken the run.
@@ -45,8 +46,8 @@ extension AgentRuns {
         package var timeLimit: Duration?
         /// How long it waits for its thread while the active run has no process. Nil waits without end.
         package var patience: Duration?
-        /// How long it waits while another process executes the run.
-        package var busyPatience: Duration = .zero
+        /// How long it waits while another process executes the run. Nil waits without end.
+        package var busyPatience: Duration? = .zero
         /// Whether an interrupted run waits until somebody resumes it. Otherwise the workers get it.
         package var pauses: Bool = true
         /// Once this is true, the running calls finish, and then the run is interrupted.
@@ -91,29 +92,51 @@ extension AgentRuns {
     package func perform(
         _ begun: Begun, observe: @escaping @Sendable (AgentEvent) -> Void, performer: @escaping Performers
     ) async throws -> RunInfo {
-        try await execute(begun, observe: observe, performer: performer)
-        return try await standing(begun.id)
+        try await standing(try await execute(begun, observe: observe, performer: performer))
+    }
+
+    /// Executes a run and those that continue it, until one is over for good or waits for a person.
+    /// - Returns: the id of that run.
+    @discardableResult
+    package func execute(
+        _ first: Begun, observe: @escaping @Sendable (AgentEvent) -> Void, performer: @escaping Performers
+    ) async throws -> String {
+        var begun: Begun = first
+        while true {
+            let end: RunEnd? = try await executeOne(begun, observe: observe, performer: performer)
+            if let end, end.successor == nil { return begun.id }
+            let newest: String = try await latest(of: first.id)
+            if newest == begun.id { return newest }
+            // A worker may be the first to take the new run. The caller then waits for that worker.
+            (begun.id, begun.attachment, begun.busyPatience) = (newest, nil, nil)
+        }
     }
 
     /// Returns when the run is over or waits for a person.
-    package func execute(
+    /// - Returns: its end, if this process has written that.
+    private func executeOne(
         _ begun: Begun, observe: @escaping @Sendable (AgentEvent) -> Void, performer: @escaping Performers
-    ) async throws {
+    ) async throws -> RunEnd? {
+        let written: Mutex<RunEnd?> = Mutex(nil)
         var service: Service = Service(runs: self, directory: performer, observe: { _, event in observe(event) })
         (service.outage, service.pauses) = (.zero, begun.pauses)
-        service.ended = { _, _, end in begun.ended(end) }
+        service.ended = { _, _, end in
+            written.withLock { $0 = end }
+            if end.successor == nil { begun.ended(end) }
+        }
         var next: Attachment? = begun.attachment
         if next == nil { next = try await attach(begun, as: begun.execution, busyPatience: begun.busyPatience) }
         while let attachment = next {
             let exit: RunExit = try await work(on: attachment, service, isStopping: begun.isStopping)
-            if case .over = exit { return }
+            if case .over = exit { break }
             if begun.isStopping() || Task.isCancelled { throw CancellationError() }
             if exit == .waiting { try await checkLockNodes(for: begun.id) }
-            if exit == .waiting, try await !awaitWake(of: begun.id) { return }
+            if exit == .waiting, try await !awaitWake(of: begun.id) { break }
             // A worker may be the first to take a run that has waited. The caller then waits for that worker.
             next = try await attach(
                 begun, as: newExecution(), busyPatience: exit == .waiting ? nil : begun.busyPatience)
         }
+        return written.withLock { $0 }
     }
 
     /// Waits until this process can take a run.

@@ -115,18 +115,26 @@ extension AgentRuns {
         }
     }
 
-    /// Waits for the end of a run.
+    /// Waits for the end of a run, and of the runs that continue it.
     ///
     /// - Parameter patience: The longest wait.
-    /// - Returns: the state of the run, which may not have ended.
+    /// - Returns: the state of the newest of these runs, which may not have ended.
     /// - Throws: ``RunError``, also `notFound`; `CancellationError`.
     public func wait(for run: String, patience: Duration) async throws -> RunInfo {
         let runtime = client.runtime
         let deadline = runtime.now.advanced(by: patience)
-        _ = await runtime.race(until: deadline) { try? await follow(run) { _ in true } }
-        try Task.checkCancellation()
-        guard let info = try await info(run) else { throw Self.notFound(run) }
-        return info
+        var newest: String = try await latest(of: run)
+        while true {
+            _ = await runtime.race(until: deadline) { [newest] in try? await follow(newest) { _ in true } }
+            try Task.checkCancellation()
+            let state: RunInfo? = try await info(newest)
+            let next: String = try await latest(of: run)
+            if next == newest {
+                guard let state else { throw Self.notFound(run) }
+                return state
+            }
+            newest = next
+        }
     }
 
     /// How a run ended. Nil if it has not ended.

@@ -58,6 +58,10 @@ public struct RunEnd: Sendable, Hashable {
     public var overwriting: [String] = []
     /// Whether the run has failed because its code does not fit its journal. Nothing was undone, so it can be resumed.
     public var isChanged: Bool = false
+    /// The id of the new run as which the workflow has continued. This one has then completed without a result.
+    public var successor: String?
+    /// Set if the code asks for a new run.
+    var next: Successor.Order?
     /// The exception with which a client's code has failed.
     package var raised: RaisedError?
     /// Set for a run with a parent that has not completed.

@@ -30,6 +30,8 @@ public struct RunRequest: Sendable, Hashable {
     package var kind: RunKind?
     /// Whether the events that the run leaves unread start the next run of its thread.
     var forwardsEvents: Bool = false
+    /// Set if the run continues another one.
+    var link: Successor.Link?
     /// The runs of which this one is a copy, the nearest last.
     var originals: [String] = []
     /// The thread whose conversation a copy reads.
@@ -77,6 +79,6 @@ public struct RunRequest: Sendable, Hashable {
     /// Makes the request independent of the thread, the parent and the person of its run, for a copy.
     mutating func detach() {
         (thread, parent, tokens, inherited, startedBy) = (nil, nil, nil, nil, nil)
-        (isOfEarlierRelease, delay, forwardsEvents) = (false, nil, false)
+        (isOfEarlierRelease, delay, forwardsEvents, link) = (false, nil, false, nil)
     }
 }

@@ -26,7 +26,7 @@ extension BridgeSession {
         (begun.patience, begun.busyPatience, begun.pauses) = (patience, patience ?? .zero, false)
         begun.isStopping = { request.isStopped }
         begun.ended = { given in end.withLock { $0 = given } }
-        if fields.flag("reopen"), !begun.isNew, try await runs.info(begun.id)?.status == .failed {
+        if fields.flag("reopen"), !begun.isNew, try await runs.info(runs.latest(of: begun.id))?.status == .failed {
             try await runs.reactivate(begun.id, by: person)
         }
         let performer: AgentRuns.Performers = { [self] _ in
@@ -36,13 +36,14 @@ extension BridgeSession {
             code.budget = wanted.budget
             return .program(code)
         }
-        do { try await runs.execute(begun, observe: { _ in }, performer: performer) } catch RunError.wrongState(
-            let sentence)
-        {
+        let run: String
+        do {
+            run = try await runs.execute(begun, observe: { _ in }, performer: performer)
+        } catch RunError.wrongState(let sentence) {
             throw BridgeError(.runBusy, sentence)
         }
-        guard let end = end.withLock({ $0 }) else { return try await describe(begun.id) }
-        return .object(Self.report(begun.id, name: wanted.agent, thread: wanted.thread, end.status, end))
+        guard let end = end.withLock({ $0 }) else { return try await describe(run) }
+        return .object(Self.report(run, name: wanted.agent, thread: wanted.thread, end.status, end))
     }
 
     /// Has the client execute its code against a stored or an exported journal.

@@ -38,6 +38,7 @@ extension BridgeSession {
             "not_undone": .array(end?.notUndone.map { .string($0) } ?? []), "questions": [], "unserved": false,
             "unused": .array(end?.unused.map { .string($0) } ?? []),
             "overwriting": .array(end?.overwriting.map { .string($0) } ?? []), "obstacle": .null,
+            "successor": .text(end?.successor),
         ]
     }
 
@@ -48,14 +49,20 @@ extension BridgeSession {
     func waitForEnd(_ fields: Fields) async throws -> JSONValue { try await wait(fields, endsAtQuestion: false) }
 
     private func wait(_ fields: Fields, endsAtQuestion: Bool) async throws -> JSONValue {
-        let (run, runs): (String, AgentRuns) = (try fields.text("run"), try await servers.runs())
+        let (first, runs): (String, AgentRuns) = (try fields.text("run"), try await servers.runs())
+        var run: String = first
         let deadline: Instant = try fields.span("timeout").map(runtime.now.advanced) ?? Instant(nanoseconds: .max)
         // Only the name and the thread count here, which never change.
-        async let info: RunInfo? = runs.info(run)
+        async let info: RunInfo? = runs.info(first)
         while true {
             let newest: RunEntry = try await runs.newest(of: run, limit: 1)[0]
             switch newest.event {
             case .finished(let end):
+                if let successor = end.successor {
+                    let latest: String = try await runs.latest(of: run)
+                    run = latest == run ? successor : latest
+                    continue
+                }
                 guard let info = try await info else { throw AgentRuns.notFound(run) }
                 return .object(Self.report(run, name: info.agent, thread: info.thread, end.status, end))
             // Any later entry wakes the run, so only this one can leave it waiting for a person.
@@ -64,10 +71,14 @@ extension BridgeSession {
                 if report["questions"] != [] { return report }
             default: break
             }
-            if runtime.now >= deadline { return try await describe(run) }
+            if runtime.now >= deadline {
+                let report: JSONValue = try await describe(run)
+                if report["successor"]?.string == nil { return report }
+                continue
+            }
             // The question of a child writes nothing to this journal.
             let next: Instant = min(deadline, runtime.now.advanced(by: .seconds(endsAtQuestion ? 1 : 5)))
-            _ = await runtime.race(until: next) {
+            _ = await runtime.race(until: next) { [run] in
                 try? await runs.follow(run, after: newest.number) { entry in
                     switch entry.event {
                     case .waiting, .finished: false

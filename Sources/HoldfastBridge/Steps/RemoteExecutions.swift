@@ -52,6 +52,7 @@ final class RemoteExecutions: Sendable {
         var end: RunEnd =
             failure.map { message.flag("changed") ? RunEnd(changed: $0) : RunEnd(.failed, reason: $0) }
             ?? RunEnd(.completed, reason: "completed", text: message["result"]?.string ?? "null")
+        if let input = try message.optionalText("continue") { end = RunEnd(continuingWith: input) }
         end.raised = RaisedError(message["raised"])
         execution.end(end, by: request)
     }

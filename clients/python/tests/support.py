@@ -69,6 +69,10 @@ def continued(name, code):
     return execute(name, code)
 
 
+def until_waiting(handle):
+    eventually(lambda: handle.status() == "waiting")
+
+
 def holdfast(*arguments):
     """Run a command of the program, and return its output."""
     command = [os.environ["HOLDFAST_PROGRAM"], *arguments]
@@ -82,12 +86,12 @@ def store(*command):
 
 
 @contextlib.contextmanager
-def worker(*workflows):
+def worker(*workflows, **options):
     """Serve the workflows in a thread of this process."""
     stop = threading.Event()
 
     async def serve():
-        async with hf.serving(*workflows):
+        async with hf.serving(*workflows, **options):
             await asyncio.to_thread(stop.wait)
 
     (thread := threading.Thread(target=asyncio.run, args=(serve(),))).start()

@@ -20,14 +20,16 @@ extension CallExecutor {
         var end: RunEnd = wanted
         if let reason = state.calls.cancellation { end = RunEnd(cancelledBecause: reason, text: wanted.text) }
         try await abandonWaits(orders, because: state.calls.cancellation ?? end.reason)
-        end.unused = wanted.unused + state.unread + state.calls.unusedApprovals
+        let successor: Successor? = end.next.flatMap { state.successor(of: run, $0) }
+        if let successor { (end.successor, end.reason) = (successor.id, "continued as \(successor.id)") }
+        end.unused = wanted.unused + (successor == nil ? state.unread : []) + state.calls.unusedApprovals
         if end.status != .completed, state.request?.parent != nil { end.effects = state.calls.effects(isPure: isPure) }
         let last: RunEvent = .finished(end)
         var finished: State = state
         finished.apply(last, at: runtime.wallTime)
         // A message or a cancellation either reaches the run, or its sender gets an error.
         let change: RunJournal.Change = RunJournal.Change(
-            status: end.status, memory: try await memory(finished), mostWakes: journal.wakes)
+            status: end.status, memory: try await memory(finished), mostWakes: journal.wakes, successor: successor)
         let questions: String = state.calls.openQuestions.map(\.description).joined(separator: " ")
         var events: [(event: RunEvent, mark: String)] = [(last, questions)]
         if !state.calls.reads.isEmpty, state.request?.thread != nil || state.request?.parent != nil {

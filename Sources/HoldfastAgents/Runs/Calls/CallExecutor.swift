@@ -12,9 +12,13 @@ protocol RunProjection: Sendable {
     var summary: RunSummary { get }
 
     mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails?)
+    /// The run that would continue this one now. Only a workflow has one.
+    func successor(of run: String, _ order: Successor.Order) -> Successor?
 }
 
 extension RunProjection {
+    func successor(of run: String, _ order: Successor.Order) -> Successor? { nil }
+
     mutating func apply(_ entry: RunEntry) { apply(entry.event, at: entry.at, details: entry.details) }
 
     mutating func apply(_ event: RunEvent, at time: WallTime) { apply(event, at: time, details: nil) }

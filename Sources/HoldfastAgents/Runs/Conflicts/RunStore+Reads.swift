@@ -46,7 +46,7 @@ extension RunStore {
         guard case .created(let above)? = entries.first?.event else { return found }
         let table: CallTable = CallTable(entries)
         let call: Int? = table.openIndexes.first {
-            ToolContext(runID: parent, step: table.steps.count, index: $0).childID == run
+            ToolContext(runID: parent, step: table.steps.count, index: $0).childID == request.link?.first ?? run
         }
         let author: Author = call.map { table.author(of: $0) } ?? .root
         let answer: String = call.map { table.answer(of: $0, nil) } ?? "\(table.steps.count)"

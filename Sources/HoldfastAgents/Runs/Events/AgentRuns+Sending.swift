@@ -3,7 +3,7 @@ import HoldfastRedis
 
 extension AgentRuns {
     /// Sends an event to a run. A workflow keeps it until its code receives it. An agent's model gets it with the next
-    /// request.
+    /// request. If the workflow has continued as a new run, the newest one gets it.
     ///
     /// - Parameters:
     ///   - name: 1 to 100 bytes.
@@ -17,13 +17,8 @@ extension AgentRuns {
         _ name: String, _ data: JSONValue = .null, to run: String, key: String? = nil, by: String = ""
     ) async throws(RunError) -> Bool {
         if key?.isEmpty == true { throw .invalid("the key of an event is empty: give it a value, or leave it out") }
-        let event: RunEvent
-        if name == EventRules.message, let text = data.string {
-            event = .said(text, by: by)
-        } else {
-            try EventRules.check(name, data, limit: RunJournal.largestResult)
-            event = .sent(name: name, data: data, by: by)
-        }
+        let event: RunEvent = RunEvent(sending: name, data, by: by)
+        if case .sent = event { try EventRules.check(name, data, limit: RunJournal.largestResult) }
         let digest: String = key.map { String(RunNames.digest(JSONValue.texts([name, $0]).text).prefix(32)) } ?? ""
         let store: RunStore = try await store.holding(run)
         func attempt(isChecked: Bool) async throws(RunError) -> RedisReply {
@@ -75,7 +70,9 @@ extension AgentRuns {
                 try await send(name, data, to: run, by: by)
                 return run
             } catch {
-                guard case .wrongState = error, try await info(run)?.status.isOver != false else { throw error }
+                guard case .wrongState = error, try await info(latest(of: run))?.status.isOver != false else {
+                    throw error
+                }
             }
         }
     }
@@ -83,7 +80,13 @@ extension AgentRuns {
     /// The next run waits in the thread's line until this one has ended, so all senders' events keep their order.
     func forward(_ events: [Mailbox.Event], of run: String, _ request: RunRequest) async throws(RunError) {
         var request: RunRequest = request
-        request.delay = nil
+        // The input of a successor is a state that this run has outgrown.
+        if let first = request.link?.first,
+            case .created(let original)? = try await store.holding(run).entries(of: first, limit: 1).first?.event
+        {
+            request.input = original.input
+        }
+        (request.delay, request.link, request.reads) = (nil, nil, ReadSet())
         let next: String = String(RunNames.digest("after \(run)").prefix(16))
         try await start(request, id: next, policy: .queue)
         for event in events {
@@ -123,15 +126,26 @@ extension AgentRuns {
     static let sendScript: RedisScript = RedisScript(
         name: "agent.send",
         RunLua.prelude + """
-            local id, key = ARGV[2], 'sent:' .. ARGV[5]
-            local known = call('HMGET', run(id), 'status', 'entries', key, 'summary')
+            local key, id, first = 'sent:' .. ARGV[5], current(ARGV[2])
+            local known = call('HMGET', run(id), 'status', 'entries', key, 'summary', 'keep')
+            local isShared = ARGV[5] ~= '' and first ~= id
             if not known[1] then return 'none' end
             if known[3] then return 'known' end
+            if isShared and (field(run(first), key) ~= '' or call('ZSCORE', sentKeys(first), key)) then
+              return 'known'
+            end
             if over[known[1]] then return 'over' end
             if tonumber(known[2]) >= \(RunJournal.longest) then return 'full' end
-            if ARGV[6] == '' and not known[4] then return 'new' end
+            if ARGV[6] == '' and not known[4] and first == id then return 'new' end
             if ARGV[6] == '' and decode(known[4]).framework then return 'framework' end
-            if ARGV[5] ~= '' then call('HSET', run(id), key, '1') end
+            if isShared then
+              -- A chain has no end, so it forgets a key when an ended run would be gone, but not within a day.
+              local age = tonumber(known[5]) < 0 and SEC or math.max(tonumber(known[5]), 86400)
+              call('ZREMRANGEBYSCORE', sentKeys(first), '-inf', int(SEC - age))
+              call('ZADD', sentKeys(first), int(SEC), key)
+            elseif ARGV[5] ~= '' then
+              call('HSET', run(id), key, '1')
+            end
             write(id, ARGV[3], ARGV[4])
             wake(id)
             return 'ok'
@@ -139,6 +153,14 @@ extension AgentRuns {
 }
 
 extension RunEvent {
+    init(sending name: String, _ data: JSONValue, by: String) {
+        if name == EventRules.message, let text = data.string {
+            self = .said(text, by: by)
+        } else {
+            self = .sent(name: name, data: data, by: by)
+        }
+    }
+
     /// The text in which an agent's model gets a message or an event.
     var message: String? {
         switch self {

@@ -8,6 +8,7 @@ struct Mailbox: Sendable {
         let number: Int
         let data: JSONValue
         let arrival: WallTime
+        let by: String
     }
 
     private var queues: [String: ArraySlice<Event>] = [:]
@@ -15,9 +16,12 @@ struct Mailbox: Sendable {
 
     func first(named name: String) -> Event? { queues[name]?.first }
 
-    mutating func add(_ name: String, _ data: JSONValue, at time: WallTime) {
+    /// All events, in their order.
+    var events: [Event] { queues.values.joined().sorted { $0.number < $1.number } }
+
+    mutating func add(_ name: String, _ data: JSONValue, at time: WallTime, by: String) {
         count += 1
-        queues[name, default: []].append(Event(name: name, number: count, data: data, arrival: time))
+        queues[name, default: []].append(Event(name: name, number: count, data: data, arrival: time, by: by))
     }
 
     /// Removes the events with these names, and returns them in their order.

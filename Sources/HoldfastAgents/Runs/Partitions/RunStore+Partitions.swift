@@ -37,10 +37,11 @@ extension RunStore {
     static let awaitScript: RedisScript = RedisScript(
         name: "agent.await",
         RunLua.prelude + """
-            if not live(ARGV[2]) then return 0 end
-            local waiters = decode(field(run(ARGV[2]), 'waiters'))
+            local id = current(ARGV[2])
+            if not live(id) then return 0 end
+            local waiters = decode(field(run(id), 'waiters'))
             waiters[ARGV[3]] = ARGV[4]
-            call('HSET', run(ARGV[2]), 'waiters', cjson.encode(waiters))
+            call('HSET', run(id), 'waiters', cjson.encode(waiters))
             return 1
             """)
 }

@@ -188,7 +188,8 @@ package actor StepDriver {
         (request.context, request.trace) = (runner.executor.host.context, trace)
         try await runner.executor.begin()
         self.runner = runner
-        let end: RunEnd = if let mistake { RunEnd(changed: mistake) } else { await execute(program, request) }
+        var end: RunEnd = if let mistake { RunEnd(changed: mistake) } else { await execute(program, request) }
+        end.next?.kind = program.kind
         guard let runner = self.runner else { preconditionFailure("the code has ended, and with it all steps") }
         return try await finish(runner, mistake == nil ? judged(end, runner) : end)
     }
@@ -294,6 +295,7 @@ extension RunEnd {
     fileprivate func masked(by mask: SecretMask) -> RunEnd {
         var end: RunEnd = self
         (end.reason, end.text) = (mask.masked(reason), text.map { mask.masked($0) })
+        if let next { end.next?.input = mask.masked(next.input) }
         return end
     }
 }

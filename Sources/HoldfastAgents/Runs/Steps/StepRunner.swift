@@ -130,7 +130,7 @@ struct StepRunner: Sendable {
                 if let exit = try await undo(&end) { return exit }
             }
             if causeOfUndo(wanted)?.status == .cancelled { end.unused = leftOut }
-            if end.status == .completed { try await forwardLateEvents() }
+            if end.status == .completed, end.next == nil { try await forwardLateEvents() }
             if let status = try await executor.finish(end, source.orders, isPure: { purity[$0] == true }) {
                 return .over(status)
             }

@@ -3,6 +3,7 @@ import HoldfastRuntime
 /// The steps of a workflow's run, computed from the events of its journal.
 struct StepState: RunProjection {
     private(set) var request: RunRequest?
+    private var created: WallTime = WallTime(microseconds: 0)
     private(set) var calls: CallTable = CallTable(caller: .program)
     private(set) var history: StepHistory = StepHistory()
     private(set) var account: BudgetAccount
@@ -40,7 +41,7 @@ struct StepState: RunProjection {
         calls.apply(event, at: time, details: details)
         switch event {
         case .created(let request):
-            self.request = request
+            (self.request, created) = (request, time)
             for copied in request.steps ?? [] { calls.append(copied) }
             history = request.history ?? StepHistory(positions: request.steps ?? [])
         case .planned(let wanted):
@@ -56,11 +57,15 @@ struct StepState: RunProjection {
         case .reported(let turn): if turns.insert(turn.key).inserted { count(turn) }
         case .withdrawn(let place): history.withdrew(place)
         case .marked(let mark): history.apply(mark)
-        case .said(let text, _): mailbox.add(EventRules.message, .string(text), at: time)
-        case .sent(let name, let data, _): mailbox.add(name, data, at: time)
+        case .said(let text, let by): mailbox.add(EventRules.message, .string(text), at: time, by: by)
+        case .sent(let name, let data, let by): mailbox.add(name, data, at: time, by: by)
         default: break
         }
         if undoing != nil { calls.forgetCancellation() }
+    }
+
+    func successor(of run: String, _ order: Successor.Order) -> Successor? {
+        request.map { Successor(of: run, created: created, $0, order, self) }
     }
 
     /// Removes the events of the names that the code has waited for. A next run would never receive the others either.

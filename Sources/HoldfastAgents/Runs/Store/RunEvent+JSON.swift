@@ -426,6 +426,7 @@ extension RunEnd {
         if !unused.isEmpty { members["unused"] = .texts(unused) }
         if isChanged { members["changed"] = true }
         members["raised"] = raised?.json
+        members["successor"] = successor.map(JSONValue.string)
         if status == .failed || !notUndone.isEmpty { members["notUndone"] = .texts(notUndone) }
         if !overwriting.isEmpty { members["overwriting"] = .texts(overwriting) }
         members["effects"] = effects.map { ["done": .texts($0.done), "uncertain": .texts($0.uncertain)] }
@@ -438,6 +439,7 @@ extension RunEnd {
         unused = reader.json.texts("unused")
         isChanged = reader.json["changed"]?.bool ?? false
         raised = RaisedError(reader.json["raised"])
+        successor = reader.json["successor"]?.string
         let isEarlier: Bool = reader.json["notUndone"] == nil && status == .failed
         notUndone = isEarlier ? EarlierWording.notUndone(in: reason) : reader.json.texts("notUndone")
         overwriting = reader.json.texts("overwriting")

@@ -23,6 +23,8 @@ struct RunJournal: Sendable {
         var memory: String?
         /// Nothing is written if the run has been woken more often than this.
         var mostWakes: Int?
+        /// The run that continues this one after its end.
+        var successor: Successor?
     }
 
     /// The most entries of a journal. A run with so many entries is stopped.
@@ -171,7 +173,8 @@ struct RunJournal: Sendable {
             RedisArgument(store.keys.prefix), RedisArgument(run), RedisArgument(activation.queue),
             RedisArgument(activation.job), RedisArgument(activation.execution), RedisArgument(position),
             change.mostWakes.map { RedisArgument($0) } ?? "", RedisArgument(change.status?.rawValue ?? ""),
-            change.due.map { RedisArgument($0.seconds) } ?? "", RedisArgument(summary.json.text),
+            change.due.map { RedisArgument($0.seconds) } ?? RedisArgument(change.successor?.json.text ?? ""),
+            RedisArgument(summary.json.text),
             RedisArgument(change.memory ?? ""), RedisArgument("\(most) \(retention.rule)"),
         ]
         for (entry, mark) in events {
@@ -200,6 +203,7 @@ struct RunJournal: Sendable {
             pending = []
             return .written
         case "lost": throw .lostOwnership(run: run)
+        case "taken": throw .otherRequest(run: change.successor?.id ?? "")
         case "gap": throw .forgotten(run: run)
         default: break
         }

@@ -20,7 +20,7 @@ enum RunLua {
     ///   about the call at this place.
     /// - `wakeRemote(id, queue)`: see ``RunStore/remoteLua``. `wakeAll(waiters)`: wakes the runs in a JSON object,
     ///   which has a queue for each run of another partition.
-    /// - `grant(gate, limit, except)`, `vacate(id)`: see ``RunConcurrency/lua``.
+    /// - `grant(gate, limit, except)`, `vacate(id)`: see ``RunConcurrency/lua``. `current(id)`: see ``RunChain/lua``.
     /// - `finish(id, status, memory, most, rule)`: ends a run, and wakes the runs that wait for it. See also
     ///   ``RunRetention/lua``.
     static let prelude =
@@ -50,6 +50,7 @@ enum RunLua {
               call('HSET', run(id), 'status', status, 'updated', int(MS), ...)
               call('ZADD', P .. ':hf:runs:' .. status, int(MS), id)
             end
+            \(RunChain.lua)
             local function write(id, kind, data)
               local number = call('HINCRBY', run(id), 'entries', 1)
               call('XADD', journal(id), int(number) .. '-0', 'kind', kind, 'at', micros, 'data', data)
@@ -155,7 +156,7 @@ enum RunLua {
             end
             local function forget(id, status)
               call('ZREM', P .. ':hf:runs:' .. status, id)
-              call('DEL', run(id), journal(id), files(id), stream(id))
+              call('DEL', run(id), journal(id), files(id), stream(id), sentKeys(id))
             end
             \(RunStore.remoteLua)
             local function wakeAll(waiters)
@@ -167,13 +168,15 @@ enum RunLua {
             \(RunRetention.lua)
             local function finish(id, status, memory, most, rule)
               local known = call('HMGET', run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
-                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm')
+                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm', 'first', 'latest')
               disarm(known[13], known[14])
               move(id, status, known[12])
               if known[6] or known[7] then vacate(id) end
               -- Other runs may be resumed, and then need their secrets.
               if known[8] and status == 'completed' then call('HDEL', run(id), 'secrets') end
               local keep, index = tonumber(known[3]), P .. ':hf:runs:' .. status
+              -- The first run of a chain leads to the newest one, and so expires only with that.
+              if known[16] then keep, rule = -1, nil end
               if keep >= 0 then
                 call('EXPIRE', run(id), int(keep))
                 call('EXPIRE', journal(id), int(keep))
@@ -181,14 +184,16 @@ enum RunLua {
                 if known[11] then call('EXPIRE', stream(id), int(keep)) end
                 local old = call('ZRANGEBYSCORE', index, '-inf', int(MS - keep * 1000), 'LIMIT', 0, 100)
                 for _, one in ipairs(old) do
-                  if call('EXISTS', run(one)) == 0 then call('ZREM', index, one) end
+                  if call('EXISTS', run(one)) == 0 then call('ZREM', index, one) else spare(one, status) end
                 end
               end
               local surplus = most >= 0 and math.min(call('ZCARD', index) - most, 10) or 0
               if surplus > 0 then
                 for _, one in ipairs(call('ZRANGE', index, 0, surplus - 1)) do
-                  forget(one, status)
-                  call('ZADD', P .. ':hf:checkpoints:due', 'XX', 0, one)
+                  if not spare(one, status) then
+                    forget(one, status)
+                    call('ZADD', P .. ':hf:checkpoints:due', 'XX', 0, one)
+                  end
                 end
               end
               if known[10] and status == 'completed' then retainChildren(id) end
@@ -199,6 +204,7 @@ enum RunLua {
                 local age = retain(id, status, rule)
                 if age >= 0 then keep = age end
               end
+              if known[15] and current(id) == id then expireFirst(id) end
               local name = known[1]
               if name ~= '' then
                 if memory ~= '' and not known[4] then call('HSET', thread(name), 'memory', memory, 'last', id) end

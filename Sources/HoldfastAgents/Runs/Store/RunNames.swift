@@ -11,12 +11,13 @@ package enum RunNames {
     private static let queueDigits: Int = 12
 
     /// The beginning of the ids of a run's jobs: readable, and unique to the run.
-    static func stem(of run: String) -> String {
+    /// - Parameter salt: Makes another name with the same readable part.
+    static func stem(of run: String, salt: String = "") -> String {
         let readable = run.unicodeScalars.prefix(40).map { scalar in
             let isPlain = scalar.isASCII && (scalar.properties.isAlphabetic || scalar.properties.numericType != nil)
             return isPlain || scalar == "-" || scalar == "_" ? Character(scalar) : "-"
         }
-        return "\(stemPrefix)\(String(readable))-\(digest(run).prefix(stemDigits))"
+        return "\(stemPrefix)\(String(readable))-\(digest(run + salt).prefix(stemDigits))"
     }
 
     /// The id of the run or the job that a client starts under an idempotency key.

@@ -36,6 +36,7 @@ extension RunRequest {
         members["mostCost"] = budget.cost.map(JSONValue.number)
         members["runKind"] = kind?.json
         if forwardsEvents { members["forwardsEvents"] = true }
+        members["continues"] = link.map { ["first": .string($0.first), "number": .integer(Int64($0.number))] }
         if !originals.isEmpty { members["originals"] = .texts(originals) }
         members["originalThread"] = originalThread.map(JSONValue.string)
         members["keptMilliseconds"] = retention.age.map { .integer($0.milliseconds) }
@@ -65,6 +66,9 @@ extension RunRequest {
         budget = RunBudget(tokens: reader.json["mostTokens"]?.double, cost: reader.json["mostCost"]?.double)
         kind = RunKind(stored: reader.json["runKind"])
         forwardsEvents = reader.json["forwardsEvents"]?.bool == true
+        link = try reader.json["continues"].map(reader.at).map { stored throws(RunError) in
+            Successor.Link(first: try stored.string("first"), number: try stored.int("number"))
+        }
         originals = reader.json.texts("originals")
         originalThread = reader.json["originalThread"]?.string
         retention.age = reader.json["keptMilliseconds"]?.integer.map { .milliseconds($0) }

@@ -26,7 +26,7 @@ enum RunScripts {
         RunStore.forgetScript, RunStore.awaitClaimScript, OwnerScripts.attach, OwnerScripts.handBack,
         OwnerScripts.adopt,
         RouteScripts.announce, RouteScripts.forward, RouteScripts.offer, OwnerScripts.attendance, OwnerScripts.evict,
-        AgentRuns.sendScript,
+        AgentRuns.sendScript, RunChain.latest,
         StreamScripts.append, StreamScripts.read,
     ]
 
@@ -79,7 +79,11 @@ enum RunScripts {
                   if field(run(child), 'secrets') == known[3] then renew(child) end
                 end
               end
-              if ARGV[17] ~= '' then renew(id) end
+              if ARGV[17] ~= '' then
+                local latest = current(id)
+                known[3] = call('HGET', run(latest), 'secrets')
+                renew(latest)
+              end
               return { 'exists', known[2] }
             end
             \(IDReservation.check(.run, id: "id", token: "token"))
@@ -134,7 +138,8 @@ enum RunScripts {
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; id; queue, job and execution of the activation; how many entries the run's workers wrote before
     ///   these; the number of wakes that the worker knows, or '' to write in any case; the new status or ''; when to
-    ///   wake the run (Unix seconds) or ''; a summary for lists, in JSON; the new memory of the thread, in JSON, or '';
+    ///   wake a run that waits (Unix seconds), or the ``Successor`` of one that completes, or ''; a summary for lists,
+    ///   in JSON; the new memory of the thread, in JSON, or '';
     ///   the most ended runs of a status to keep, or -1, with a space and a ``RunRetention/rule``; then four
     ///   arguments for each new entry: kind, data, a mark, and the whole data if those have only a beginning, or ''.
     ///   An `answered` with a mark begins no position.
@@ -147,12 +152,12 @@ enum RunScripts {
     ///   `'news'`: the run has been woken since, and nothing is written. `{'lost'}` this worker no longer has the run;
     ///   `{'gap', count}` the store has lost entries of the workers. The status `running` adds a fencing token, and the
     ///   time of the entries if this call has written them. Tokens never stay behind the clock, so they also grow if
-    ///   the store forgets their counter.
+    ///   the store forgets their counter. `{'taken'}` another run has the id of the successor.
     /// Atomic: only the run's current worker writes, the parent of an ended run is always woken, and each token is
-    /// counted once.
+    /// counted once. An event or a cancellation reaches either the run or its successor.
     static let append = RedisScript(
         name: "agent.append",
-        RunLua.prelude + """
+        RunLua.prelude + RunChain.startLua + """
             local id, queue, job, execution = ARGV[2], ARGV[3], ARGV[4], ARGV[5]
             local position, status, count = tonumber(ARGV[6]), ARGV[8], (#ARGV - 12) / 4
             local known = call('HMGET', run(id), 'job', 'owned', 'entries', 'wakes', 'parent', 'below', 'jobs',
@@ -171,6 +176,7 @@ enum RunScripts {
             if known[12] == execution .. ' left' and owned == position + count then return reply('ok', {}) end
             \(ownerGuard)
             local function await(other)
+              other = current(other)
               -- A child wakes its parent in any case.
               if field(run(other), 'parent') == id then return end
               if not live(other) then
@@ -184,6 +190,8 @@ enum RunScripts {
             if owned == position + count then return reply('ok', {}) end
             if owned ~= position then return { 'gap', owned } end
             if ARGV[7] ~= '' and wakes ~= tonumber(ARGV[7]) then return reply('news', {}) end
+            local successor = status == 'completed' and ARGV[9] ~= '' and cjson.decode(ARGV[9])
+            if successor and call('EXISTS', run(successor.id)) == 1 then return { 'taken' } end
             for at = 13, #ARGV, 4 do
               entries = entries + 1
               call('XADD', journal(id), int(entries) .. '-0', 'kind', ARGV[at], 'at', micros, 'data', ARGV[at + 1])
@@ -249,8 +257,9 @@ enum RunScripts {
               if known[8] and not known[9] then vacate(id) end
               if ARGV[9] ~= '' then alarm(id, tonumber(ARGV[9])) end
             elseif status ~= '' then
+              if successor then startSuccessor(id, successor) end
               -- The end is the last entry.
-              if known[13] ~= '' then report(id, entries, status, ARGV[#ARGV - 2]) end
+              if known[13] ~= '' and not successor then report(id, entries, status, ARGV[#ARGV - 2]) end
               local most, rule = string.match(ARGV[12], '^(%S+) ?(.*)$')
               finish(id, status, ARGV[11], tonumber(most), rule ~= '' and rule or nil)
             end
@@ -301,7 +310,7 @@ enum RunScripts {
     static let cancel = RedisScript(
         name: "agent.cancel",
         RunLua.prelude + RunLua.stop + """
-            local id = ARGV[2]
+            local id = current(ARGV[2])
             local status = field(run(id), 'status')
             if status == '' then return 'none' end
             if over[status] then return status end
@@ -342,7 +351,7 @@ enum RunScripts {
     static let reopen = RedisScript(
         name: "agent.reopen",
         RunLua.prelude + """
-            local id = ARGV[2]
+            local id = current(ARGV[2])
             local status, name = field(run(id), 'status'), field(run(id), 'thread')
             if status == '' then return { 'none' } end
             if status == 'completed' then return { 'completed' } end
@@ -371,6 +380,7 @@ enum RunScripts {
             call('PERSIST', journal(id))
             call('PERSIST', files(id))
             call('PERSIST', stream(id))
+            expireFirst(id)
             write(id, 'reopened', ARGV[3])
             activate(id)
             return { 'ok' }
@@ -380,7 +390,8 @@ enum RunScripts {
     ///
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; id; optionally the time of its last change (ms), as the caller knows it.
-    /// - Returns: `ok`; `none`; or the status of a run that has not ended, or has changed since.
+    /// - Returns: `ok`; `none`; or the status of a run that has not ended, or has changed since; or
+    ///   `continued as ID` for the first run of a live ``RunChain``.
     /// Atomic: a run that is reopened at the same time is not deleted.
     static let remove = RedisScript(
         name: "agent.remove",
@@ -389,6 +400,8 @@ enum RunScripts {
             local status = field(run(id), 'status')
             if status == '' then return 'none' end
             if not over[status] or ARGV[3] and field(run(id), 'updated') ~= ARGV[3] then return status end
+            local latest = live(field(run(id), 'latest'))
+            if latest then return 'continued as ' .. latest end
             forget(id, status)
             return 'ok'
             """)

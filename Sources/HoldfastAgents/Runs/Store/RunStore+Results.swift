@@ -47,6 +47,10 @@ extension RunStore {
         guard case .finished(let end)? = last.last?.event else {
             throw .damaged("the run \(run) has ended, but its journal has no end")
         }
+        if let successor = end.successor {
+            let newest: String = try await latest(of: run)
+            return try await result(ofRun: newest == run ? successor : newest)
+        }
         if end.status == .completed {
             var result: WaitResult = WaitResult(outcome: .succeeded(.string(end.text ?? "")), spent: record.usage)
             if case .carried(let reads)? = last.first?.event { result.reads = reads }

@@ -15,6 +15,7 @@ from ._bridge.connection import Message, Request, result
 from ._client.options import Definition, Order, RunOptions
 from ._execution import recording, threads
 from ._execution.causes import record_origin
+from ._execution.continuation import Continuation, continuation_in
 from ._execution.execution import Execution
 from ._execution.implicit_steps import CheckpointedCode, ReplayedCode
 from ._values.encoding import from_text, to_text
@@ -189,7 +190,7 @@ async def _attach(
     info = RunInfo._read(result(reply))
     if blocks and info.questions and not await client._twin._call_unrecorded("run.questions", run=info.id):
         # A step has held this thread beyond its time limit, and its late result has answered the question about it.
-        return await _attach(order, fields | {"run": info.id}, function, blocks)
+        return await _attach(order, fields | {"run": fields["run"] or attachment.first_run}, function, blocks)
     return info, attachment.failure
 
 
@@ -202,6 +203,7 @@ class _Attachment:
         self._request, self._definition, self._client, self._function = request, definition, client, function
         self._execution: Execution | None = None
         self.failure: Exception | None = None
+        self.first_run: str | None = None
 
     async def execute(self, blocks: bool) -> Message:
         request, definition = self._request, self._definition
@@ -209,6 +211,7 @@ class _Attachment:
         try:
             while not is_lost and "event" in (message := await request.receive(blocks)):
                 if message["event"] == "execute":
+                    self.first_run = self.first_run or message["run"]
                     self._execution = Execution(request, message, is_attached=True, width=definition.width)
                     run = Run(self._execution, self._client, definition.checkpoints)
                     self.failure = await execute(run, self._function, blocks)
@@ -382,6 +385,11 @@ async def _execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Ex
     if failure is None:
         await execution.end({"result": outcome}, blocks)
         return None
+    if continuation := continuation_in(failure):
+        # An earlier program ignores "continue", and must not take this for a result.
+        refusal: str = "run.continue_as_new needs a later holdfast program: install that, and resume the run"
+        await execution.end({"continue": continuation.input, "failure": refusal, "changed": True}, blocks)
+        return None
     # On a worker, a SystemExit in one run must not end the others, nor leave the run with a lease and no code.
     if not isinstance(failure, Exception) and execution.is_attached:
         raise failure
@@ -391,5 +399,7 @@ async def _execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Ex
 
 def _is_harmless(error: BaseException) -> bool:
     """Whether this is what code may make of `Suspended`, and no request to end the task or the process."""
+    if isinstance(error, (Exception, Suspended, Continuation)):
+        return True
     members = getattr(error, "exceptions", None)
-    return isinstance(error, (Exception, Suspended)) or members is not None and all(map(_is_harmless, members))
+    return members is not None and all(map(_is_harmless, members))

@@ -38,6 +38,8 @@ class RunInfo:
     """Why the run gets no further, if its store is full, or if a step waits for a server, a lock or a service."""
     overwriting: list[str] = field(default_factory=list)
     """The steps that rested on a read, and whose undo was made after another run had written the same name."""
+    successor: str | None = None
+    """The id of the new run as which this one has continued."""
 
     @property
     def result(self) -> Any:
@@ -61,6 +63,7 @@ class RunInfo:
             fields.get("unused", []),
             fields.get("obstacle"),
             fields.get("overwriting", []),
+            fields.get("successor"),
         )
 
 

@@ -6,14 +6,15 @@ import functools
 import inspect
 from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, ParamSpec, Protocol, TypeVar, overload
+from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, Protocol, TypeVar, overload
 
 from . import calls
 from ._blocking import blocking, finish
 from ._client.options import Order, RunOptions
+from ._execution.continuation import Continuation
 from ._execution.execution import Execution
 from ._rules import CallRules, Names
-from ._values.encoding import Mismatch, from_json, from_text, to_json
+from ._values.encoding import Mismatch, from_json, from_text, to_json, to_text
 from .client import Client
 from .errors import Diverged, Invalid, ReceiveTimeout
 from .locks import held_locks
@@ -84,6 +85,22 @@ class _View:
             name: Names the change. Use another name for each change.
         """
         return self._execution.patched(name)
+
+    def continue_as_new(self, /, *args: Any, **kwargs: Any) -> NoReturn:
+        """End this run, and start its workflow again with an empty journal. It leaves the code as an exception does.
+
+        The new run gets the events that this one has not received, its thread, its parent and its options. A handle
+        of this run leads to it. The steps of this run can no longer be undone.
+
+        Args:
+            *args: The workflow's arguments for the new run. Code without `@hf.workflow` gives one input.
+            **kwargs: Its keyword arguments.
+        """
+        if (outer := calls.current.get()) is not None and outer.run == self.id:
+            raise Invalid(f"run.continue_as_new cannot be called inside the step {outer.name}: call it between steps")
+        if self.checkpoints or self._execution.event.get("framework"):
+            raise Invalid("run.continue_as_new is not for an agent of a framework, nor for a run with checkpoints")
+        raise Continuation(to_text(self._execution.make_input(*args, **kwargs), "the input"))
 
     @property
     def suspended(self) -> bool:

@@ -248,6 +248,7 @@ class Workflow(Generic[P, T]):
 
     def _code(self, run: Run | SyncRun) -> Any:
         known, names, text = hints(self.function), list(self._signature.parameters), run._execution.event["input"]
+        run._execution.make_input = lambda *args, **kwargs: self._input(args, kwargs)
         if len(names) <= 1:
             given = {name: from_text(text, str if known.get(name) is str else Any) for name in names}
         else:

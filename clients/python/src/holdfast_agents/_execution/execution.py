@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Coroutine
+from collections.abc import Callable, Coroutine
 from typing import Any
 
 from .. import calls
@@ -27,6 +27,8 @@ class Execution:
         self.revision: int = event["revision"]
         """That of this package when the run began. It is 0 for the releases in which only `run` made steps."""
         self.state: State = State()
+        self.make_input: Callable[..., Any] = lambda input=None: input
+        """Turns the arguments of the workflow into the input of a run."""
         self.identities = Identities(event["run"] if self.revision else None)
         self.branches = Branches()
         self.turns = turns.Turns(owner.connection, self.number, width)

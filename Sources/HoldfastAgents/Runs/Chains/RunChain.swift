@@ -1,0 +1,88 @@
+import HoldfastLocks
+import HoldfastRedis
+
+/// The runs that continue one another. The id of each of them leads to the newest one.
+///
+/// | field or key | content |
+/// |---|---|
+/// | `first`, in each later run | the id of the first run |
+/// | `latest`, in the first run | the id of the newest run; the first run is kept as long as that one |
+/// | `P:hf:sent:FIRST` | the keys of the events that later runs have got, by their time |
+enum RunChain {
+    /// - `current(id)`: the newest run of the chain, and its first run. Both are `id` outside of a chain.
+    /// - `spare(id, status)`: whether retention must keep this run, because its chain is live. It then moves the run to
+    ///   the end of its list, out of the way of the others.
+    /// - `expireFirst(id)`: lets the first run of the chain expire together with this one, or keeps it again.
+    static let lua: String = """
+        local function sentKeys(first) return P .. ':hf:sent:' .. first end
+        local function current(id)
+          local own = call('HMGET', run(id), 'latest', 'first', 'created')
+          if own[1] or not own[2] then return own[1] or id, id end
+          local first = call('HMGET', run(own[2]), 'latest', 'created')
+          -- The first run may have been deleted after the end of its chain, and its id used again.
+          if first[1] and tonumber(first[2]) <= tonumber(own[3]) then return first[1], own[2] end
+          return id, id
+        end
+        local function spare(id, status)
+          if not live(field(run(id), 'latest')) then return false end
+          move(id, status, status)
+          return true
+        end
+        local function expireFirst(id)
+          local _, first = current(id)
+          local life = call('PTTL', run(id))
+          for _, key in ipairs(first ~= id and { run, journal, files, stream, sentKeys } or {}) do
+            if life == -1 then call('PERSIST', key(first)) else call('PEXPIRE', key(first), life) end
+          end
+        end
+        """
+
+    /// `startSuccessor(id, successor)` creates the run of a ``Successor``, and gives it the place of `id` in its chain,
+    /// in its thread and below its parent. The caller must then end `id`.
+    static let startLua: String = """
+        local function startSuccessor(id, successor)
+          local heir, _, first = successor.id, current(id)
+          local known = call('HMGET', run(id), 'thread', 'parent', 'waiters')
+          local names = { 'home', 'keep', 'thread', 'parent', 'agent', 'webhook', 'secrets', 'waiters', 'generation',
+            '\(EarlierRelease.absentField)' }
+          local fields = { 'first', first, 'digest', successor.digest, 'stem', successor.stem, 'created', micros,
+            'trace', '', 'entries', int(#successor.entries) }
+          for at, value in ipairs(call('HMGET', run(id), unpack(names))) do
+            if value then fields[#fields + 1], fields[#fields + 2] = names[at], value end
+          end
+          call('HSET', run(heir), unpack(fields))
+          for number, entry in ipairs(successor.entries) do
+            call('XADD', journal(heir), int(number) .. '-0', 'kind', entry[1], 'at', micros, 'data', entry[2])
+          end
+          if first == id then call('DEL', sentKeys(id)) end
+          call('HSET', run(first), 'latest', heir)
+          if known[1] ~= '' then call('HSET', thread(known[1]), 'active', heir) end
+          if known[2] ~= '' then call('SADD', children(known[2]), heir) end
+          if known[3] then call('HDEL', run(id), 'waiters') end
+          activate(heir)
+        end
+
+        """
+
+    /// Finds the newest run of a chain.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id.
+    /// - Returns: the id of that run.
+    static let latest: RedisScript = RedisScript(name: "agent.latest", RunLua.prelude + "return (current(ARGV[2]))")
+}
+
+extension RunStore {
+    /// The id itself, unless its run has continued as a new one.
+    func latest(of run: String) async throws(RunError) -> String {
+        try await call(RunChain.latest, [RedisArgument(run)]).text ?? run
+    }
+}
+
+extension AgentRuns {
+    /// The newest of the runs that have continued this one, or the id itself. See ``RunEnd/successor``.
+    /// - Throws: ``RunError``
+    public func latest(of run: String) async throws(RunError) -> String {
+        try await store.holding(run).latest(of: run)
+    }
+}
