@@ -25,7 +25,7 @@ extension AgentRuns {
             if let program = known[request.agent] { return .program(program) }
             return try await agent(request).map { .agent($0) }
         }
-        serve(in: &handlers, names: Set(known.keys), observe: observe, performer: performer)
+        serve(in: &handlers, names: Set(known.keys), keeps: true, observe: observe, performer: performer)
     }
 
     /// Starts a run of a workflow. The same input under the same id starts it only once, even after its end.

@@ -50,6 +50,8 @@ extension AgentRuns {
         package var busyPatience: Duration? = .zero
         /// Whether an interrupted run waits until somebody resumes it. Otherwise the workers get it.
         package var pauses: Bool = true
+        /// Whether the execution of a workflow stays in memory while this process waits for the run.
+        package var keeps: Bool = true
         /// Once this is true, the running calls finish, and then the run is interrupted.
         package var isStopping: @Sendable () -> Bool = { false }
         /// Called if this process ends the run.
@@ -124,19 +126,41 @@ extension AgentRuns {
             written.withLock { $0 = end }
             if end.successor == nil { begun.ended(end) }
         }
+        service.kept = begun.keeps ? KeptExecutions(lane: "") : nil
+        do { try await activate(begun, service) } catch {
+            await leave(begun.id, service)
+            throw error
+        }
+        await leave(begun.id, service)
+        return written.withLock { $0 }
+    }
+
+    /// - Returns: whether this process had kept an execution.
+    @discardableResult
+    private func leave(_ run: String, _ service: Service) async -> Bool {
+        guard await service.kept?.releaseAll() == true else { return false }
+        // After a failure here, the workers get the run a second later.
+        try? await client.runtime.shielded { try await store.holding(run).forgetKeeper(of: run) }
+        return true
+    }
+
+    /// Takes the run whenever it can go on.
+    private func activate(_ begun: Begun, _ service: Service) async throws {
         var next: Attachment? = begun.attachment
         if next == nil { next = try await attach(begun, as: begun.execution, busyPatience: begun.busyPatience) }
         while let attachment = next {
             let exit: RunExit = try await work(on: attachment, service, isStopping: begun.isStopping)
-            if case .over = exit { break }
+            if case .over = exit { return }
             if begun.isStopping() || Task.isCancelled { throw CancellationError() }
             if exit == .waiting { try await checkLockNodes(for: begun.id) }
-            if exit == .waiting, try await !awaitWake(of: begun.id) { break }
+            while exit == .waiting, try await !awaitWake(of: begun.id, unless: begun.isStopping) {
+                // While the code unwinds, the late result of a step may answer the question.
+                guard await leave(begun.id, service) else { return }
+            }
             // A worker may be the first to take a run that has waited. The caller then waits for that worker.
             next = try await attach(
                 begun, as: newExecution(), busyPatience: exit == .waiting ? nil : begun.busyPatience)
         }
-        return written.withLock { $0 }
     }
 
     /// Waits until this process can take a run.

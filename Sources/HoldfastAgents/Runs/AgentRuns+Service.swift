@@ -31,6 +31,7 @@ extension AgentRuns.Service {
     private func proceed(
         with run: String, in store: RunStore, _ owner: LeaseHolder, _ opening: (record: RunRecord, entries: [RunEntry])?
     ) async throws -> RunExit {
+        if let exit = try await resume(run, in: store, owner) { return exit }
         var known: (record: RunRecord, entries: [RunEntry])? = opening
         while true {
             if known == nil { known = try await read(run, in: store) }
@@ -47,31 +48,59 @@ extension AgentRuns.Service {
                 owner.job.map { max($0.crashes - entries.fruitfulActivations, entries.suspectedCrashes) } ?? 0
             let mistake: String? = crashes >= Self.mostCrashes ? "it has crashed its workers \(crashes) times" : failure
             let admission: RunAdmission = RunAdmission(request, performer.limits, entries, isAttached: owner.job == nil)
-            let (spans, locks): (AgentSpans, RunLocks) = (.system, RunLocks(runs.client.runtime))
-            let stop: RunStop = RunStop()
-            do {
-                let exit: RunExit = try await spans.continuing(owner.job == nil ? record.trace : nil) {
-                    try await spans.invoke(run, agent: request.agent, thread: request.thread, by: performer) {
-                        try await store.watching(run, deadline: admission.deadline, stop) {
-                            try await drive(
-                                performer, mistake, request, record, entries, admission, owner, locks, stop, store)
-                        }
-                    }
-                }
-                await locks.releaseAll()
-                if exit == .interrupted { throw HandBack() }
-                if exit != .waiting { journals.remove(run) }
-                return exit
-            } catch {
-                await locks.releaseAll()
-                // The next iteration reads what the store has kept, and continues from there.
-                if case RunError.forgotten = error { continue }
-                guard case RunError.lostOwnership = error else { throw error }
-                // Another worker has the run and continues it. The store refuses the outcome of this execution.
-                if Task.isCancelled { throw CancellationError() }
-                return .interrupted
+            let setting: KeptExecution.Setting = KeptExecution.Setting(
+                request: request, performer: performer, admission: admission, locks: RunLocks(runs.client.runtime),
+                stop: RunStop())
+            let exit: RunExit? = try await supervise(record, setting, owner, store) {
+                try await drive(setting, mistake, record, entries, owner, store)
+            }
+            if let exit { return exit }
+        }
+    }
+
+    /// Continues the execution that this process has kept.
+    /// - Returns: nil if the journal must be replayed.
+    private func resume(_ run: String, in store: RunStore, _ owner: LeaseHolder) async throws -> RunExit? {
+        guard let kept, let execution = kept.take(run) else { return nil }
+        // After a failure, the replay reads the record again and reports that.
+        guard let record = try? await store.record(of: run), !record.status.isOver,
+            await execution.prepare(for: owner, record)
+        else {
+            await execution.release()
+            return nil
+        }
+        return try await supervise(record, execution.setting, owner, store) {
+            try await kept.keeping(execution, for: owner) { () async throws(RunError) -> RunExit in
+                try await execution.resume(as: owner, record)
             }
         }
+    }
+
+    /// Traces one activation, watches its run for a cancellation, and frees its locks after a failure.
+    /// - Returns: nil if the store has lost entries. The caller must read what it has kept, and continue from there.
+    private func supervise(
+        _ record: RunRecord, _ setting: KeptExecution.Setting, _ owner: LeaseHolder, _ store: RunStore,
+        _ body: () async throws -> RunExit
+    ) async throws -> RunExit? {
+        let (run, request, spans): (String, RunRequest, AgentSpans) = (record.run, setting.request, .system)
+        let exit: RunExit
+        do {
+            exit = try await spans.continuing(owner.job == nil ? record.trace : nil) {
+                try await spans.invoke(run, agent: request.agent, thread: request.thread, by: setting.performer) {
+                    try await store.watching(run, deadline: setting.admission.deadline, setting.stop, body)
+                }
+            }
+        } catch {
+            await setting.locks.releaseAll()
+            if case RunError.forgotten = error { return nil }
+            guard case RunError.lostOwnership = error else { throw error }
+            // Another worker has the run and continues it. The store refuses the outcome of this execution.
+            if Task.isCancelled { throw CancellationError() }
+            return .interrupted
+        }
+        if exit == .interrupted { throw HandBack() }
+        if exit != .waiting { journals.remove(run) }
+        return exit
     }
 
     /// - Returns: nil if the run is over or gone.
@@ -148,11 +177,13 @@ extension AgentRuns.Service {
 
     /// Executes a run until it is over, waits, or must be handed on.
     private func drive(
-        _ performer: RunPerformer, _ mistake: String?, _ request: RunRequest, _ record: RunRecord,
-        _ entries: [RunEntry], _ admission: RunAdmission, _ owner: LeaseHolder, _ locks: RunLocks,
-        _ stop: RunStop, _ store: RunStore
+        _ setting: KeptExecution.Setting, _ mistake: String?, _ record: RunRecord, _ entries: [RunEntry],
+        _ owner: LeaseHolder, _ store: RunStore
     ) async throws(RunError) -> RunExit {
-        let run: String = record.run
+        let (run, request, performer): (String, RunRequest, RunPerformer) = (
+            record.run, setting.request, setting.performer
+        )
+        let (admission, locks): (RunAdmission, RunLocks) = (setting.admission, setting.locks)
         var journal = RunJournal(
             run: run, store: store, activation: owner.activation, most: runs.mostKept ?? -1, owned: record.owned,
             wakes: record.wakes, seen: entries.last?.number ?? 0)
@@ -173,7 +204,7 @@ extension AgentRuns.Service {
                 workWitness: runs.witness?.work(of: record, in: store, workersLocks: owner.job?.locks),
                 nodes: runs.locks ?? runs.witness?.locks ?? owner.job?.locks, locks: locks, context: request.context,
                 processes: runs.processes, stream: StreamWriter.Settings(journal.retention, record), newKind: newKind,
-                stop: stop)
+                stop: setting.stop)
         }
         switch performer {
         case .agent(let agent):
@@ -185,11 +216,13 @@ extension AgentRuns.Service {
             if let mistake { driver.state.end(.failed, mistake) }
             guard try await driver.executor.admit(admission) else { return .waiting }
             let exit: RunExit = try await driver.drive()
+            await locks.releaseAll()
             if case .over = exit { await agent.release?(run) }
             if exit == .interrupted, pauses, try await driver.executor.pause() { return .waiting }
             return exit
         case .program(let program):
             journal.movesLargeResults = true
+            journal.bytes = journals.bytes(of: run) + entries.reduce(0) { $0 + ($1.omittedBytes ?? 0) }
             let whole: [RunEntry] = try await store.completed(entries, of: run)
             let state: StepState = StepState(
                 budget: program.budget.completed(by: request.budget), framework: kind.framework)
@@ -198,12 +231,24 @@ extension AgentRuns.Service {
             var runner: StepRunner = StepRunner(executor)
             runner.forward = { [runs] events throws(RunError) in try await runs.forward(events, of: run, request) }
             if mistake != nil, entries.mayCleanUp { runner.leftOut = [StepRunner.lackOfCode] }
-            let driver = StepDriver(runner)
-            let exit: RunExit = try await driver.drive(program, as: kind, mistake: mistake, trace: record.trace)
-            // The run has ended in any case. After a failure here, its checkpoints stay until the thread's next end.
-            if case .over = exit, kind.form == .checkpointed { try? await store.expireCheckpoints(of: run) }
-            if exit == .interrupted, pauses, try await driver.pause() { return .waiting }
-            return exit
+            // A framework holds connections and tasks while its code runs. A test that skips time should see replays.
+            if let kept, kind.form == .replayed, kind.framework == nil, !(runs.client.runtime is TestClock) {
+                runner.source.kept = KeptExecution(
+                    of: run, setting, owner, lane: kept.lane, runtime: runs.client.runtime)
+            }
+            let driver: StepDriver = StepDriver(runner)
+            let body: @Sendable () async throws(RunError) -> RunExit = { [pauses] () async throws(RunError) in
+                let exit: RunExit = try await driver.drive(program, as: kind, mistake: mistake, trace: record.trace)
+                await locks.releaseAll()
+                // The run has ended anyway. After a failure here, its checkpoints stay until the thread's next end.
+                if case .over = exit, kind.form == .checkpointed { try? await store.expireCheckpoints(of: run) }
+                if exit == .interrupted, pauses, try await driver.pause() { return .waiting }
+                return exit
+            }
+            guard let kept, let execution = runner.source.kept else { return try await body() }
+            return try await kept.keeping(execution, for: owner) { () async throws(RunError) -> RunExit in
+                try await execution.start(on: program.executor, body)
+            }
         }
     }
 }

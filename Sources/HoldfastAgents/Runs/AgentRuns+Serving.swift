@@ -27,17 +27,19 @@ extension AgentRuns {
     /// - Parameters:
     ///   - names: Names that `performer` knows.
     ///   - isComplete: Whether it knows no others.
+    ///   - keeps: Whether the executions of workflows stay in memory while their runs wait.
     ///   - ended: Gets the id, the name and the end of each run that these workers end.
     ///   - warn: Gets the reason why a run is left to other workers, in place of the worker's log.
     package func serve(
-        in handlers: inout HandlerRegistry, names: Set<String>, isComplete: Bool = false,
+        in handlers: inout HandlerRegistry, names: Set<String>, isComplete: Bool = false, keeps: Bool = false,
         observe: @escaping @Sendable (String, AgentEvent) -> Void = { _, _ in },
         ended: @escaping @Sendable (String, String, RunEnd) -> Void = { _, _, _ in },
         warn: (@Sendable (String) -> Void)? = nil, performer: @escaping Performers
     ) {
-        let router: RunRouter = RunRouter(self, names: names, isComplete: isComplete)
+        let kept: KeptExecutions? = keeps ? KeptExecutions(lane: client.runtime.randomHex(bytes: 8)) : nil
+        let router: RunRouter = RunRouter(self, names: names, isComplete: isComplete, kept: kept)
         let service: Service = Service(
-            runs: self, directory: performer, observe: observe, router: router, ended: ended, warn: warn)
+            runs: self, directory: performer, observe: observe, router: router, ended: ended, warn: warn, kept: kept)
         handlers.subqueues = router
         handlers.register(RunScripts.function) { (call: RunCall, context: JobContext) in
             _ = try await service.execute(call.run, in: store.part(of: context), LeaseHolder(context))
@@ -129,6 +131,8 @@ extension AgentRuns {
         var router: RunRouter?
         var ended: @Sendable (_ run: String, _ name: String, RunEnd) -> Void = { _, _, _ in }
         var warn: (@Sendable (String) -> Void)?
+        /// Nil if each wait ends its execution.
+        var kept: KeptExecutions?
         let journals: JournalCache = JournalCache()
         let unwitnessed: OnceFlag = OnceFlag()
     }

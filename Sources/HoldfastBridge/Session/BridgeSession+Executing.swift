@@ -24,6 +24,7 @@ extension BridgeSession {
         peer.observe(.accepted(run: begun.id))
         let end: Mutex<RunEnd?> = Mutex(nil)
         (begun.patience, begun.busyPatience, begun.pauses) = (patience, patience ?? .zero, false)
+        begun.keeps = fields.flag("keeps")
         begun.isStopping = { request.isStopped }
         begun.ended = { given in end.withLock { $0 = given } }
         if fields.flag("reopen"), !begun.isNew, try await runs.info(runs.latest(of: begun.id))?.status == .failed {
@@ -76,7 +77,7 @@ extension BridgeSession {
                 await execution.run(driver, wanted, number: executions.add(execution))
             }
         }
-        program.kind = code.kind
+        (program.kind, program.executor) = (code.kind, executor)
         program.formerModules = code.formerModules
         program.left = { [executions] in executions.remove(execution) }
         return program

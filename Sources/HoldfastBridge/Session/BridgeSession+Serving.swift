@@ -74,7 +74,7 @@ extension BridgeSession {
         }
         var handlers: HandlerRegistry = HandlerRegistry()
         runs.serve(
-            in: &handlers, names: Set(served.keys), isComplete: true, ended: ended,
+            in: &handlers, names: Set(served.keys), isComplete: true, keeps: fields.flag("keeps"), ended: ended,
             warn: fields.flag("reports") ? warn : nil, performer: performer)
         return handlers
     }

@@ -3,6 +3,9 @@ package import HoldfastRedis
 /// Parts of a queue that only some of its workers serve, because only their handlers can run those jobs.
 ///
 /// A subqueue is named `PARENT:hf:NAME`. It is paused with its parent, and shares that one's place in a worker's order.
+///
+/// A lane, `PARENT:hf:@NAME`, is a subqueue that lets one worker take scheduled jobs of the parent before their time.
+/// They remain jobs of the parent, so the other workers get and repair them without knowing of the lane.
 package protocol Subqueues: Sendable {
     var parent: QueueName { get }
     /// The subqueues to take jobs from now.
@@ -12,4 +15,6 @@ package protocol Subqueues: Sendable {
 
     /// Learns of new subqueues in one partition.
     func refresh(in partition: RedisClient) async
+    /// Is called when the worker has ended its last job.
+    func workerHasStopped() async
 }

@@ -9,7 +9,8 @@ extension JobScripts {
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; worker; lease in milliseconds; margin in seconds (``WorkerConfiguration/margin``); how many jobs
     ///   at most; 24 new hexadecimal digits; the usual `timeout` and `keep`; how many executions the worker may have in
-    ///   all, or ''; the queues, most urgent first.
+    ///   all, or ''; the queues, most urgent first. The jobs of a lane are returned under its parent; see
+    ///   ``Subqueues``.
     /// - Returns: `{closed, skipped, time, trouble, more, queue, number, job, …, queue, number, job, …}`.
     ///   - `closed`: the paused queues, separated by commas, or `*` under `rq suspend`. Nothing is taken from them.
     ///   - `skipped`: the number of ids whose record is gone or that do not wait any more. `time`: the server's time.
@@ -63,13 +64,15 @@ extension JobScripts {
             local score, live = int(math.ceil(NOW + lease) + margin), math.ceil(lease) + margin + 60
             local mine = P .. ':claims:' .. worker
             if ARGV[9] ~= '' then want = math.min(want, tonumber(ARGV[9]) - (call('SCARD', mine) or 0)) end
-            local function look(queue, job)
+            local function look(queue, job, isLane)
               if seen[job] or not string.find(job, '^%C+$') then return nil end
+              if isLane and not call('ZSCORE', P .. ':scheduled:' .. queue, job) then return nil end
               seen[job] = true
               local known = redis.pcall('HMGET', records .. job, 'data', 'status', 'timeout', 'origin', 'ttl',
                 'result_ttl', 'hf_token', 'hf_crashes', 'success_callback_name', 'webhooks', 'repeats_left',
                 'rate_limit_key', 'enqueued_at', 'hf_marks')
-              if known.err or not known[1] or not waits(queue, job, known[2]) then return nil end
+              if known.err or not known[1] then return nil end
+              if not (isLane and known[2] == 'scheduled' or waits(queue, job, known[2])) then return nil end
               return known
             end
             local function register(queue, members, scores, deadlines)
@@ -139,14 +142,15 @@ extension JobScripts {
               filled = filled + 4
             end
             for at = 10, #ARGV do
-              local queue = ARGV[at]
+              local parent = string.match(ARGV[at], '^(.+)\(QueueName.laneMark)%x+$')
+              local queue, list = parent or ARGV[at], P .. ':queue:' .. ARGV[at]
               while taken < want and skipped < 1000 and not closed[queue] and not full do
-                local ids = call('LRANGE', P .. ':queue:' .. queue, 0, want - taken - 1)
+                local ids = call('LRANGE', list, 0, want - taken - 1)
                 if not ids or #ids == 0 then break end
                 local jobs, knowns, executions, members, scores, deadlines = {}, {}, {}, {}, {}, {}
                 local passed, n = #ids, 0
                 for index, job in ipairs(ids) do
-                  local known = look(queue, job)
+                  local known = look(queue, job, parent)
                   if known then
                     bytes = bytes + #known[1]
                     full = bytes > \(maximumTakenBytes) and taken + n > 0
@@ -160,7 +164,7 @@ extension JobScripts {
                     jobs[n], knowns[n], executions[n], members[n] = job, known, execution, member
                     scores[2 * n - 1], scores[2 * n] = score, member
                     deadlines[2 * n - 1], deadlines[2 * n] = deadline, member
-                  else
+                  elseif not parent then
                     skipped = skipped + 1
                   end
                 end
@@ -170,7 +174,7 @@ extension JobScripts {
                   fits[queue] = call('ZCARD', P .. ':finished:' .. queue) and call('ZCARD', P .. ':failed:' .. queue)
                 end
                 if n > 0 and not (fits[queue] and register(queue, members, scores, deadlines)) then break end
-                call('LTRIM', P .. ':queue:' .. queue, passed, -1)
+                call('LTRIM', list, passed, -1)
                 if n > 0 then
                   out[filled + 1], out[filled + 2] = queue, n
                   filled = filled + 2

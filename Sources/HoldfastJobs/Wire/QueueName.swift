@@ -34,6 +34,11 @@ public struct QueueName: Sendable, Hashable, CustomStringConvertible {
     /// Stands between the parent's name and the own name of one of the ``Subqueues``.
     package static let subqueueMark: String = ":hf:"
 
+    /// Stands between a queue's name and that of a lane of it; see ``Subqueues``.
+    package static let laneMark: String = subqueueMark + "@"
+
+    package func lane(_ name: String) -> QueueName { QueueName(unchecked: text + Self.laneMark + name) }
+
     /// Nil unless this is a subqueue.
     package var parent: QueueName? {
         text.ranges(of: Self.subqueueMark).last.map { QueueName(unchecked: String(text[..<$0.lowerBound])) }

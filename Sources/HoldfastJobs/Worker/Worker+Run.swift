@@ -79,6 +79,7 @@ extension Worker {
         shutdown(atOnce: true)
         await withDiscardingTaskGroup { runners in await loop(&runners) }
         _ = await partitions.concurrentMap { await self.deregister(from: $0) }
+        await subqueues?.workerHasStopped()
     }
 
     /// Does what the state machine says.

@@ -1,5 +1,5 @@
 /// The leases that a task and its parents hold, innermost last. Reentrant calls look here for a lease to reuse.
-struct ReentrantLeases: Sendable {
+package struct ReentrantLeases: Sendable {
     private struct Entry: Sendable {
         let lease: Lease
         /// One process may use several clusters.
@@ -7,6 +7,8 @@ struct ReentrantLeases: Sendable {
     }
 
     @TaskLocal private static var current: [Entry] = []
+
+    package static var isAnyHeld: Bool { current.contains { !$0.lease.isReleased } }
 
     static func with<Value>(
         _ lease: Lease, of cluster: LockCluster, _ body: () async -> Value

@@ -40,7 +40,7 @@ struct RunHost: Sendable {
     /// Called at every step as it happens.
     let observe: @Sendable (AgentEvent) -> Void
     /// Whether the worker has been asked to stop.
-    let isStopping: @Sendable () -> Bool
+    var isStopping: @Sendable () -> Bool
     /// The run's marks on the lock nodes; nil without a witness.
     var marks: MarkLog?
     var workWitness: WorkWitness?
@@ -65,7 +65,7 @@ struct CallExecutor<State: RunProjection>: Sendable {
     /// Events are written together with later ones that come within this time.
     static var writeDelay: Duration { .milliseconds(2) }
 
-    let host: RunHost
+    var host: RunHost
     var state: State
     var journal: RunJournal
     /// How long the run may be executed in all.

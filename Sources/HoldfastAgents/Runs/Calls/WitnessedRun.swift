@@ -18,7 +18,7 @@ struct WitnessedRun: Sendable {
     var lost: LostCalls
     private let writer: String
     /// The number of the last entry before this activation.
-    private let start: Int
+    private var start: Int
     private var activation: WallTime?
 
     /// - Parameter entries: The journal when the worker took the run.
@@ -28,6 +28,9 @@ struct WitnessedRun: Sendable {
         writer = runtime.randomHex(bytes: 6)
         start = entries.last?.number ?? 0
     }
+
+    /// A kept execution has several activations, and later ones know a mark by the time of its own.
+    mutating func beginActivation(after entry: Int) { (start, activation) = (entry, nil) }
 
     /// - Parameter calls: Attempts with an effect, which the journal already shows as begun.
     mutating func mark(

@@ -10,6 +10,8 @@ package struct RunProgram: Sendable {
     /// A caller that continues its own run may bring another budget than the run began with.
     package var budget: RunBudget = RunBudget()
     package var limits: RunLimits
+    /// Where the task of a ``KeptExecution`` runs. Nil is the global pool.
+    package var executor: (any TaskExecutor)?
 
     package init(limits: RunLimits = RunLimits(), body: @escaping @Sendable (StepDriver, RunRequest) async -> RunEnd) {
         (self.limits, self.body) = (limits, body)

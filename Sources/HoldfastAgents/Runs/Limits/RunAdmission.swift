@@ -37,6 +37,13 @@ struct RunAdmission: Sendable {
             }
         }
     }
+
+    /// That of the later activations of the same execution.
+    var afterBeginning: RunAdmission {
+        var admission: RunAdmission = self
+        (admission.start, admission.rate, admission.line) = (nil, nil, nil)
+        return admission
+    }
 }
 
 extension CallExecutor {

@@ -12,17 +12,18 @@ extension AgentRuns {
 
     /// One waiting caller at a time serves the jobs that wake runs, because there may be no other worker for them.
     /// - Returns: false if the run needs a person.
-    func awaitWake(of run: String) async throws -> Bool {
+    func awaitWake(of run: String, unless isStopping: @escaping @Sendable () -> Bool) async throws -> Bool {
         if try await waitsForPerson(run) { return false }
         let store: RunStore = try await store.holding(run)
         let served: ServedCallbacks = Self.servedCallbacks.object(for: client) { ServedCallbacks() }
         let key: String = keys.queue(queue.callbacks)
         do {
-            if try await poll(run, in: store, until: { served.queues.withLock { $0.insert(key).inserted } }) {
+            if try await poll(run, in: store, isStopping, until: { served.queues.withLock { $0.insert(key).inserted } })
+            {
                 defer { served.queues.withLock { _ = $0.remove(key) } }
-                _ = try await callbackWorker().run { [self] in try await poll(run, in: store) { false } }
+                _ = try await callbackWorker().run { [self] in try await poll(run, in: store, isStopping) { false } }
             }
-            try Task.checkCancellation()
+            if isStopping() || Task.isCancelled { throw CancellationError() }
         } catch {
             _ = try? await client.runtime.shielded {
                 try await store.call(OwnerScripts.leaveLine, [RedisArgument(run)])
@@ -33,9 +34,11 @@ extension AgentRuns {
     }
 
     /// - Returns: true as soon as the condition holds; false if the run no longer waits, or needs a person.
-    private func poll(_ run: String, in store: RunStore, until condition: () -> Bool) async throws -> Bool {
+    private func poll(
+        _ run: String, in store: RunStore, _ isStopping: () -> Bool, until condition: () -> Bool
+    ) async throws -> Bool {
         var (polls, pause): (Int, Duration) = (0, .milliseconds(2))
-        while let record = try? await store.record(of: run), record.status == .waiting {
+        while !isStopping(), let record = try? await store.record(of: run), record.status == .waiting {
             if condition() { return true }
             polls += 1
             if polls % 10 == 0 {

@@ -29,16 +29,21 @@ final class RunRouter: Subqueues {
     let parent: QueueName
     private let runs: AgentRuns
     private let isComplete: Bool
+    private let kept: KeptExecutions?
+    private let lanes: [QueueName]
     private let state: Mutex<State>
 
     /// - Parameter isComplete: Whether the worker knows no other names than these.
-    init(_ runs: AgentRuns, names: Set<String>, isComplete: Bool) {
+    init(_ runs: AgentRuns, names: Set<String>, isComplete: Bool, kept: KeptExecutions?) {
         (self.runs, parent, self.isComplete) = (runs, runs.queue, isComplete)
+        (self.kept, lanes) = (kept, kept.map { [runs.queue.lane($0.lane.name)] } ?? [])
         state = Mutex(State(known: names))
     }
 
-    var all: [QueueName] { state.withLock { $0.all } }
-    var watched: Set<QueueName> { state.withLock { $0.watched } }
+    var all: [QueueName] { state.withLock { $0.all } + (kept?.lane.isUsed == true ? lanes : []) }
+    var watched: Set<QueueName> { state.withLock { $0.watched }.union(lanes) }
+
+    func workerHasStopped() async { await kept?.releaseAll() }
 
     func knows(_ name: String) -> Bool { state.withLock { $0.known.contains(name) } }
 

@@ -1,4 +1,5 @@
 import HoldfastJobs
+import HoldfastLocks
 package import HoldfastRuntime
 
 /// Passes the steps that a workflow's code asks for to the run's journal and to their tools.
@@ -50,7 +51,10 @@ package actor StepDriver {
         runtime = runner.executor.runtime
         (mask, stop) = (runner.executor.mask, runner.executor.host.stop)
         (stream, codeOutput) = (runner.executor.stream, runner.executor.codeOutput)
-        leaseEnd = runner.executor.journal.activation.leaseEnd
+        let (kept, first): (KeptExecution?, RunJournal.Activation) = (
+            runner.source.kept, runner.executor.journal.activation
+        )
+        leaseEnd = { kept?.leaseEnd ?? first.leaseEnd() }
     }
 
     /// The output of the step that the caller runs in, or else that of the code.
@@ -157,6 +161,7 @@ package actor StepDriver {
             preconditionFailure("only performing and writing take the runner")
         }
         defer { self.runner = runner }
+        runner.source.isInsideLock = ReentrantLeases.isAnyHeld
         do throws(Halt) {
             let value: Value = try await body(&runner)
             ended += 1

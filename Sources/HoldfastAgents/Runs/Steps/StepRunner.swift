@@ -160,8 +160,14 @@ struct StepRunner: Sendable {
 
     private mutating func executeOpenSteps() async throws(StepDriver.Halt) {
         if isCheck { throw .waits }
-        let progress: CallExecutor<StepState>.Progress
-        do { progress = try await executor.execute(&source) } catch { throw .failed(error) }
+        defer { executor.journal.keeper = nil }
+        var progress: CallExecutor<StepState>.Progress
+        do throws(RunError) {
+            progress = try await executor.execute(&source)
+            while progress == .left(.waiting), try await awaitResumption() {
+                progress = try await executor.execute(&source)
+            }
+        } catch { throw .failed(error) }
         switch progress {
         case .ended: break
         case .cancelled(let reason): throw .cancelled(reason)

@@ -15,6 +15,12 @@ struct StepSource: CallSource {
     var isRace: Bool = false
     /// Set for code whose branches ask for steps at any time.
     var channel: StepChannel?
+    /// Set if the execution may stay in memory while its run waits.
+    var kept: KeptExecution?
+    /// Whether Swift code holds a lock, and the open steps around which a client's code does. Such code must unwind at
+    /// a wait, so that the locks are released.
+    var isInsideLock: Bool = false
+    private var lockHolders: Set<CallPlace> = []
     /// Whether all steps with a name were pure, as far as the code has asked for them here.
     private(set) var purity: [String: Bool] = [:]
     /// Makes the steps that undo those at these places.
@@ -39,8 +45,10 @@ struct StepSource: CallSource {
         guard place.step == executor.state.calls.steps.count else { return }
         if place.step != position {
             (orders, pauses, receivers, hasAnswers, position) = ([], [], [], false, place.step)
+            lockHolders = []
         }
         let call: CallTable.Call = executor.state.calls[place]
+        if !order.heldLocks.isEmpty { lockHolders.insert(place) }
         hasAnswers = hasAnswers || call.wanted.answerPlace != nil
         var own: CallOrder = order.order(for: call.wanted)
         own.mistake = order.deadlock(executor.host.context)
@@ -166,6 +174,9 @@ struct StepSource: CallSource {
     }
 
     func prepareWait(_ executor: inout CallExecutor<StepState>) {
+        let holdsLocks: Bool = isInsideLock || lockHolders.contains { executor.state.calls[$0].outcome == nil }
+        let worker: String = executor.host.name
+        executor.journal.keeper = holdsLocks ? nil : kept?.lane.mark(for: worker)
         for (name, due) in channel?.timers ?? [:] where executor.state.history.timers[name] != due {
             executor.record(.marked(.timerSet(name, due: due)))
         }

@@ -39,6 +39,9 @@ final class JournalCache: Sendable {
         return journal.entries
     }
 
+    /// Zero if the journal is not kept.
+    func bytes(of run: String) -> Int { state.withLock { ($0.recent[run] ?? $0.old[run])?.bytes ?? 0 } }
+
     @discardableResult
     func remove(_ run: String) -> Journal? {
         state.withLock { state in

@@ -36,7 +36,7 @@ struct RunJournal: Sendable {
 
     let run: String
     let store: RunStore
-    let activation: Activation
+    private(set) var activation: Activation
     /// The most ended runs of each status that are kept, or -1.
     let most: Int
     /// The limits that the end of the run applies.
@@ -52,7 +52,12 @@ struct RunJournal: Sendable {
     private(set) var token: Int64?
     /// The time of the first write, by the store's clock. Nil also if its first reply was lost.
     private(set) var began: WallTime?
-    private var position: Int
+    /// The mark of the next entry `waiting`, if this process keeps the execution; see ``RunScripts/append``.
+    var keeper: String?
+    /// About the size of the journal in the store.
+    var bytes: Int = 0
+    /// How many entries the workers of the run have written.
+    private(set) var position: Int
     /// The number of the last entry that this worker has read or written.
     private(set) var seen: Int
     /// The number of the last entry on the store, by its last reply.
@@ -62,7 +67,7 @@ struct RunJournal: Sendable {
     /// What the runs below this one had used, and what the runs above it had left, by the store's last reply.
     private(set) var below: RunBudget?
     private(set) var leftAbove: RunBudget?
-    /// How long this worker has waited for its writes.
+    /// How long this worker has waited for its writes, and between its activations.
     private(set) var waited: Duration = .zero
     private var lastReply: Instant = Instant(nanoseconds: 0)
     private var pending: [(event: JournalEvent, mark: String)] = []
@@ -98,6 +103,12 @@ struct RunJournal: Sendable {
     /// The time since the store last told the news of the run.
     var age: Duration { lastReply.duration(to: store.client.runtime.now) }
 
+    /// Goes on in a later activation. The caller must know that no other worker has written in between.
+    mutating func adopt(_ next: Activation, wakes: Int, after pause: Duration) {
+        (activation, self.wakes) = (next, wakes)
+        waited += pause
+    }
+
     /// Collects an event for the next ``commit``.
     /// - Parameter mark: See ``RunScripts/append``.
     mutating func add(_ event: JournalEvent, mark: String = "") { pending.append((event, mark)) }
@@ -124,7 +135,7 @@ struct RunJournal: Sendable {
         _ event: RunEvent, until due: WallTime?, after known: Int? = nil, summary: RunSummary
     ) async throws(RunError) -> Answer {
         let change = Change(status: .waiting, due: [due, deadline].compactMap(\.self).min(), mostWakes: known ?? wakes)
-        return try await write(adding: [(event, "")], change, summary)
+        return try await write(adding: [(event, keeper ?? "")], change, summary)
     }
 
     /// Writes the end of the run, together with the collected events.
@@ -158,7 +169,9 @@ struct RunJournal: Sendable {
     /// The new entries that people and other runs have written, if the store has announced any.
     mutating func news() async throws(RunError) -> [RunEntry] {
         guard newest > seen else { return [] }
-        let entries = try await store.entries(of: run, after: seen)
+        let read: JournalCache.Journal = try await store.journal(of: run, after: seen)
+        let entries: [RunEntry] = read.entries
+        bytes += read.bytes
         seen = entries.last?.number ?? seen
         newest = seen
         return entries.filter { !$0.event.isOfWorker }
@@ -177,8 +190,10 @@ struct RunJournal: Sendable {
             RedisArgument(summary.json.text),
             RedisArgument(change.memory ?? ""), RedisArgument("\(most) \(retention.rule)"),
         ]
+        var size: Int = 0
         for (entry, mark) in events {
             let (data, whole): (String, String) = movesLargeResults ? entry.stored : (entry.json.text, "")
+            size += MemoryLayout<RunEntry>.stride + max(data.utf8.count, whole.utf8.count)
             arguments += [
                 RedisArgument(entry.event.kind), RedisArgument(data), RedisArgument(mark), RedisArgument(whole),
             ]
@@ -200,6 +215,7 @@ struct RunJournal: Sendable {
             // If nobody else has written in between, there is nothing to read.
             if newest == seen + events.count { seen = newest }
             position += events.count
+            bytes += size
             pending = []
             return .written
         case "lost": throw .lostOwnership(run: run)

@@ -56,9 +56,13 @@ enum RunLua {
               call('XADD', journal(id), int(number) .. '-0', 'kind', kind, 'at', micros, 'data', data)
               tell(id)
             end
+            \(KeptExecutions.lua)
             local function activate(id, taker, queue)
               local known = call('HMGET', run(id), 'home', 'stem', 'trace', 'activations', 'agent', 'status', 'stop',
-                'awaited')
+                'awaited', 'keeper')
+              if known[9] then call('HDEL', run(id), 'keeper') end
+              local keeper = known[9] and not taker and not queue and isKept(known[1], known[9]) and known[9]
+              if keeper then queue = known[1] end
               -- Any worker can end a cancelled run.
               queue = queue or not known[7] and call('HGET', routes(known[1]), known[5]) or known[1]
               local number = int((known[4] or 0) + 1)
@@ -66,6 +70,8 @@ enum RunLua {
               -- The process that waits for the run's turn in its thread gets it before the workers do.
               local due = known[6] == 'pending' and not known[7] and tonumber(known[8])
               due = due and due > NOW and due
+              -- So does the process that keeps its execution, unless it is busy or gone.
+              if keeper then due = NOW + 1 end
               local more = taker and { 'started_at', ISO, 'worker_name', taker, 'hf_token', '1', 'hf_executions', '1',
                 'hf_execution', queue .. ':' .. taker } or {}
               if known[3] ~= '' then more = { 'hf_trace', known[3], unpack(more) } end
@@ -77,6 +83,7 @@ enum RunLua {
                 call('ZADD', P .. ':lease:' .. queue, string.format('%.6f', ends), member)
               else
                 offerJob(queue, job, due)
+                if keeper then recall(queue, job, keeper) end
               end
               move(id, 'queued', known[6] or '', 'activations', number, 'job', job, 'queue', queue,
                 'taker', taker or '')

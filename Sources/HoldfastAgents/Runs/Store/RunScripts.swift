@@ -145,7 +145,8 @@ enum RunScripts {
     ///   An `answered` with a mark begins no position.
     ///   The mark of `asked` is the place of its call. That of `deferred` is `job:ID` for a job that is cancelled
     ///   with the run, `run:ID` for a run whose end wakes it, or ''. That of `carried` is the command that copies
-    ///   its reads to the thread. The mark of other kinds lists the places whose questions are closed, separated by
+    ///   its reads to the thread. That of `waiting` is the lane and the name of the process that keeps the execution,
+    ///   with a space, or ''. The mark of other kinds lists the places whose questions are closed, separated by
     ///   spaces. The job of an ``Attachment`` ends with the write that lets its run wait or end.
     /// - Returns: `{'ok', entries, wakes, below, left}`, also if these entries were written before. `below` is what the
     ///   runs below have used, and `left` what those above have left, as JSON of ``RunBudget`` or ''. The same with
@@ -220,6 +221,8 @@ enum RunScripts {
                 if kind == 'job' then jobs = jobs .. ' ' .. other elseif kind == 'run' then await(other) end
               elseif ARGV[at] == 'answered' or ARGV[at] == 'planned' then
                 if ARGV[at + 2] == '' then jobs = '' end
+              elseif ARGV[at] == 'waiting' then
+                if ARGV[at + 2] ~= '' then call('HSET', run(id), 'keeper', ARGV[at + 2], 'kept', execution) end
               elseif ARGV[at + 2] ~= '' then
                 for place in string.gmatch(ARGV[at + 2], '%S+') do
                   call('HSET', run(id), 'ask:' .. place, 'closed')

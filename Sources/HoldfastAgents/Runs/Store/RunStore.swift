@@ -92,7 +92,7 @@ struct RunRecord: Sendable {
     static let fields: [RedisArgument] = names.map { RedisArgument($0) }
     static let names: [String] = [
         "status", "owned", "wakes", "agent", "created", "updated", "thread", "parent", "summary", "entries",
-        "stop", "secrets", "trace", "streams",
+        "stop", "secrets", "trace", "streams", "kept",
     ]
 
     let run: String
@@ -115,6 +115,8 @@ struct RunRecord: Sendable {
     let secrets: [String: String]
     /// See ``EmitLedger``. Nil if the run has no stream.
     let emitLedger: String?
+    /// The activation that last let the run wait with a ``KeptExecution``.
+    let keptBy: String?
     /// The span that has started the run.
     let trace: TraceCarrier?
 
@@ -144,6 +146,7 @@ struct RunRecord: Sendable {
         isCancelled = text(10) != nil
         secrets = text(11).flatMap { try? JSONValue(text: $0) }?.texts ?? [:]
         emitLedger = text(13)
+        keptBy = text(14)
         trace = text(12).flatMap { TraceCarrier(Array($0.utf8)) }
     }
 }

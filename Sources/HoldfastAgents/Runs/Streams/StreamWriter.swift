@@ -20,6 +20,7 @@ package final class StreamWriter: Sendable {
     }
 
     private struct State {
+        var activation: RunJournal.Activation
         var ledger: EmitLedger
         var hasStream: Bool
         var progress: EmitLedger.Progress
@@ -39,17 +40,28 @@ package final class StreamWriter: Sendable {
     let limit: Int
     private let run: String
     private let store: RunStore
-    private let activation: RunJournal.Activation
     private let state: Mutex<State>
 
     init(_ journal: RunJournal, _ settings: Settings, _ mask: SecretMask, at progress: EmitLedger.Progress) {
-        (run, store, activation) = (journal.run, journal.store, journal.activation)
+        (run, store) = (journal.run, journal.store)
         (self.mask, limit) = (mask, settings.limit)
         state = Mutex(
-            State(ledger: EmitLedger(settings.ledger ?? ""), hasStream: settings.ledger != nil, progress: progress))
+            State(
+                activation: journal.activation, ledger: EmitLedger(settings.ledger ?? ""),
+                hasStream: settings.ledger != nil, progress: progress))
         change { state in
             for part in state.ledger.rewind(to: progress) { state.queue.add(.entry(["v", .string(part)])) }
             state.isLedgerChanged = !state.queue.isEmpty
+        }
+    }
+
+    /// Goes on in a later activation.
+    /// - Returns: false if the code has emitted something without a lease. Only a replay can bring that back.
+    func adopt(_ next: RunJournal.Activation) -> Bool {
+        state.withLock { state in
+            guard state.isIdle, !state.isLost else { return false }
+            (state.activation, state.sender, state.batches) = (next, nil, 0)
+            return true
         }
     }
 
@@ -114,6 +126,7 @@ package final class StreamWriter: Sendable {
     }
 
     func finishBatch(_ outcome: Outcome) {
+        let activation: RunJournal.Activation = state.withLock { $0.activation }
         let isLate: Bool = outcome == .retry && store.client.runtime.now >= activation.leaseEnd()
         let released: [OneShot<Void>] = state.withLock { state in
             if outcome != .retry { state.unconfirmed = nil }
@@ -132,13 +145,15 @@ package final class StreamWriter: Sendable {
             let wasIdle: Bool = state.isIdle
             body(&state)
             guard wasIdle, !state.isIdle else { return }
-            if state.sender == nil { state.sender = (StreamBatcher.shared(by: store.client), makeHeader()) }
+            if state.sender == nil {
+                state.sender = (StreamBatcher.shared(by: store.client), makeHeader(state.activation))
+            }
             state.sender?.batcher.schedule(self)
         }
     }
 
     /// An execution gets a second writer when the store has lost entries, so the writer needs an id of its own.
-    private func makeHeader() -> [RedisArgument] {
+    private func makeHeader(_ activation: RunJournal.Activation) -> [RedisArgument] {
         let id: String = store.client.runtime.randomHex(bytes: 8)
         let fields: [String] = [store.keys.prefix, run, activation.queue, activation.job, activation.execution, id]
         return fields.map { RedisArgument($0) }

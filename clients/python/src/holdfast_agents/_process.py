@@ -39,6 +39,12 @@ def close_old_connections() -> None:
         database.close_old_connections()
 
 
+def is_in_transaction() -> bool:
+    """Whether this thread is inside Django's `atomic`."""
+    database = _django()
+    return database is not None and any(one.in_atomic_block for one in database.connections.all())
+
+
 def close_connections() -> None:
     """Close all database connections of a thread that ends."""
     if (database := _django()) is not None:

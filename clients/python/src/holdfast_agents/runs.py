@@ -17,7 +17,6 @@ from ._rules import CallRules, Names
 from ._values.encoding import Mismatch, from_json, from_text, to_json, to_text
 from .client import Client
 from .errors import Diverged, Invalid, ReceiveTimeout
-from .locks import held_locks
 from .reports import Answer
 from .retries import Retry
 from .steps import Step, step_with_options
@@ -109,7 +108,7 @@ class _View:
 
 
 class Run(_View):
-    """Records steps, so that each has its effect once although the code is executed again after a crash or a wait."""
+    """Records steps, so that each has its effect once although the code may be executed again, as after a crash."""
 
     def __init__(self, execution: Execution, client: Client, checkpoints: bool, blocks: bool = False) -> None:
         super().__init__(execution, client, checkpoints)
@@ -287,7 +286,7 @@ class Run(_View):
             raise Invalid(f"the job {name} raises in another process, so its retry cannot have 'on' or 'never'")
         keywords = to_json(arguments or {}, f"the arguments of {name}")
         fields = rules.fields(lambda: arguments or {})
-        fields |= {"function": name, "arguments": keywords, "queue": queue, "held": held_locks()}
+        fields |= {"function": name, "arguments": keywords, "queue": queue}
         return await self._wait("job", name[-200:], key, **fields)
 
     @overload
@@ -348,7 +347,7 @@ class Run(_View):
             raise Invalid("run.child takes a function with @hf.workflow and its arguments, or a name and one input")
         request = order.fields()
         fields = rules.fields() | {"agent": order.name, "arguments": {"input": request["input"]}, "request": request}
-        text = await self._wait("run", order.name, key, **fields, held=held_locks())
+        text = await self._wait("run", order.name, key, **fields)
         return from_text(text, returns or Any) if isinstance(name, str) else name._result(text)
 
     async def check(self) -> None:

@@ -313,7 +313,7 @@ def workflow(
     moved_from: Names = (),
 ) -> _Decorator: ...
 def workflow(function: Callable[..., Any] | None = None, /, **options: Any) -> Any:
-    """Declare a workflow. Its code is executed again after a crash or a wait, so only its steps may have effects.
+    """Declare a workflow. Its code may be executed again, as after a crash, so only its steps may have effects.
 
     Args:
         function: The workflow's code, whose first argument is its run.

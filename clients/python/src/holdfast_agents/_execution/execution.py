@@ -9,7 +9,9 @@ from typing import Any
 from .. import calls
 from .._blocking import finish
 from .._bridge.connection import Message, Request, encode
+from .._process import close_old_connections, is_in_transaction
 from ..errors import Disconnected, Invalid, Suspended, from_reply
+from ..locks import held_locks
 from ..steps import Step
 from . import timers, turns
 from .branches import Branches
@@ -228,10 +230,14 @@ class Execution:
         connection = self.owner.connection
         requests: list[Request] = []
         lines: list[bytes] = []
+        # Code that holds a lock or a transaction must unwind when its run waits, and not stay in memory.
+        held: list[str] = held_locks() + (["a transaction of Django"] if blocks and is_in_transaction() else [])
+        if blocks and not self.is_attached and not held and "kind" in steps[0]:
+            close_old_connections()  # This thread may now wait for days.
         try:
             for step in steps:
                 requests.append(connection.open())
-                lines.append(encode(step | {"id": requests[-1].id}, end=b""))
+                lines.append(encode(step | ({"held": held} if held else {}) | {"id": requests[-1].id}, end=b""))
         except BaseException:
             for request in requests:
                 connection.discard(request)

@@ -49,6 +49,7 @@ class Worker:
             "kinds": {name: one._definition.kind() for name, one in self._workflows.items()},
             "limits": {name: one.limits._fields() for name, one in self._workflows.items() if one.limits},
             "concurrency": concurrency,
+            "keeps": True,
             "lease": lease,
             "grace": grace,
             "metrics_host": metrics_host,
