@@ -54,15 +54,16 @@ extension AgentRuns {
 extension RunStore {
     fileprivate func approvals(of run: String?, limit: Int) async throws(RunError) -> [RunApproval] {
         var approvals: [RunApproval] = []
-        var tree: Set<String>?
-        if let run { tree = try await self.tree(of: run) }
         var pages: OverlappingPages = OverlappingPages()
         while let range = pages.range {
             let reply = try await send(
                 RedisCommand(
                     "ZRANGE", RedisArgument("\(keys.prefix):hf:approvals"), RedisArgument(range.lowerBound),
                     RedisArgument(range.upperBound)))
-            for id in pages.unseen(in: (reply.array ?? []).compactMap(\.text), id: \.self) {
+            let ids: [String] = pages.unseen(in: (reply.array ?? []).compactMap(\.text), id: \.self)
+            var tree: Set<String>?
+            if let run { tree = try await members(ofTree: run, among: Set(ids.compactMap(AgentRuns.run(ofCall:)))) }
+            for id in ids {
                 guard approvals.count < limit else { return approvals }
                 guard let owner = AgentRuns.run(ofCall: id), tree?.contains(owner) != false else { continue }
                 approvals += try await questions([id])

@@ -2,6 +2,7 @@
 
 import asyncio
 import sys
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -107,6 +108,30 @@ def test_changed_code_is_checked_against_the_run_of_a_killed_worker(launch, clie
     handle.send("deposit", None)
     assert handle.wait(PATIENCE).changed
     assert len(effects.lines("booked")) == 1
+
+
+def test_a_parent_polls_all_children_after_a_wake_without_a_cause(client, name):
+    is_busy, may_go_on = threading.Event(), threading.Event()
+
+    async def code(run):
+        return await next(asyncio.as_completed([run.child(child, number) for number in range(3)]))
+
+    def hold():
+        is_busy.set()
+        may_go_on.wait(PATIENCE)
+
+    child = hf.Workflow(lambda run, number: run.receive("end"), name=f"{name}-child")
+    parent, blocker = hf.Workflow(code, name=name), hf.Workflow(lambda run: run.step(hold), name=f"{name}-blocker")
+    with worker(parent, blocker, concurrency=1), worker(child):
+        until_waiting(handle := parent.start())
+        blocker.start()
+        assert is_busy.wait(PATIENCE)
+        client.send(f"{handle}:1:1", "end", 7)
+        client.handle(f"{handle}:1:1").result(PATIENCE)
+        # An earlier release records none.
+        assert store("HDEL", f"rq:hf:run:{handle}", "woke:1") == 1
+        may_go_on.set()
+        assert handle.result(PATIENCE) == 7
 
 
 def test_a_cancelled_run_cleans_up_and_is_undone_in_its_kept_execution(client, name):

@@ -75,6 +75,7 @@ extension CallExecutor {
             var (isListening, isWatching): (Bool, Bool) = (false, false)
             do throws(RunError) {
                 while true {
+                    await narrowPolls(&agenda)
                     let choice: Choice = try await choose(from: source, running, &agenda)
                     let (attempts, checks) = await prepare(choice.attempts, source.orders, &passed)
                     for index in choice.lookUps {

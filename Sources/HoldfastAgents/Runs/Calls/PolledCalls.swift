@@ -5,6 +5,14 @@ struct PolledCalls: Sendable {
     private(set) var wakes: Int = 0
     private var polled: Set<CallPlace> = []
 
+    var count: Int { polled.count }
+
+    /// Takes note of wakes that concern only these calls.
+    mutating func advance(to wakes: Int, resetting places: [CallPlace]) {
+        self.wakes = wakes
+        polled.subtract(places)
+    }
+
     mutating func begin(wakes: Int) {
         if wakes != self.wakes { (self.wakes, polled) = (wakes, []) }
     }

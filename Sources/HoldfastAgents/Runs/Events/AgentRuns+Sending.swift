@@ -147,7 +147,7 @@ extension AgentRuns {
               call('HSET', run(id), key, '1')
             end
             write(id, ARGV[3], ARGV[4])
-            wake(id)
+            wake(id, '')
             return 'ok'
             """)
 }

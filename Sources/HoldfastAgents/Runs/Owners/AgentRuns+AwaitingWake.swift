@@ -38,13 +38,19 @@ extension AgentRuns {
         _ run: String, in store: RunStore, _ isStopping: () -> Bool, until condition: () -> Bool
     ) async throws -> Bool {
         var (polls, pause): (Int, Duration) = (0, .milliseconds(2))
+        var lastSweep: Int = 0
         while !isStopping(), let record = try? await store.record(of: run), record.status == .waiting {
             if condition() { return true }
             polls += 1
             if polls % 10 == 0 {
                 if (try? await waitsForPerson(run)) == true { break }
                 // A child that this caller has executed has no worker that would end it after a cancellation.
-                for child in (try? await store.tree(of: run)) ?? [] where child != run { await endIfUnattended(child) }
+                // The more children there are, the more polls share the cost of looking at all of them.
+                if let count = try? await store.childCount(of: run), count > 0, polls - lastSweep >= count {
+                    lastSweep = polls
+                    let tree: Set<String> = (try? await store.tree(of: run)) ?? []
+                    for child in tree where child != run { await endIfUnattended(child) }
+                }
             }
             try await client.runtime.sleep(for: pause)
             // Most jobs are short, so the first polls are close together.

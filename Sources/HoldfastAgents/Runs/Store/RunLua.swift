@@ -10,8 +10,8 @@ enum RunLua {
     /// - `write(id, kind, data)`: appends one entry. `tell(id)`: announces new entries.
     /// - `activate(id, taker, queue)`: enqueues the job that continues a run, in its queue; see ``RunRouter``.
     ///   With a `taker` the job is already taken, by this execution of an ``Attachment``. Returns queue and job.
-    /// - `wake(id)`: activates a run that waits. If a worker is about to let the run wait, the worker learns of the
-    ///   wake. A run whose job will not run gets a new one.
+    /// - `wake(id, cause)`: activates a run that waits. If a worker is about to let the run wait, the worker learns of
+    ///   the wake. A run whose job will not run gets a new one. The cause may be nil; see ``WakeCauses``.
     /// - `jobState(id)`: the status of that job, or ''. `restart(id)`: replaces it.
     /// - `charge(parent, used)`: adds amounts of a ``RunBudget`` to what the runs below `parent`, and below each run
     ///   above it, have used. Returns the least that any of them has left.
@@ -99,10 +99,12 @@ enum RunLua {
               call('DEL', P .. ':job:' .. known[1], P .. ':results:' .. known[1])
               activate(id)
             end
-            local function wake(id)
+            \(WakeCauses.lua)
+            local function wake(id, cause)
               local status = field(run(id), 'status')
               if status == '' or over[status] then return end
-              call('HINCRBY', run(id), 'wakes', 1)
+              local number = call('HINCRBY', run(id), 'wakes', 1)
+              if cause then noteCause(id, number, cause) end
               if status == 'waiting' then return activate(id) end
               if status == 'pending' then return end
               local state = jobState(id)
@@ -229,7 +231,7 @@ enum RunLua {
               end
               if known[2] ~= '' then
                 call('SREM', children(known[2]), id)
-                wake(known[2])
+                wake(known[2], known[15] or id)
               end
               wakeAll(known[5])
             end

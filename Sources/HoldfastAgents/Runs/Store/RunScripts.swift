@@ -299,7 +299,7 @@ enum RunScripts {
             call('HSET', run(id), 'ask:' .. place, digest)
             call('ZREM', P .. ':hf:approvals', id .. ':' .. place)
             write(id, 'decided', ARGV[5])
-            wake(id)
+            wake(id, '')
             return 'decided'
             """)
 
@@ -338,7 +338,7 @@ enum RunScripts {
         RunLua.prelude + """
             local id = ARGV[2]
             -- Ignore an alarm from before the run's last activation.
-            if ARGV[3] == '' or field(run(id), 'alarm') == ARGV[3] then wake(id) end
+            if ARGV[3] == '' or field(run(id), 'alarm') == ARGV[3] then wake(id, ARGV[3] ~= '' and '') end
             local status = field(run(id), 'status')
             return status == '' and 'none' or status
             """)

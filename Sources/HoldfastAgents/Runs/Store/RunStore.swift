@@ -70,6 +70,26 @@ struct RunStore: Sendable {
         return tree
     }
 
+    /// The number of a run's children that have not ended.
+    func childCount(of run: String) async throws(RunError) -> Int {
+        Int(try await send(RedisCommand("SCARD", RedisArgument(key("children", run)))).integer ?? 0)
+    }
+
+    /// Those of the `candidates` that are in the ``tree(of:)`` of a run. It searches from the side that has fewer runs.
+    func members(ofTree run: String, among candidates: Set<String>) async throws(RunError) -> Set<String> {
+        if candidates.isEmpty { return [] }
+        if try await childCount(of: run) <= candidates.count { return candidates.intersection(try await tree(of: run)) }
+        var members: Set<String> = []
+        for candidate in candidates {
+            var (next, seen): (String?, Set<String>) = (candidate, [])
+            while let one = next, one != run, seen.insert(one).inserted {
+                next = try await record(of: one).flatMap { $0.status.isOver ? nil : $0.parent }
+            }
+            if next == run { members.insert(candidate) }
+        }
+        return members
+    }
+
     /// The name of a key.
     /// - Parameter kind: One of the kinds that ``RunScripts`` lists.
     func key(_ kind: String, _ name: String) -> String { "\(keys.prefix):hf:\(kind):\(name)" }
