@@ -129,6 +129,28 @@ def test_a_parent_follows_a_child_that_continues(client, name, ending):
             assert first.wait(PATIENCE).status == "cancelled"
 
 
+def test_a_parent_learns_that_the_earlier_runs_of_a_failed_child_have_acted(client, name):
+    def pay(run, has_paid: bool):
+        if has_paid:
+            raise ValueError("no receipt")
+        run.step(abs, 1)
+        run.continue_as_new(True)
+
+    with pytest.raises(hf.StepFailed, match="no receipt") as failure:
+        execute(name, lambda run: hf.Workflow(pay, name=f"{name}-child").run(False))
+    assert failure.value.may_have_taken_effect
+
+
+def test_a_child_that_continues_writes_under_the_claim_of_its_step(client, name):
+    def take(run, is_second: bool):
+        if not is_second:
+            run.continue_as_new(True)
+        return run.step(abs, -4, writes=name)
+
+    with worker(child := hf.Workflow(take, name=f"{name}-child")):
+        assert execute(name, lambda run: run.child(child, False, writes=name)) == 4
+
+
 def test_a_caller_executes_the_new_runs_and_a_question_stops_it(client, name):
     @hf.workflow(name=name)
     def count(run, number: int = 0) -> int:

@@ -98,6 +98,7 @@ def test_an_execution_does_not_go_on_with_another_run_that_has_its_id(client, na
         assert workflow.handle(name).result(PATIENCE) == ["new", 1]
 
 
+@pytest.mark.slow
 def test_changed_code_is_checked_against_the_run_of_a_killed_worker(launch, client, effects, name):
     first = launch(sys.executable, "account.py", name, "a")
     handle = client.start(name, {"total": 0, "span": 100})

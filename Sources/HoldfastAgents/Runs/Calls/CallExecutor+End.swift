@@ -24,6 +24,8 @@ extension CallExecutor {
         if let successor { (end.successor, end.reason) = (successor.id, "continued as \(successor.id)") }
         end.unused = wanted.unused + (successor == nil ? state.unread : []) + state.calls.unusedApprovals
         if end.status != .completed, state.request?.parent != nil { end.effects = state.calls.effects(isPure: isPure) }
+        // The parent must not take this end for a failure without any effect.
+        if state.request?.link != nil { end.effects?.done.insert("the steps of the runs that it continues", at: 0) }
         let last: RunEvent = .finished(end)
         var finished: State = state
         finished.apply(last, at: runtime.wallTime)

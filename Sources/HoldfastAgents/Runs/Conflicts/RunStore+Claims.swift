@@ -46,8 +46,9 @@ extension RunStore {
         let child: String = ToolContext(runID: call.run, step: call.place.step, index: call.place.index).childID
         var (current, seen): (String?, Set<String>) = (run, [])
         while let id = current, seen.insert(id).inserted {
-            if id == child { return true }
-            current = try await record(of: id)?.parent
+            let known: RunRecord? = id == child ? nil : try await record(of: id)
+            if id == child || known?.first == child { return true }
+            current = known?.parent
         }
         return false
     }

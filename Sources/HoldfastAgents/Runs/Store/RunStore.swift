@@ -112,7 +112,7 @@ struct RunRecord: Sendable {
     static let fields: [RedisArgument] = names.map { RedisArgument($0) }
     static let names: [String] = [
         "status", "owned", "wakes", "agent", "created", "updated", "thread", "parent", "summary", "entries",
-        "stop", "secrets", "trace", "streams", "kept",
+        "stop", "secrets", "trace", "streams", "kept", "first",
     ]
 
     let run: String
@@ -127,6 +127,8 @@ struct RunRecord: Sendable {
     let updated: WallTime
     let thread: String?
     let parent: String?
+    /// The first run of its ``RunChain``, if that is another one.
+    let first: String?
     let summary: JSONValue
     let entries: Int
     /// Whether the run was asked to end.
@@ -167,6 +169,7 @@ struct RunRecord: Sendable {
         secrets = text(11).flatMap { try? JSONValue(text: $0) }?.texts ?? [:]
         emitLedger = text(13)
         keptBy = text(14)
+        first = text(15)
         trace = text(12).flatMap { TraceCarrier(Array($0.utf8)) }
     }
 }
