@@ -1,4 +1,5 @@
 import HoldfastJobs
+import HoldfastLocks
 package import HoldfastRuntime
 
 /// Passes the steps that a workflow's code asks for to the run's journal and to their tools.
@@ -50,7 +51,10 @@ package actor StepDriver {
         runtime = runner.executor.runtime
         (mask, stop) = (runner.executor.mask, runner.executor.host.stop)
         (stream, codeOutput) = (runner.executor.stream, runner.executor.codeOutput)
-        leaseEnd = runner.executor.journal.activation.leaseEnd
+        let (kept, first): (KeptExecution?, RunJournal.Activation) = (
+            runner.source.kept, runner.executor.journal.activation
+        )
+        leaseEnd = { kept?.leaseEnd ?? first.leaseEnd() }
     }
 
     /// The output of the step that the caller runs in, or else that of the code.
@@ -157,6 +161,7 @@ package actor StepDriver {
             preconditionFailure("only performing and writing take the runner")
         }
         defer { self.runner = runner }
+        runner.source.isInsideLock = ReentrantLeases.isAnyHeld
         do throws(Halt) {
             let value: Value = try await body(&runner)
             ended += 1
@@ -188,7 +193,8 @@ package actor StepDriver {
         (request.context, request.trace) = (runner.executor.host.context, trace)
         try await runner.executor.begin()
         self.runner = runner
-        let end: RunEnd = if let mistake { RunEnd(changed: mistake) } else { await execute(program, request) }
+        var end: RunEnd = if let mistake { RunEnd(changed: mistake) } else { await execute(program, request) }
+        end.next?.kind = program.kind
         guard let runner = self.runner else { preconditionFailure("the code has ended, and with it all steps") }
         return try await finish(runner, mistake == nil ? judged(end, runner) : end)
     }
@@ -294,6 +300,7 @@ extension RunEnd {
     fileprivate func masked(by mask: SecretMask) -> RunEnd {
         var end: RunEnd = self
         (end.reason, end.text) = (mask.masked(reason), text.map { mask.masked($0) })
+        if let next { end.next?.input = mask.masked(next.input) }
         return end
     }
 }

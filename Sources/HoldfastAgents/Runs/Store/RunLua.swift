@@ -10,8 +10,8 @@ enum RunLua {
     /// - `write(id, kind, data)`: appends one entry. `tell(id)`: announces new entries.
     /// - `activate(id, taker, queue)`: enqueues the job that continues a run, in its queue; see ``RunRouter``.
     ///   With a `taker` the job is already taken, by this execution of an ``Attachment``. Returns queue and job.
-    /// - `wake(id)`: activates a run that waits. If a worker is about to let the run wait, the worker learns of the
-    ///   wake. A run whose job will not run gets a new one.
+    /// - `wake(id, cause)`: activates a run that waits. If a worker is about to let the run wait, the worker learns of
+    ///   the wake. A run whose job will not run gets a new one. The cause may be nil; see ``WakeCauses``.
     /// - `jobState(id)`: the status of that job, or ''. `restart(id)`: replaces it.
     /// - `charge(parent, used)`: adds amounts of a ``RunBudget`` to what the runs below `parent`, and below each run
     ///   above it, have used. Returns the least that any of them has left.
@@ -20,7 +20,7 @@ enum RunLua {
     ///   about the call at this place.
     /// - `wakeRemote(id, queue)`: see ``RunStore/remoteLua``. `wakeAll(waiters)`: wakes the runs in a JSON object,
     ///   which has a queue for each run of another partition.
-    /// - `grant(gate, limit, except)`, `vacate(id)`: see ``RunConcurrency/lua``.
+    /// - `grant(gate, limit, except)`, `vacate(id)`: see ``RunConcurrency/lua``. `current(id)`: see ``RunChain/lua``.
     /// - `finish(id, status, memory, most, rule)`: ends a run, and wakes the runs that wait for it. See also
     ///   ``RunRetention/lua``.
     static let prelude =
@@ -50,14 +50,19 @@ enum RunLua {
               call('HSET', run(id), 'status', status, 'updated', int(MS), ...)
               call('ZADD', P .. ':hf:runs:' .. status, int(MS), id)
             end
+            \(RunChain.lua)
             local function write(id, kind, data)
               local number = call('HINCRBY', run(id), 'entries', 1)
               call('XADD', journal(id), int(number) .. '-0', 'kind', kind, 'at', micros, 'data', data)
               tell(id)
             end
+            \(KeptExecutions.lua)
             local function activate(id, taker, queue)
               local known = call('HMGET', run(id), 'home', 'stem', 'trace', 'activations', 'agent', 'status', 'stop',
-                'awaited')
+                'awaited', 'keeper')
+              if known[9] then call('HDEL', run(id), 'keeper') end
+              local keeper = known[9] and not taker and not queue and isKept(known[1], known[9]) and known[9]
+              if keeper then queue = known[1] end
               -- Any worker can end a cancelled run.
               queue = queue or not known[7] and call('HGET', routes(known[1]), known[5]) or known[1]
               local number = int((known[4] or 0) + 1)
@@ -65,6 +70,8 @@ enum RunLua {
               -- The process that waits for the run's turn in its thread gets it before the workers do.
               local due = known[6] == 'pending' and not known[7] and tonumber(known[8])
               due = due and due > NOW and due
+              -- So does the process that keeps its execution, unless it is busy or gone.
+              if keeper then due = NOW + 1 end
               local more = taker and { 'started_at', ISO, 'worker_name', taker, 'hf_token', '1', 'hf_executions', '1',
                 'hf_execution', queue .. ':' .. taker } or {}
               if known[3] ~= '' then more = { 'hf_trace', known[3], unpack(more) } end
@@ -76,6 +83,7 @@ enum RunLua {
                 call('ZADD', P .. ':lease:' .. queue, string.format('%.6f', ends), member)
               else
                 offerJob(queue, job, due)
+                if keeper then recall(queue, job, keeper) end
               end
               move(id, 'queued', known[6] or '', 'activations', number, 'job', job, 'queue', queue,
                 'taker', taker or '')
@@ -91,10 +99,12 @@ enum RunLua {
               call('DEL', P .. ':job:' .. known[1], P .. ':results:' .. known[1])
               activate(id)
             end
-            local function wake(id)
+            \(WakeCauses.lua)
+            local function wake(id, cause)
               local status = field(run(id), 'status')
               if status == '' or over[status] then return end
-              call('HINCRBY', run(id), 'wakes', 1)
+              local number = call('HINCRBY', run(id), 'wakes', 1)
+              if cause then noteCause(id, number, cause) end
               if status == 'waiting' then return activate(id) end
               if status == 'pending' then return end
               local state = jobState(id)
@@ -155,7 +165,7 @@ enum RunLua {
             end
             local function forget(id, status)
               call('ZREM', P .. ':hf:runs:' .. status, id)
-              call('DEL', run(id), journal(id), files(id), stream(id))
+              call('DEL', run(id), journal(id), files(id), stream(id), sentKeys(id))
             end
             \(RunStore.remoteLua)
             local function wakeAll(waiters)
@@ -167,13 +177,15 @@ enum RunLua {
             \(RunRetention.lua)
             local function finish(id, status, memory, most, rule)
               local known = call('HMGET', run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
-                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm')
+                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm', 'first', 'latest')
               disarm(known[13], known[14])
               move(id, status, known[12])
               if known[6] or known[7] then vacate(id) end
               -- Other runs may be resumed, and then need their secrets.
               if known[8] and status == 'completed' then call('HDEL', run(id), 'secrets') end
               local keep, index = tonumber(known[3]), P .. ':hf:runs:' .. status
+              -- The first run of a chain leads to the newest one, and so expires only with that.
+              if known[16] then keep, rule = -1, nil end
               if keep >= 0 then
                 call('EXPIRE', run(id), int(keep))
                 call('EXPIRE', journal(id), int(keep))
@@ -181,14 +193,16 @@ enum RunLua {
                 if known[11] then call('EXPIRE', stream(id), int(keep)) end
                 local old = call('ZRANGEBYSCORE', index, '-inf', int(MS - keep * 1000), 'LIMIT', 0, 100)
                 for _, one in ipairs(old) do
-                  if call('EXISTS', run(one)) == 0 then call('ZREM', index, one) end
+                  if call('EXISTS', run(one)) == 0 then call('ZREM', index, one) else spare(one, status) end
                 end
               end
               local surplus = most >= 0 and math.min(call('ZCARD', index) - most, 10) or 0
               if surplus > 0 then
                 for _, one in ipairs(call('ZRANGE', index, 0, surplus - 1)) do
-                  forget(one, status)
-                  call('ZADD', P .. ':hf:checkpoints:due', 'XX', 0, one)
+                  if not spare(one, status) then
+                    forget(one, status)
+                    call('ZADD', P .. ':hf:checkpoints:due', 'XX', 0, one)
+                  end
                 end
               end
               if known[10] and status == 'completed' then retainChildren(id) end
@@ -199,6 +213,7 @@ enum RunLua {
                 local age = retain(id, status, rule)
                 if age >= 0 then keep = age end
               end
+              if known[15] and current(id) == id then expireFirst(id) end
               local name = known[1]
               if name ~= '' then
                 if memory ~= '' and not known[4] then call('HSET', thread(name), 'memory', memory, 'last', id) end
@@ -216,7 +231,7 @@ enum RunLua {
               end
               if known[2] ~= '' then
                 call('SREM', children(known[2]), id)
-                wake(known[2])
+                wake(known[2], known[15] or id)
               end
               wakeAll(known[5])
             end

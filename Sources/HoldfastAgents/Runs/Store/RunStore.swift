@@ -70,6 +70,26 @@ struct RunStore: Sendable {
         return tree
     }
 
+    /// The number of a run's children that have not ended.
+    func childCount(of run: String) async throws(RunError) -> Int {
+        Int(try await send(RedisCommand("SCARD", RedisArgument(key("children", run)))).integer ?? 0)
+    }
+
+    /// Those of the `candidates` that are in the ``tree(of:)`` of a run. It searches from the side that has fewer runs.
+    func members(ofTree run: String, among candidates: Set<String>) async throws(RunError) -> Set<String> {
+        if candidates.isEmpty { return [] }
+        if try await childCount(of: run) <= candidates.count { return candidates.intersection(try await tree(of: run)) }
+        var members: Set<String> = []
+        for candidate in candidates {
+            var (next, seen): (String?, Set<String>) = (candidate, [])
+            while let one = next, one != run, seen.insert(one).inserted {
+                next = try await record(of: one).flatMap { $0.status.isOver ? nil : $0.parent }
+            }
+            if next == run { members.insert(candidate) }
+        }
+        return members
+    }
+
     /// The name of a key.
     /// - Parameter kind: One of the kinds that ``RunScripts`` lists.
     func key(_ kind: String, _ name: String) -> String { "\(keys.prefix):hf:\(kind):\(name)" }
@@ -92,7 +112,7 @@ struct RunRecord: Sendable {
     static let fields: [RedisArgument] = names.map { RedisArgument($0) }
     static let names: [String] = [
         "status", "owned", "wakes", "agent", "created", "updated", "thread", "parent", "summary", "entries",
-        "stop", "secrets", "trace", "streams",
+        "stop", "secrets", "trace", "streams", "kept", "first",
     ]
 
     let run: String
@@ -107,6 +127,8 @@ struct RunRecord: Sendable {
     let updated: WallTime
     let thread: String?
     let parent: String?
+    /// The first run of its ``RunChain``, if that is another one.
+    let first: String?
     let summary: JSONValue
     let entries: Int
     /// Whether the run was asked to end.
@@ -115,6 +137,8 @@ struct RunRecord: Sendable {
     let secrets: [String: String]
     /// See ``EmitLedger``. Nil if the run has no stream.
     let emitLedger: String?
+    /// The activation that last let the run wait with a ``KeptExecution``.
+    let keptBy: String?
     /// The span that has started the run.
     let trace: TraceCarrier?
 
@@ -144,6 +168,8 @@ struct RunRecord: Sendable {
         isCancelled = text(10) != nil
         secrets = text(11).flatMap { try? JSONValue(text: $0) }?.texts ?? [:]
         emitLedger = text(13)
+        keptBy = text(14)
+        first = text(15)
         trace = text(12).flatMap { TraceCarrier(Array($0.utf8)) }
     }
 }

@@ -6,17 +6,17 @@ import functools
 import inspect
 from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, ParamSpec, Protocol, TypeVar, overload
+from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, Protocol, TypeVar, overload
 
 from . import calls
 from ._blocking import blocking, finish
 from ._client.options import Order, RunOptions
+from ._execution.continuation import Continuation
 from ._execution.execution import Execution
 from ._rules import CallRules, Names
-from ._values.encoding import Mismatch, from_json, from_text, to_json
+from ._values.encoding import Mismatch, from_json, from_text, to_json, to_text
 from .client import Client
 from .errors import Diverged, Invalid, ReceiveTimeout
-from .locks import held_locks
 from .reports import Answer
 from .retries import Retry
 from .steps import Step, step_with_options
@@ -85,6 +85,22 @@ class _View:
         """
         return self._execution.patched(name)
 
+    def continue_as_new(self, /, *args: Any, **kwargs: Any) -> NoReturn:
+        """End this run, and start its workflow again with an empty journal. It leaves the code as an exception does.
+
+        The new run gets the events that this one has not received, its thread, its parent and its options. A handle
+        of this run leads to it. The steps of this run can no longer be undone.
+
+        Args:
+            *args: The workflow's arguments for the new run. Code without `@hf.workflow` gives one input.
+            **kwargs: Its keyword arguments.
+        """
+        if (outer := calls.current.get()) is not None and outer.run == self.id:
+            raise Invalid(f"run.continue_as_new cannot be called inside the step {outer.name}: call it between steps")
+        if self.checkpoints or self._execution.event.get("framework"):
+            raise Invalid("run.continue_as_new is not for an agent of a framework, nor for a run with checkpoints")
+        raise Continuation(to_text(self._execution.make_input(*args, **kwargs), "the input"))
+
     @property
     def suspended(self) -> bool:
         """Whether this process has left the run. All steps raise `Suspended` then."""
@@ -92,7 +108,7 @@ class _View:
 
 
 class Run(_View):
-    """Records steps, so that each has its effect once although the code is executed again after a crash or a wait."""
+    """Records steps, so that each has its effect once although the code may be executed again, as after a crash."""
 
     def __init__(self, execution: Execution, client: Client, checkpoints: bool, blocks: bool = False) -> None:
         super().__init__(execution, client, checkpoints)
@@ -270,7 +286,7 @@ class Run(_View):
             raise Invalid(f"the job {name} raises in another process, so its retry cannot have 'on' or 'never'")
         keywords = to_json(arguments or {}, f"the arguments of {name}")
         fields = rules.fields(lambda: arguments or {})
-        fields |= {"function": name, "arguments": keywords, "queue": queue, "held": held_locks()}
+        fields |= {"function": name, "arguments": keywords, "queue": queue}
         return await self._wait("job", name[-200:], key, **fields)
 
     @overload
@@ -331,7 +347,7 @@ class Run(_View):
             raise Invalid("run.child takes a function with @hf.workflow and its arguments, or a name and one input")
         request = order.fields()
         fields = rules.fields() | {"agent": order.name, "arguments": {"input": request["input"]}, "request": request}
-        text = await self._wait("run", order.name, key, **fields, held=held_locks())
+        text = await self._wait("run", order.name, key, **fields)
         return from_text(text, returns or Any) if isinstance(name, str) else name._result(text)
 
     async def check(self) -> None:

@@ -248,6 +248,7 @@ class Workflow(Generic[P, T]):
 
     def _code(self, run: Run | SyncRun) -> Any:
         known, names, text = hints(self.function), list(self._signature.parameters), run._execution.event["input"]
+        run._execution.make_input = lambda *args, **kwargs: self._input(args, kwargs)
         if len(names) <= 1:
             given = {name: from_text(text, str if known.get(name) is str else Any) for name in names}
         else:
@@ -312,7 +313,7 @@ def workflow(
     moved_from: Names = (),
 ) -> _Decorator: ...
 def workflow(function: Callable[..., Any] | None = None, /, **options: Any) -> Any:
-    """Declare a workflow. Its code is executed again after a crash or a wait, so only its steps may have effects.
+    """Declare a workflow. Its code may be executed again, as after a crash, so only its steps may have effects.
 
     Args:
         function: The workflow's code, whose first argument is its run.
