@@ -71,6 +71,7 @@ nav:
           - testing.md
           - production.md
       - When you need it:
+          - other-frameworks.md
           - limits.md
           - streams.md
           - postgresql.md

@@ -16,7 +16,6 @@ from typing import Any, Concatenate, Generic, Protocol, cast, overload
 from ._blocking import finish, refuse_running_loop
 from ._client.options import Definition, Order, RunOptions
 from ._collisions import warn
-from ._rules import Names, listed
 from ._typing import P, T, runs, runs_async, starts, starts_async
 from ._values.encoding import from_json, from_text, hints, to_json
 from ._values.results import hinted_json
@@ -57,7 +56,7 @@ class Workflow(Generic[P, T]):
         checkpoints: bool = False,
         width: int | None = None,
         limits: Limits | None = None,
-        moved_from: Names = (),
+        moved_from: str | Sequence[str] = (),
     ) -> None: ...
     @overload
     def __init__(
@@ -68,7 +67,7 @@ class Workflow(Generic[P, T]):
         checkpoints: bool = False,
         width: int | None = None,
         limits: Limits | None = None,
-        moved_from: Names = (),
+        moved_from: str | Sequence[str] = (),
     ) -> None: ...
     def __init__(
         self,
@@ -78,12 +77,13 @@ class Workflow(Generic[P, T]):
         checkpoints: bool = False,
         width: int | None = None,
         limits: Limits | None = None,
-        moved_from: Names = (),
+        moved_from: str | Sequence[str] = (),
     ) -> None:
         self.__doc__ = function.__doc__
         self.function, self.name, self.checkpoints = function, name or function.__name__, checkpoints
         self.width, self.limits = width, limits
-        self._origin = Definition(module=None if name else _module_of(function), moved_from=tuple(listed(moved_from)))
+        former = (moved_from,) if isinstance(moved_from, str) else tuple(moved_from)
+        self._origin = Definition(module=None if name else _module_of(function), moved_from=former)
         self._blocks = not inspect.iscoroutinefunction(function)
         parameters = list(inspect.signature(function).parameters.values())
         if not parameters or any(one.kind not in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY) for one in parameters):
@@ -310,7 +310,7 @@ def workflow(
     checkpoints: bool = False,
     width: int | None = None,
     limits: Limits | None = None,
-    moved_from: Names = (),
+    moved_from: str | Sequence[str] = (),
 ) -> _Decorator: ...
 def workflow(function: Callable[..., Any] | None = None, /, **options: Any) -> Any:
     """Declare a workflow. Its code may be executed again, as after a crash, so only its steps may have effects.

@@ -62,7 +62,8 @@ def _reading(tool: BaseTool, request: ToolCallRequest | None) -> Callable[[Any],
 def _outside_graph() -> Context:
     context: Context = copy_context()
     config: Any = var_child_runnable_config.get()
-    context.run(var_child_runnable_config.set, config and {**config, "callbacks": None})
+    quiet: Any = config and {**config, "callbacks": None}
+    context.run(var_child_runnable_config.set, quiet)
     return context
 
 
