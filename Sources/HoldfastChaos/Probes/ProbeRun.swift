@@ -18,6 +18,8 @@ struct ProbeRun {
 
     /// A lease must outlast the start of a server.
     private static let restartLease: Duration = .seconds(4)
+    /// A bare majority needs each of its nodes, so one late answer hides the mistake for a whole scene.
+    private static let scenesWithLoss: Int = 3
 
     func judge(_ probes: [Probe]) async throws -> [Judgement] {
         var judgements: [Judgement] = []
@@ -66,8 +68,13 @@ struct ProbeRun {
         return try await withTemporaryCluster(nodes: nodes.count, stores: 0, runtime: runtime) { cluster in
             _ = try await LockCluster.initialize(try LockClusterConfiguration(urls: cluster.nodeURLs), runtime: runtime)
             return try await withStage(on: cluster.nodeURLs) { stage in
-                try await stage.judge(.restart, lease: Self.restartLease) {
-                    try await stage.restart(cluster.nodes, forgets: forgets)
+                var scenes: Int = forgets ? Self.scenesWithLoss : 1
+                while true {
+                    let judgement: Judgement = try await stage.judge(.restart, lease: Self.restartLease) {
+                        try await stage.restart(cluster.nodes, forgets: forgets)
+                    }
+                    scenes -= 1
+                    if scenes == 0 || judgement.verdict != .valid { return judgement }
                 }
             }
         }

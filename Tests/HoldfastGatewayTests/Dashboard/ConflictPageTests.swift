@@ -10,7 +10,10 @@ import Testing
     private func clerk(_ approval: ToolApproval, refund: @escaping @Sendable (ToolContext) throws -> Void) throws
         -> Agent
     {
-        var look = AnyTool(name: "look", description: "Looks.", effect: .pure) { _, _ in "open" }
+        // No two looks give the same result.
+        var look = AnyTool(name: "look", description: "Looks.", effect: .pure) { _, _ in
+            .integer(.random(in: 0 ... .max))
+        }
         var pay = AnyTool(name: "refund", description: "Pays.", effect: .unprotected(onUnknown: .askHuman)) { _, call in
             try refund(call)
             return "paid"
