@@ -15,7 +15,7 @@ from .retries import Retry
 
 NameFunction = Callable[..., str | Sequence[str]]
 """Gives the names of a call. Its parameters are some of the tool's, and get their values."""
-Names = str | NameFunction | Sequence[str | NameFunction]
+Names = str | Sequence[str] | NameFunction | Sequence[str | NameFunction]
 Approve = bool | Mapping[str, Mapping[str, Any]]
 Recheck = bool | Sequence[str]
 

@@ -336,6 +336,7 @@ async def _code(run: Run, function: Callable[[Any], Any], blocks: bool) -> str |
             execution.abandon()
         return error
     finally:
+        execution.turns.has_code_ended = not execution.is_suspended
         with contextlib.suppress(ValueError):  # The garbage collector closes a task in another context.
             runs.current.reset(outer_run)
             calls.current.reset(outer_call)

@@ -42,6 +42,8 @@ class Turns:
         """The last turn whose result a caller has got without waiting for it."""
         self._is_running = False
         self._is_closed = False
+        self.has_code_ended = False
+        """From then on the code must not seem idle, or the run would begin to wait before the engine has its end."""
         self._open = 0
         self._steps: list[bytes] = []
         self._fields: dict[str, Any] = {} if width is None else {"width": width}
@@ -132,7 +134,8 @@ class Turns:
                 self._send(steps[first:], {"seen": -1})
                 first = len(steps)
             # While its loop is blocked, the code can take no other result.
-            self._send(steps[first:], fields if blocks_loop else fields | {"seen": max(self._seen, self._unordered)})
+            seen = -1 if self.has_code_ended and not steps else max(self._seen, self._unordered)
+            self._send(steps[first:], fields if blocks_loop else fields | {"seen": seen})
 
     async def rest(self) -> None:
         """Return when all tasks of the code wait or have ended."""
