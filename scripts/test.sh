@@ -56,7 +56,7 @@ finish() {
     jobs=()
 }
 
-# Most tests wait for servers, leases and timers, so three lanes at a time need little longer than one. The last lane
+# Most tests wait for servers, leases and timers, so several lanes at a time need little longer than one. The last lane
 # runs what no other lane takes, so that no test is forgotten.
 lanes=('HoldfastCommandsTests|HoldfastDocumentsTests|HoldfastRedisTests|HoldfastChaosTests|HoldfastAgentFilesTests'
     'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|ReleasedTests')
@@ -71,14 +71,6 @@ if [[ "$battery" != chosen ]]; then
     for tag in alone "${sensitive[@]}" "${busy[@]}"; do skipped+=(--skip "${tagged[$tag]}"); done
 fi
 
-# The lane that ends first goes on with Python, so that no more than three run at a time.
-usual_lane() {
-    local status=0
-    lane "$@" "${skipped[@]}" || status=$?
-    if mkdir "$output/first" 2>/dev/null; then scripts/python-tests.sh --core >"$output/python" 2>&1 || status=$?; fi
-    return "$status"
-}
-
 status=0
 case "$battery" in
     usual)
@@ -86,10 +78,11 @@ case "$battery" in
         finish
         others=()
         for modules in "${lanes[@]}"; do
-            start usual_lane "${#jobs[@]}" --filter "^($modules)\."
+            start lane "${#jobs[@]}" --filter "^($modules)\." "${skipped[@]}"
             others+=(--skip "^($modules)\.")
         done
-        start usual_lane "${#jobs[@]}" "${others[@]}"
+        start lane "${#jobs[@]}" "${others[@]}" "${skipped[@]}"
+        start scripts/python-tests.sh --core >"$output/python" 2>&1
         ;;
     slow)
         for tag in "${sensitive[@]}"; do start lane "$tag" --filter "${tagged[$tag]}"; done
