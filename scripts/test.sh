@@ -71,6 +71,14 @@ if [[ "$battery" != chosen ]]; then
     for tag in alone "${sensitive[@]}" "${busy[@]}"; do skipped+=(--skip "${tagged[$tag]}"); done
 fi
 
+# The slow Python tests would take twice as long as any lane, so half of them follow the short check of the reference.
+reference_and_frameworks() {
+    local status=0
+    scripts/api-docs.sh --check || status=$?
+    scripts/python-tests.sh -m slow "$PWD"/clients/python/tests/frameworks/test_*.py || status=$?
+    return "$status"
+}
+
 status=0
 case "$battery" in
     usual)
@@ -88,8 +96,8 @@ case "$battery" in
         for tag in "${sensitive[@]}"; do start lane "$tag" --filter "${tagged[$tag]}"; done
         finish
         for tag in "${busy[@]}"; do start lane "$tag" --filter "${tagged[$tag]}"; done
-        start scripts/api-docs.sh --check >"$output/api" 2>&1
-        start scripts/python-tests.sh --slow >"$output/python" 2>&1
+        start reference_and_frameworks >"$output/api" 2>&1
+        start scripts/python-tests.sh --slow --ignore-glob '*/frameworks/test_*' >"$output/python" 2>&1
         start scripts/other-servers.sh short >"$output/servers" 2>&1
         ;;
     chosen) lane 0 "$@" || status=$? ;;

@@ -63,8 +63,7 @@ class Trial:
             except hf.Conflict as conflict:
                 # A list differs after any write, and so does what an earlier adder has read and overwritten.
                 is_first = len(self.adders) == 1 or number == 0 and self.form != "branches"
-                is_listed = source == "list" and "other order" in events
-                is_comparable = not is_listed or not (self.rechecks or {"expiry", "other field"} & set(events))
+                is_comparable = source == "get" or "other order" not in events
                 self.unfounded += is_first and is_comparable and not WRITERS & set(events)
                 for reader in {"get", "list", "address"}.intersection(conflict.readers) - {source}:
                     await run.step(getattr(orders, reader), *[order] * (reader != "list"))
