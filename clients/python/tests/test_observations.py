@@ -1,4 +1,4 @@
-"""What the write of a workflow rests on: sources, lists, branches, errors and undos."""
+"""The write of a workflow rests on its reads: sources, lists, branches, errors and undos."""
 
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-/// What a conflict means for the call that has met it.
+/// Decides how a call goes on after a conflict.
 extension CallTable {
     /// Code that is refused so often for the same read will not repeat it.
     private static let mostRefusals: Int = 3

@@ -27,7 +27,7 @@ public struct Conflict: Sendable, Hashable, CustomStringConvertible {
     var sources: [String: [String]] = [:]
     /// The ``readers`` with the arguments that a model must repeat.
     var calls: [String]
-    /// What has changed: the names, or the prefix of a list.
+    /// The names that have changed, or the prefix of a list.
     var subjects: [String]
 
     init(_ cause: Cause, _ stale: [(name: String, read: NameRead?)], writer: String? = nil) {

@@ -19,7 +19,7 @@ struct Rechecker: Sendable {
     let mask: SecretMask
     let runtime: any Runtime
 
-    /// What the reads show now, by ``NameRead/id(for:)``. It lacks those that cannot be repeated, or meet an outage.
+    /// The new results, by ``NameRead/id(for:)``. It lacks those that cannot be repeated, or meet an outage.
     func sightings(of reads: [(name: LockName, read: NameRead)], under lease: Lease?) async -> [String: Sighting] {
         var sightings: [String: Sighting] = [:]
         var tried: Set<String> = []

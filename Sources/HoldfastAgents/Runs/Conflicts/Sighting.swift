@@ -1,4 +1,4 @@
-/// What an attempt of a read has shown to its caller.
+/// The result or the error that a read has shown to its caller.
 struct Sighting: Sendable, Hashable {
     /// The digest of a read that has found that the thing does not exist.
     private static let absence: String = "absent"

@@ -37,7 +37,7 @@ class Author:
 
 @dataclass(frozen=True)
 class SharedState:
-    """What a framework's call needs for its `lock`, `reads` and `writes`."""
+    """The facts that a framework's call needs for its `lock`, `reads` and `writes`."""
 
     author: Author = field(default_factory=Author)
     values: Callable[[], Mapping[str, Any]] | None = None
