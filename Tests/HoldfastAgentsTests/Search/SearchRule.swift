@@ -46,7 +46,7 @@ struct SearchMutant: Sendable, CustomStringConvertible {
             change: (RunScripts.create, "call('RPUSH', line(name), id)", "call('LPUSH', line(name), id)")),
         SearchMutant(
             description: "a child does not wake its parent", rule: .progress,
-            change: (RunScripts.append, "wake(known[2], known[15] or id)", "")),
+            change: (RunScripts.append, "wake(known.parent, known.first or id)", "")),
         SearchMutant(
             description: "a person's edit is dropped", rule: .truth,
             change: (

@@ -16,11 +16,11 @@ enum RunChain {
     static let lua: String = """
         local function sentKeys(first) return P .. ':hf:sent:' .. first end
         local function current(id)
-          local own = call('HMGET', run(id), 'latest', 'first', 'created')
-          if own[1] or not own[2] then return own[1] or id, id end
-          local first = call('HMGET', run(own[2]), 'latest', 'created')
+          local own = record(run(id), 'latest', 'first', 'created')
+          if own.latest or not own.first then return own.latest or id, id end
+          local first = record(run(own.first), 'latest', 'created')
           -- The first run may have been deleted after the end of its chain, and its id used again.
-          if first[1] and tonumber(first[2]) <= tonumber(own[3]) then return first[1], own[2] end
+          if first.latest and tonumber(first.created) <= tonumber(own.created) then return first.latest, own.first end
           return id, id
         end
         local function spare(id, status)
@@ -42,13 +42,14 @@ enum RunChain {
     static let startLua: String = """
         local function startSuccessor(id, successor)
           local heir, _, first = successor.id, current(id)
-          local known = call('HMGET', run(id), 'thread', 'parent', 'waiters')
+          local known = record(run(id), 'thread', 'parent', 'waiters')
           local names = { 'home', 'keep', 'thread', 'parent', 'agent', 'webhook', 'secrets', 'waiters', 'generation',
             '\(EarlierRelease.absentField)' }
           local fields = { 'first', first, 'digest', successor.digest, 'stem', successor.stem, 'created', micros,
             'trace', '', 'entries', int(#successor.entries) }
-          for at, value in ipairs(call('HMGET', run(id), unpack(names))) do
-            if value then fields[#fields + 1], fields[#fields + 2] = names[at], value end
+          local inherited = record(run(id), unpack(names))
+          for _, name in ipairs(names) do
+            if inherited[name] then fields[#fields + 1], fields[#fields + 2] = name, inherited[name] end
           end
           call('HSET', run(heir), unpack(fields))
           for number, entry in ipairs(successor.entries) do
@@ -56,9 +57,9 @@ enum RunChain {
           end
           if first == id then call('DEL', sentKeys(id)) end
           call('HSET', run(first), 'latest', heir)
-          if known[1] ~= '' then call('HSET', thread(known[1]), 'active', heir) end
-          if known[2] ~= '' then call('SADD', children(known[2]), heir) end
-          if known[3] then call('HDEL', run(id), 'waiters') end
+          if known.thread ~= '' then call('HSET', thread(known.thread), 'active', heir) end
+          if known.parent ~= '' then call('SADD', children(known.parent), heir) end
+          if known.waiters then call('HDEL', run(id), 'waiters') end
           activate(heir)
         end
 

@@ -15,13 +15,13 @@ extension RunStore {
         RunLua.prelude + """
             local id = ARGV[2]
             if not live(id) then return 0 end
-            local known = call('HMGET', run(id), 'status', 'job', 'blocked')
+            local known = record(run(id), 'status', 'job', 'blocked')
             if ARGV[6] ~= '' then
-              local blocked = decode(known[3])
+              local blocked = decode(known.blocked)
               blocked[ARGV[6]] = ARGV[7] == '' or ARGV[7]
               call('HSET', run(id), 'blocked', cjson.encode(blocked))
             end
-            local isOwner = known[1] == 'running' and known[2] == ARGV[4]
+            local isOwner = known.status == 'running' and known.job == ARGV[4]
               and call('ZSCORE', P .. ':wip:' .. ARGV[3], ARGV[4] .. ':' .. ARGV[5])
             return isOwner and 1 or 0
             """)
@@ -59,7 +59,7 @@ extension AgentRuns {
     public func runs(blockedBy run: String) async throws(RunError) -> [String] {
         let holder: RunStore = try await store.holding(run)
         let stored: RedisReply = try await holder.send(
-            RedisCommand("HGET", RedisArgument(holder.key("run", run)), "blocked"))
+            RedisCommand("HGET", RedisArgument(holder.key("run", run)), RunField.blocked.argument))
         var waiting: [String] = []
         for other in (stored.text.flatMap { try? JSONValue(text: $0) }?.object ?? [:]).keys.sorted() {
             if try await holder.locate(other).record(of: other)?.status.isOver == false { waiting.append(other) }

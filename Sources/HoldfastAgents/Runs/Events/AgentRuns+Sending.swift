@@ -127,20 +127,20 @@ extension AgentRuns {
         name: "agent.send",
         RunLua.prelude + """
             local key, id, first = 'sent:' .. ARGV[5], current(ARGV[2])
-            local known = call('HMGET', run(id), 'status', 'entries', key, 'summary', 'keep')
+            local known = record(run(id), 'status', 'entries', key, 'summary', 'keep')
             local isShared = ARGV[5] ~= '' and first ~= id
-            if not known[1] then return 'none' end
-            if known[3] then return 'known' end
+            if not known.status then return 'none' end
+            if known[key] then return 'known' end
             if isShared and (field(run(first), key) ~= '' or call('ZSCORE', sentKeys(first), key)) then
               return 'known'
             end
-            if over[known[1]] then return 'over' end
-            if tonumber(known[2]) >= \(RunJournal.longest) then return 'full' end
-            if ARGV[6] == '' and not known[4] and first == id then return 'new' end
-            if ARGV[6] == '' and decode(known[4]).framework then return 'framework' end
+            if over[known.status] then return 'over' end
+            if tonumber(known.entries) >= \(RunJournal.longest) then return 'full' end
+            if ARGV[6] == '' and not known.summary and first == id then return 'new' end
+            if ARGV[6] == '' and decode(known.summary).framework then return 'framework' end
             if isShared then
               -- A chain has no end, so it forgets a key when an ended run would be gone, but not within a day.
-              local age = tonumber(known[5]) < 0 and SEC or math.max(tonumber(known[5]), 86400)
+              local age = tonumber(known.keep) < 0 and SEC or math.max(tonumber(known.keep), 86400)
               call('ZREMRANGEBYSCORE', sentKeys(first), '-inf', int(SEC - age))
               call('ZADD', sentKeys(first), int(SEC), key)
             elseif ARGV[5] ~= '' then

@@ -117,7 +117,7 @@ extension RunStore {
                 [
                     RedisCommand("HMGET", arguments: [RedisArgument(key("run", id))] + RunRecord.fields),
                     RedisCommand("HGET", index, RedisArgument(id)),
-                    RedisCommand("HGET", RedisArgument(key("run", id)), "below"),
+                    RedisCommand("HGET", RedisArgument(key("run", id)), RunField.below.argument),
                 ]
             })
         return ids.enumerated().map { number, id in

@@ -29,7 +29,7 @@ enum RunIndexScript {
     /// Atomic: the tokens of a run are counted once, however many readers update the index.
     static let update: RedisScript = RedisScript(
         name: "agent.index",
-        Lua.prelude + entries + RunRetention.listLua + """
+        Lua.prelude + RunField.lua + entries + RunRetention.listLua + """
             if #ARGV > 1 then
               for at = 2, #ARGV do sync(ARGV[at]) end
               return 0
@@ -92,14 +92,14 @@ enum RunIndexScript {
         end
         local function describe(id, known)
           local request = event('XRANGE', id, '-', '+')
-          local entry = { created = known[3], agent = known[4], labels = {}, counted = {},
-            terms = { 'all', 'agent:' .. known[4] }, by = only('string', request.startedBy),
+          local entry = { created = known.created, agent = known.agent, labels = {}, counted = {},
+            terms = { 'all', 'agent:' .. known.agent }, by = only('string', request.startedBy),
             task = string.sub(only('string', request.input) or '', 1, 500) }
           local function term(kind, name)
             if name and name ~= '' then entry.terms[#entry.terms + 1] = kind .. ':' .. name end
           end
-          term('thread', known[5])
-          term('parent', known[6])
+          term('thread', known.thread)
+          term('parent', known.parent)
           term('by', entry.by)
           for name, value in pairs(only('table', request.labels) or {}) do
             entry.labels[name] = tostring(value)
@@ -159,12 +159,13 @@ enum RunIndexScript {
           if over[entry.status] then add(entry, entry.status, 1) end
         end
         local function sync(id)
-          local known = call('HMGET', P .. ':hf:run:' .. id, 'status', 'updated', 'created', 'agent', 'thread',
-            'parent', 'summary')
-          local status, stored = known[1], call('HGET', index, id)
+          local known = record(P .. ':hf:run:' .. id, 'status', 'updated', 'created', 'agent', 'thread', 'parent',
+            'summary')
+          local status, stored = known.status, call('HGET', index, id)
           local entry = stored and cjson.decode(stored)
           if entry then
-            if entry.status == status and entry.updated == known[2] and entry.created == known[3] then return status end
+            local isSame = entry.status == status and entry.updated == known.updated and entry.created == known.created
+            if isSame then return status end
             place(id, entry, false)
             if entry.status ~= status then call('ZREM', P .. ':hf:runs:' .. entry.status, id) end
           end
@@ -173,8 +174,8 @@ enum RunIndexScript {
             return false
           end
           -- The id of a run that has expired can be used again.
-          if not entry or entry.created ~= known[3] then entry = describe(id, known) end
-          entry.status, entry.updated, entry.reason, entry.failure, entry.place = status, known[2], nil, nil, nil
+          if not entry or entry.created ~= known.created then entry = describe(id, known) end
+          entry.status, entry.updated, entry.reason, entry.failure, entry.place = status, known.updated, nil, nil, nil
           if status == 'failed' or status == 'stopped' then
             local last = event('XREVRANGE', id, '+', '-')
             local raised = only('table', last.raised) or {}
@@ -186,7 +187,7 @@ enum RunIndexScript {
             entry.failure = string.sub(redis.sha1hex(words), 1, 16)
           end
           place(id, entry, true)
-          account(entry, object(known[7] or ''))
+          account(entry, object(known.summary or ''))
           call('HSET', index, id, cjson.encode(entry))
           return status
         end

@@ -66,16 +66,17 @@ public struct RunConcurrency: Sendable, Hashable {
           end
         end
         local function vacate(id)
-          local known = call('HMGET', run(id), 'slots', 'gate', 'member', 'home')
+          local known = record(run(id), 'slots', 'gate', 'member', 'home')
           call('HDEL', run(id), 'slots', 'gate', 'member')
-          if known[3] then
-            local job = 'vacate-' .. redis.sha1hex(known[3])
-            spawn(known[4] .. '.callbacks', job, '\(RunScripts.vacateFunction)',
-              { member = known[3], gates = decode(known[1]) }, 'frees the slots of ' .. id, '60', '10', '[5]', '0')
+          if known.member then
+            local job = 'vacate-' .. redis.sha1hex(known.member)
+            spawn(known.home .. '.callbacks', job, '\(RunScripts.vacateFunction)',
+              { member = known.member, gates = decode(known.slots) }, 'frees the slots of ' .. id, '60', '10', '[5]',
+              '0')
             return call('HSET', P .. ':job:' .. job, 'result_ttl', '0')
           end
-          if known[2] then call('ZREM', slotline(known[2]), id) end
-          for gate, limit in pairs(decode(known[1])) do
+          if known.gate then call('ZREM', slotline(known.gate), id) end
+          for gate, limit in pairs(decode(known.slots)) do
             call('SREM', slots(gate), id)
             grant(gate, limit)
           end
@@ -86,10 +87,10 @@ public struct RunConcurrency: Sendable, Hashable {
     /// the status cannot say whether the run needs slots.
     static let ownerLua: String = """
         local id, queue, job, execution = unpack(ARGV, 2, 5)
-        local known = call('HMGET', run(id), 'job', 'status', 'member', 'home', 'created')
+        local known = record(run(id), 'job', 'status', 'member', 'home', 'created')
         \(RunScripts.ownerGuard)
         if not live(id) then return { 'lost' } end
-        if known[2] == 'waiting' then move(id, 'queued', 'waiting') end
+        if known.status == 'waiting' then move(id, 'queued', 'waiting') end
 
         """
 
@@ -124,7 +125,7 @@ public struct RunConcurrency: Sendable, Hashable {
                   if isIdle or not live(other) or isAbandoned(other) then call('SREM', slots(gate), other) end
                 end
                 call('HSET', run(id), 'gate', gate)
-                call('ZADD', slotline(gate), known[5], id)
+                call('ZADD', slotline(gate), known.created, id)
                 grant(gate, tonumber(ARGV[at + 1]), id)
                 if call('SISMEMBER', slots(gate), id) == 0 then return (at - 4) / 2 end
               end

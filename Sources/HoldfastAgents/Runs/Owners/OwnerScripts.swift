@@ -18,9 +18,9 @@ enum OwnerScripts {
               return execution, ends and tonumber(ends) - NOW or 0
             end
             local function isAbandoned(id)
-              local known = call('HMGET', run(id), 'status', 'updated', 'queue', 'job', 'home', 'agent')
-              return (known[1] == 'queued' or known[1] == 'running') and MS - known[2] > 5000
-                and select(2, owner(known[3], known[4])) <= 0 and not isServed(known[5], known[6])
+              local known = record(run(id), 'status', 'updated', 'queue', 'job', 'home', 'agent')
+              return (known.status == 'queued' or known.status == 'running') and MS - known.updated > 5000
+                and select(2, owner(known.queue, known.job)) <= 0 and not isServed(known.home, known.agent)
             end
             local function dismiss(id, queue, job)
               local hash, execution = P .. ':job:' .. job, owner(queue, job)
@@ -47,7 +47,8 @@ enum OwnerScripts {
         name: "agent.attach",
         lua + """
             local id = ARGV[2]
-            local status, queue, job = unpack(call('HMGET', run(id), 'status', 'queue', 'job'))
+            local known = record(run(id), 'status', 'queue', 'job')
+            local status, queue, job = known.status, known.queue, known.job
             if not status then return { 'none' } end
             if over[status] then return { 'over' } end
             if status == 'pending' then
@@ -75,7 +76,7 @@ enum OwnerScripts {
         name: "agent.handBack",
         lua + """
             local id, queue, job, execution = unpack(ARGV, 2, 5)
-            local known = call('HMGET', run(id), 'job')
+            local known = record(run(id), 'job')
             \(RunScripts.ownerGuard)
             dismiss(id, queue, job)
             vacate(id)
@@ -91,8 +92,8 @@ enum OwnerScripts {
     static let leaveLine: RedisScript = RedisScript(
         name: "agent.leaveLine",
         RunLua.prelude + """
-            local known = call('HMGET', run(ARGV[2]), 'status', 'gate')
-            if known[1] ~= 'waiting' or not known[2] then return end
+            local known = record(run(ARGV[2]), 'status', 'gate')
+            if known.status ~= 'waiting' or not known.gate then return end
             vacate(ARGV[2])
             wake(ARGV[2])
             """)
@@ -122,12 +123,13 @@ enum OwnerScripts {
         lua + """
             local adopted = {}
             for _, id in ipairs(call('ZRANGE', P .. ':hf:attached', 0, tonumber(ARGV[2]) - 1)) do
-              local status, updated, queue, job = unpack(call('HMGET', run(id), 'status', 'updated', 'queue', 'job'))
+              local known = record(run(id), 'status', 'updated', 'queue', 'job')
+              local status, queue, job = known.status, known.queue, known.job
               -- Move the run to the end of the set, so that all runs are checked in turn.
               call('ZADD', P .. ':hf:attached', int(MS), id)
               if not status or over[status] or status == 'waiting' then
                 call('ZREM', P .. ':hf:attached', id)
-              elseif status == 'running' or status == 'queued' and MS - tonumber(updated) > tonumber(ARGV[3]) then
+              elseif status == 'running' or status == 'queued' and MS - known.updated > tonumber(ARGV[3]) then
                 if select(2, owner(queue, job)) <= 0 then
                   dismiss(id, queue, job)
                   activate(id)
@@ -152,11 +154,11 @@ enum OwnerScripts {
     static let attendance: RedisScript = RedisScript(
         name: "agent.attendance",
         lua + """
-            local known = call('HMGET', run(ARGV[2]), 'status', 'queue', 'job', 'home', 'stop', 'agent')
-            if not known[1] or over[known[1]] then return {} end
-            local isExecuted = select(2, owner(known[2], known[3])) > 0
-            local isReady = known[1] == 'queued' or known[1] == 'running'
-            local isUnattended = isReady and not isExecuted and not isServed(known[4], known[6])
-            return { known[5] and 1 or 0, isExecuted and 1 or 0, isUnattended and 1 or 0 }
+            local known = record(run(ARGV[2]), 'status', 'queue', 'job', 'home', 'stop', 'agent')
+            if not known.status or over[known.status] then return {} end
+            local isExecuted = select(2, owner(known.queue, known.job)) > 0
+            local isReady = known.status == 'queued' or known.status == 'running'
+            local isUnattended = isReady and not isExecuted and not isServed(known.home, known.agent)
+            return { known.stop and 1 or 0, isExecuted and 1 or 0, isUnattended and 1 or 0 }
             """)
 }

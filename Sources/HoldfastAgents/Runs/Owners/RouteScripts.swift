@@ -70,7 +70,7 @@ enum RouteScripts {
     private static let passing: String =
         RunLua.prelude + lua + """
             local id, queue, job, execution = unpack(ARGV, 2, 5)
-            local known = call('HMGET', run(id), 'job', 'home', 'agent')
+            local known = record(run(id), 'job', 'home', 'agent')
             \(RunScripts.ownerGuard)
 
             """
@@ -84,9 +84,9 @@ enum RouteScripts {
     static let forward: RedisScript = RedisScript(
         name: "agent.forward",
         passing + """
-            local own = route(known[2], known[3])
+            local own = route(known.home, known.agent)
             local target = activate(id, nil, ARGV[6] == '1' and own)
-            if not isServed(known[2], known[3]) then return { 'unserved' } end
+            if not isServed(known.home, known.agent) then return { 'unserved' } end
             -- The run was the first of its subqueue, and stays that.
             if queue == own and target == own then
               call('LMOVE', P .. ':queue:' .. own, P .. ':queue:' .. own, 'RIGHT', 'LEFT')
@@ -103,8 +103,8 @@ enum RouteScripts {
     static let offer: RedisScript = RedisScript(
         name: "agent.offer",
         passing + """
-            if (tonumber(call('ZSCORE', served(known[2]), known[3])) or 0) <= MS then return { 'unserved' } end
-            activate(id, nil, route(known[2], known[3]))
+            if (tonumber(call('ZSCORE', served(known.home), known.agent)) or 0) <= MS then return { 'unserved' } end
+            activate(id, nil, route(known.home, known.agent))
             alarm(id, SEC + 10)
             return { 'served' }
             """)

@@ -86,11 +86,12 @@ struct SharedGates: Sendable {
         name: "agent.enter",
         RunLua.prelude + RunConcurrency.ownerLua + """
             -- A run that was migrated from a single store may still stand at a gate of its own partition.
-            if not known[3] then vacate(id) end
-            local member, gates = known[3] or cjson.encode({ id, known[4], micros }), decode(field(run(id), 'slots'))
+            if not known.member then vacate(id) end
+            local member = known.member or cjson.encode({ id, known.home, micros })
+            local gates = decode(field(run(id), 'slots'))
             for at = 6, #ARGV, 2 do gates[ARGV[at]] = tonumber(ARGV[at + 1]) end
             call('HSET', run(id), 'member', member, 'slots', cjson.encode(gates))
-            return { member, known[5], known[3] or '' }
+            return { member, known.created, known.member or '' }
             """)
 
     /// Records the gate at which a run waits, so that it keeps its place when it has no worker.

@@ -83,14 +83,14 @@ public struct RunRetention: Sendable, Hashable {
               for _, one in ipairs(surplus > 0 and call('ZRANGE', kept, 0, surplus - 1) or {}) do
                 call('ZREM', kept, one)
                 -- The run may have been resumed since, or another run may have its id.
-                local known = call('HMGET', run(one), 'status', 'agent', 'thread', 'parent')
-                if known[1] == status and known[2] == agent and not live(known[4]) then
+                local known = record(run(one), 'status', 'agent', 'thread', 'parent')
+                if known.status == status and known.agent == agent and not live(known.parent) then
                   call('DEL', run(one), journal(one), files(one), stream(one))
                   call('ZREM', P .. ':hf:expiring', status .. ':' .. one)
                   call('ZADD', P .. ':hf:checkpoints:due', 'XX', 0, one)
                   unlist(one, status)
                   -- An erasure finds a conversation through its runs, so it must not outlive them.
-                  local name = thread(known[3])
+                  local name = thread(known.thread)
                   if field(name, 'last') == one and field(name, 'active') == '' then call('DEL', name) end
                 end
               end

@@ -24,7 +24,7 @@ enum RunLua {
     /// - `finish(id, status, memory, most, rule)`: ends a run, and wakes the runs that wait for it. See also
     ///   ``RunRetention/lua``.
     static let prelude =
-        Lua.prelude + Lua.spawn + Lua.notify + """
+        Lua.prelude + Lua.spawn + Lua.notify + RunField.lua + """
             local MS = SEC * 1000 + math.floor(USEC / 1000)
             local micros = string.format('%d%06d', SEC, USEC)
             local over = { completed = true, stopped = true, failed = true, cancelled = true }
@@ -58,23 +58,24 @@ enum RunLua {
             end
             \(KeptExecutions.lua)
             local function activate(id, taker, queue)
-              local known = call('HMGET', run(id), 'home', 'stem', 'trace', 'activations', 'agent', 'status', 'stop',
+              local known = record(run(id), 'home', 'stem', 'trace', 'activations', 'agent', 'status', 'stop',
                 'awaited', 'keeper')
-              if known[9] then call('HDEL', run(id), 'keeper') end
-              local keeper = known[9] and not taker and not queue and isKept(known[1], known[9]) and known[9]
-              if keeper then queue = known[1] end
+              if known.keeper then call('HDEL', run(id), 'keeper') end
+              local keeper = not taker and not queue and known.keeper
+              keeper = keeper and isKept(known.home, keeper) and keeper
+              if keeper then queue = known.home end
               -- Any worker can end a cancelled run.
-              queue = queue or not known[7] and call('HGET', routes(known[1]), known[5]) or known[1]
-              local number = int((known[4] or 0) + 1)
-              local job = known[2] .. '-' .. number
+              queue = queue or not known.stop and call('HGET', routes(known.home), known.agent) or known.home
+              local number = int((known.activations or 0) + 1)
+              local job = known.stem .. '-' .. number
               -- The process that waits for the run's turn in its thread gets it before the workers do.
-              local due = known[6] == 'pending' and not known[7] and tonumber(known[8])
+              local due = known.status == 'pending' and not known.stop and tonumber(known.awaited)
               due = due and due > NOW and due
               -- So does the process that keeps its execution, unless it is busy or gone.
               if keeper then due = NOW + 1 end
               local more = taker and { 'started_at', ISO, 'worker_name', taker, 'hf_token', '1', 'hf_executions', '1',
                 'hf_execution', queue .. ':' .. taker } or {}
-              if known[3] ~= '' then more = { 'hf_trace', known[3], unpack(more) } end
+              if known.trace ~= '' then more = { 'hf_trace', known.trace, unpack(more) } end
               writeJob(queue, job, '\(RunScripts.function)', { run = id }, 'agent run ' .. id, '-1', '0', '[]', '0',
                 taker and 'started' or due and 'scheduled' or 'queued', 'result_ttl', '0', unpack(more))
               if taker then
@@ -85,18 +86,18 @@ enum RunLua {
                 offerJob(queue, job, due)
                 if keeper then recall(queue, job, keeper) end
               end
-              move(id, 'queued', known[6] or '', 'activations', number, 'job', job, 'queue', queue,
+              move(id, 'queued', known.status or '', 'activations', number, 'job', job, 'queue', queue,
                 'taker', taker or '')
               return queue, job
             end
             local function jobState(id) return field(P .. ':job:' .. field(run(id), 'job'), 'status') end
             local function restart(id)
-              local known = call('HMGET', run(id), 'job', 'queue')
+              local known = record(run(id), 'job', 'queue')
               for _, registry in ipairs({ 'scheduled', 'failed', 'canceled' }) do
-                call('ZREM', P .. ':' .. registry .. ':' .. known[2], known[1])
+                call('ZREM', P .. ':' .. registry .. ':' .. known.queue, known.job)
               end
-              call('LREM', P .. ':queue:' .. known[2], 1, known[1])
-              call('DEL', P .. ':job:' .. known[1], P .. ':results:' .. known[1])
+              call('LREM', P .. ':queue:' .. known.queue, 1, known.job)
+              call('DEL', P .. ':job:' .. known.job, P .. ':results:' .. known.job)
               activate(id)
             end
             \(WakeCauses.lua)
@@ -109,8 +110,8 @@ enum RunLua {
               if status == 'pending' then return end
               local state = jobState(id)
               -- The job may wait for a worker that knows the agent, but any worker can end a cancelled run.
-              local known = call('HMGET', run(id), 'stop', 'queue', 'home')
-              local isLate = known[1] and (state == 'scheduled' or state == 'queued' and known[2] ~= known[3])
+              local known = record(run(id), 'stop', 'queue', 'home')
+              local isLate = known.stop and (state == 'scheduled' or state == 'queued' and known.queue ~= known.home)
               if isLate or state == '' or state == 'canceled' or state == 'stopped' or state == 'failed' then
                 restart(id)
               end
@@ -119,16 +120,16 @@ enum RunLua {
               local least, seen = {}, {}
               while not seen[parent] and live(parent) do
                 seen[parent] = true
-                local known = call('HMGET', run(parent), 'parent', 'summary', 'below')
-                local below = decode(known[3])
+                local known = record(run(parent), 'parent', 'summary', 'below')
+                local below = decode(known.below)
                 for name, amount in pairs(used) do below[name] = (below[name] or 0) + amount end
                 if next(used) then call('HSET', run(parent), 'below', cjson.encode(below)) end
-                for name, left in pairs(decode(known[2]).left or {}) do
+                for name, left in pairs(decode(known.summary).left or {}) do
                   if type(left) == 'number' then
                     least[name] = math.min(least[name] or left, left - (below[name] or 0))
                   end
                 end
-                parent = known[1]
+                parent = known.parent
               end
               return least
             end
@@ -138,12 +139,12 @@ enum RunLua {
               end
             end
             local function alarm(id, due)
-              local known = call('HMGET', run(id), 'home', 'stem', 'entries', 'alarm')
-              disarm(known[1], known[4])
-              local job = known[2] .. '-t' .. known[3]
+              local known = record(run(id), 'home', 'stem', 'entries', 'alarm')
+              disarm(known.home, known.alarm)
+              local job = known.stem .. '-t' .. known.entries
               call('HSET', run(id), 'alarm', job)
               -- Every worker also serves the callbacks of its queue, and so does a process that waits for its run.
-              spawn(known[1] .. '.callbacks', job, '\(RunScripts.alarmFunction)', { run = id, alarm = job },
+              spawn(known.home .. '.callbacks', job, '\(RunScripts.alarmFunction)', { run = id, alarm = job },
                 'wakes agent run ' .. id, '60', '10', '[5]', '0', due)
               call('HSET', P .. ':job:' .. job, 'result_ttl', '0')
             end
@@ -176,21 +177,21 @@ enum RunLua {
             \(RunConcurrency.lua)
             \(RunRetention.lua)
             local function finish(id, status, memory, most, rule)
-              local known = call('HMGET', run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
+              local known = record(run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
                 'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm', 'first', 'latest')
-              disarm(known[13], known[14])
-              move(id, status, known[12])
-              if known[6] or known[7] then vacate(id) end
+              disarm(known.home, known.alarm)
+              move(id, status, known.status)
+              if known.slots or known.gate then vacate(id) end
               -- Other runs may be resumed, and then need their secrets.
-              if known[8] and status == 'completed' then call('HDEL', run(id), 'secrets') end
-              local keep, index = tonumber(known[3]), P .. ':hf:runs:' .. status
+              if known.secrets and status == 'completed' then call('HDEL', run(id), 'secrets') end
+              local keep, index = tonumber(known.keep), P .. ':hf:runs:' .. status
               -- The first run of a chain leads to the newest one, and so expires only with that.
-              if known[16] then keep, rule = -1, nil end
+              if known.latest then keep, rule = -1, nil end
               if keep >= 0 then
                 call('EXPIRE', run(id), int(keep))
                 call('EXPIRE', journal(id), int(keep))
-                if known[9] then call('EXPIRE', files(id), int(keep)) end
-                if known[11] then call('EXPIRE', stream(id), int(keep)) end
+                if known.files then call('EXPIRE', files(id), int(keep)) end
+                if known.streams then call('EXPIRE', stream(id), int(keep)) end
                 local old = call('ZRANGEBYSCORE', index, '-inf', int(MS - keep * 1000), 'LIMIT', 0, 100)
                 for _, one in ipairs(old) do
                   if call('EXISTS', run(one)) == 0 then call('ZREM', index, one) else spare(one, status) end
@@ -205,18 +206,18 @@ enum RunLua {
                   end
                 end
               end
-              if known[10] and status == 'completed' then retainChildren(id) end
-              local above = rule and known[2] ~= '' and field(run(known[2]), 'status') or ''
+              if known.retains and status == 'completed' then retainChildren(id) end
+              local above = rule and known.parent ~= '' and field(run(known.parent), 'status') or ''
               if above ~= '' and above ~= 'completed' then
-                call('HSET', run(known[2]), 'retains', '1', 'retain:' .. id, rule)
+                call('HSET', run(known.parent), 'retains', '1', 'retain:' .. id, rule)
               elseif rule then
                 local age = retain(id, status, rule)
                 if age >= 0 then keep = age end
               end
-              if known[15] and current(id) == id then expireFirst(id) end
-              local name = known[1]
+              if known.first and current(id) == id then expireFirst(id) end
+              local name = known.thread
               if name ~= '' then
-                if memory ~= '' and not known[4] then call('HSET', thread(name), 'memory', memory, 'last', id) end
+                if memory ~= '' and not known.forget then call('HSET', thread(name), 'memory', memory, 'last', id) end
                 if field(thread(name), 'active') == id then
                   call('HDEL', thread(name), 'active')
                   local after = call('LPOP', line(name))
@@ -229,11 +230,11 @@ enum RunLua {
                   end
                 end
               end
-              if known[2] ~= '' then
-                call('SREM', children(known[2]), id)
-                wake(known[2], known[15] or id)
+              if known.parent ~= '' then
+                call('SREM', children(known.parent), id)
+                wake(known.parent, known.first or id)
               end
-              wakeAll(known[5])
+              wakeAll(known.waiters)
             end
 
             """

@@ -9,7 +9,7 @@ import HoldfastRedis
 ///
 /// | key | content |
 /// |---|---|
-/// | `P:hf:run:ID` | the run's record, see ``RunRecord`` |
+/// | `P:hf:run:ID` | the run's record, see ``RunField`` |
 /// | `P:hf:journal:ID` | its entries: `kind`, `at` (microseconds), `data` (JSON) |
 /// | `P:hf:stream:ID` | its output, see ``StreamScripts`` |
 /// | `P:hf:children:ID` | the runs that it has started, until they end |
@@ -41,7 +41,7 @@ enum RunScripts {
 
     /// Refuses writes of all but the run's current worker. A test removes this line, and shows what happens without it.
     static let ownerGuard = """
-        local mine = known[1] == job and call('ZSCORE', P .. ':wip:' .. queue, job .. ':' .. execution)
+        local mine = known.job == job and call('ZSCORE', P .. ':wip:' .. queue, job .. ':' .. execution)
         if not mine then return { 'lost' } end
         """
 
@@ -64,11 +64,11 @@ enum RunScripts {
         name: "agent.create",
         RunLua.prelude + RunLua.stop + RunStore.attachmentLua + """
             local id, digest, name, policy, parent = ARGV[2], ARGV[3], ARGV[8], ARGV[9], ARGV[10]
-            local known = call('HMGET', run(id), 'digest', 'status', 'secrets')
+            local known = record(run(id), 'digest', 'status', 'secrets')
             local token = ARGV[18] ~= '' and ARGV[18]
-            if known[1] and token then call('ZREM', P .. ':hf:reserved:run:' .. id, token) end
-            if known[1] and known[1] ~= digest then return { 'other' } end
-            if known[1] then
+            if known.digest and token then call('ZREM', P .. ':hf:reserved:run:' .. id, token) end
+            if known.digest and known.digest ~= digest then return { 'other' } end
+            if known.digest then
               -- Credentials expire, so the same request may bring newer ones.
               local function renew(one)
                 local status = field(run(one), 'status')
@@ -76,15 +76,15 @@ enum RunScripts {
                 call('HSET', run(one), 'secrets', ARGV[17])
                 for _, child in ipairs(call('SMEMBERS', children(one))) do
                   -- A child that was started with other secrets keeps them.
-                  if field(run(child), 'secrets') == known[3] then renew(child) end
+                  if field(run(child), 'secrets') == known.secrets then renew(child) end
                 end
               end
               if ARGV[17] ~= '' then
                 local latest = current(id)
-                known[3] = call('HGET', run(latest), 'secrets')
+                known.secrets = call('HGET', run(latest), 'secrets')
                 renew(latest)
               end
-              return { 'exists', known[2] }
+              return { 'exists', known.status }
             end
             \(IDReservation.check(.run, id: "id", token: "token"))
             local active = name ~= '' and live(field(thread(name), 'active')) or nil
@@ -112,8 +112,8 @@ enum RunScripts {
               end
               local queue, job = activate(id, taker)
               if not taker then return { 'created' } end
-              local record = call('HMGET', run(id), \(RunRecord.names.map { "'\($0)'" }.joined(separator: ", ")))
-              return { 'taken', queue, job, record, call('XRANGE', journal(id), '-', '+')[1] }
+              local values = call('HMGET', run(id), \(RunRecord.names.map { "'\($0)'" }.joined(separator: ", ")))
+              return { 'taken', queue, job, values, call('XRANGE', journal(id), '-', '+')[1] }
             end
             move(id, 'pending', '', 'awaited', taker and \(OwnerScripts.awaitedUntil) or '')
             if policy ~= 'queue' then
@@ -161,20 +161,21 @@ enum RunScripts {
         RunLua.prelude + RunChain.startLua + """
             local id, queue, job, execution = ARGV[2], ARGV[3], ARGV[4], ARGV[5]
             local position, status, count = tonumber(ARGV[6]), ARGV[8], (#ARGV - 12) / 4
-            local known = call('HMGET', run(id), 'job', 'owned', 'entries', 'wakes', 'parent', 'below', 'jobs',
+            local known = record(run(id), 'job', 'owned', 'entries', 'wakes', 'parent', 'below', 'jobs',
               'slots', 'gate', 'blocked', 'status', 'taker', 'webhook')
-            local owned, entries, wakes = tonumber(known[2] or 0), tonumber(known[3]), tonumber(known[4] or 0)
-            local parent, jobs = known[5], known[7] or ''
+            local owned, wakes = tonumber(known.owned or 0), tonumber(known.wakes or 0)
+            local entries = tonumber(known.entries)
+            local parent, jobs = known.parent, known.jobs or ''
             local function reply(word, used)
               local above = parent ~= '' and cjson.encode(charge(parent, used)) or ''
-              if status ~= 'running' then return { word, entries, wakes, known[6] or '', above } end
+              if status ~= 'running' then return { word, entries, wakes, known.below or '', above } end
               local counter = P .. ':hf:run-token'
               local token = string.format('%.0f', math.max((call('GET', counter) or 0) + 1, tonumber(micros)))
               call('SET', counter, token)
-              return { word, entries, wakes, known[6] or '', above, token, owned == position and micros or '' }
+              return { word, entries, wakes, known.below or '', above, token, owned == position and micros or '' }
             end
             -- The last write of an attachment is sent again if its reply is lost.
-            if known[12] == execution .. ' left' and owned == position + count then return reply('ok', {}) end
+            if known.taker == execution .. ' left' and owned == position + count then return reply('ok', {}) end
             \(ownerGuard)
             local function await(other)
               other = current(other)
@@ -201,10 +202,10 @@ enum RunScripts {
                 call('HSETNX', run(id), 'files', '0')
               end
               -- The runs that wait for a claim look for themselves whether its call has ended.
-              if known[10] and (ARGV[at] == 'ended' or ARGV[at] == 'begun' or ARGV[at] == 'finished') then
+              if known.blocked and (ARGV[at] == 'ended' or ARGV[at] == 'begun' or ARGV[at] == 'finished') then
                 call('HDEL', run(id), 'blocked')
-                wakeAll(known[10])
-                known[10] = false
+                wakeAll(known.blocked)
+                known.blocked = false
               end
               if ARGV[at] == 'carried' then
                 local name = field(run(id), 'forget') == '' and field(run(id), 'thread') or ''
@@ -230,7 +231,7 @@ enum RunScripts {
                 end
               end
             end
-            if jobs ~= (known[7] or '') then call('HSET', run(id), 'jobs', jobs) end
+            if jobs ~= (known.jobs or '') then call('HSET', run(id), 'jobs', jobs) end
             local used = {}
             if parent ~= '' then
               local before = decode(field(run(id), 'summary')).used or {}
@@ -239,7 +240,7 @@ enum RunScripts {
                 if more > 0 then used[name] = more end
               end
             end
-            local taker = known[12] or ''
+            local taker = known.taker or ''
             if taker == execution and status ~= '' and status ~= 'running' then
               local member = job .. ':' .. execution
               taker = taker .. ' left'
@@ -251,18 +252,18 @@ enum RunScripts {
             call('HSET', run(id), 'owned', int(owned + count), 'entries', int(entries), 'summary', ARGV[10],
               'taker', taker)
             if status == 'running' then
-              move(id, status, known[11])
-              if known[9] then vacate(id) end
+              move(id, status, known.status)
+              if known.gate then vacate(id) end
               -- A run that was resumed, or that an earlier release has started, is not among the children yet.
               if parent ~= '' then call('SADD', children(parent), id) end
             elseif status == 'waiting' then
-              move(id, status, known[11])
-              if known[8] and not known[9] then vacate(id) end
+              move(id, status, known.status)
+              if known.slots and not known.gate then vacate(id) end
               if ARGV[9] ~= '' then alarm(id, tonumber(ARGV[9])) end
             elseif status ~= '' then
               if successor then startSuccessor(id, successor) end
               -- The end is the last entry.
-              if known[13] ~= '' and not successor then report(id, entries, status, ARGV[#ARGV - 2]) end
+              if known.webhook ~= '' and not successor then report(id, entries, status, ARGV[#ARGV - 2]) end
               local most, rule = string.match(ARGV[12], '^(%S+) ?(.*)$')
               finish(id, status, ARGV[11], tonumber(most), rule ~= '' and rule or nil)
             end

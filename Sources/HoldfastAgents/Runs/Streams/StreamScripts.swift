@@ -23,83 +23,83 @@ enum StreamScripts {
     /// Atomic: only the run's current worker writes, and each batch is written once.
     static let append: RedisScript = RedisScript(
         name: "agent.stream.append",
-        """
-        local call = redis.call
-        local time = call('TIME')
-        local micros = string.format('%d%06d', time[1], time[2])
-        local publish = KEYS[1] and 'SPUBLISH' or 'PUBLISH'
-        local over = { completed = true, stopped = true, failed = true, cancelled = true }
-        local function surplus(stream, bytes, limit, last)
-          local first = 0
-          while bytes > limit and first < last do
-            local page = call('XRANGE', stream, first, '+', 'COUNT', 100)
-            if not page[1] then return first, 0 end
-            for _, entry in ipairs(page) do
-              first = tonumber(string.match(entry[1], '^%d+'))
-              if bytes <= limit or first == last then break end
-              bytes, first = bytes - #entry[2][4] - \(overhead), first + 1
-            end
-          end
-          return first, bytes
-        end
-        local function append(at)
-          local P, id, queue, job, execution, writer, batch, limit, ledger, count = unpack(ARGV, at, at + 9)
-          local hash, stream, channel = P .. ':hf:run:' .. id, P .. ':hf:stream:' .. id, P .. ':hf:watch:' .. id
-          local known = call('HMGET', hash, 'job', 'status', 'entries', 'streamed', 'streams')
-          \(RunScripts.ownerGuard)
-          -- After the end of the run, nothing would let a new key expire.
-          if over[known[2]] then return { 'lost' } end
-          local last, bytes, done, author = string.match(known[4] or '0 0 0 -', '(%d+) (%d+) (%d+) (.*)')
-          last, bytes, done = tonumber(last), tonumber(bytes), author == writer and tonumber(done) or 0
-          if done >= tonumber(batch) then return { 'ok' } end
-          local lines = {}
-          local function add(data)
-            local first = 0
-            bytes = bytes + #data + \(overhead)
-            -- Trimming a little more leaves the next entries nothing to do. An ACL need not allow XTRIM.
-            if bytes > tonumber(limit) then first, bytes = surplus(stream, bytes, limit * 0.95, last) end
-            last = last + 1
-            local number = string.format('%d', last)
-            call('XADD', stream, 'MINID', first, number .. '-' .. micros, 'journal', known[3], 'data', data)
-            lines[#lines + 1] = number .. ' ' .. micros .. ' ' .. known[3] .. ' ' .. data
-          end
-          local function mark(part, isVoid)
-            local field = 'part:' .. string.match(part, '^[^/]*')
-            local stored = call('HGET', hash, field)
-            local kept = {}
-            for _, one in ipairs(stored and cjson.decode(stored) or {}) do
-              if isVoid and (one == part or string.sub(one, 1, #part + 1) == part .. '/') then
-                add(cjson.encode({ 'v', one }))
-              elseif one ~= part then
-                kept[#kept + 1] = one
+        RunField.lua + """
+            local call = redis.call
+            local time = call('TIME')
+            local micros = string.format('%d%06d', time[1], time[2])
+            local publish = KEYS[1] and 'SPUBLISH' or 'PUBLISH'
+            local over = { completed = true, stopped = true, failed = true, cancelled = true }
+            local function surplus(stream, bytes, limit, last)
+              local first = 0
+              while bytes > limit and first < last do
+                local page = call('XRANGE', stream, first, '+', 'COUNT', 100)
+                if not page[1] then return first, 0 end
+                for _, entry in ipairs(page) do
+                  first = tonumber(string.match(entry[1], '^%d+'))
+                  if bytes <= limit or first == last then break end
+                  bytes, first = bytes - #entry[2][4] - \(overhead), first + 1
+                end
               end
+              return first, bytes
             end
-            if not isVoid then kept[#kept + 1] = part end
-            if kept[1] then call('HSET', hash, field, cjson.encode(kept)) end
-            if stored and not kept[1] then call('HDEL', hash, field) end
-          end
-          if done + 1 < tonumber(batch) then add('["g"]') end
-          local signal
-          for place = at + 10, at + 9 + 2 * count, 2 do
-            local kind, value = ARGV[place], ARGV[place + 1]
-            if kind == 'add' then add(value) elseif kind == 'signal' then signal = value else
-              mark(value, kind == 'void')
+            local function append(at)
+              local P, id, queue, job, execution, writer, batch, limit, ledger, count = unpack(ARGV, at, at + 9)
+              local hash, stream, channel = P .. ':hf:run:' .. id, P .. ':hf:stream:' .. id, P .. ':hf:watch:' .. id
+              local known = record(hash, 'job', 'status', 'entries', 'streamed', 'streams')
+              \(RunScripts.ownerGuard)
+              -- After the end of the run, nothing would let a new key expire.
+              if over[known.status] then return { 'lost' } end
+              local last, bytes, done, author = string.match(known.streamed or '0 0 0 -', '(%d+) (%d+) (%d+) (.*)')
+              last, bytes, done = tonumber(last), tonumber(bytes), author == writer and tonumber(done) or 0
+              if done >= tonumber(batch) then return { 'ok' } end
+              local lines = {}
+              local function add(data)
+                local first = 0
+                bytes = bytes + #data + \(overhead)
+                -- Trimming a little more leaves the next entries nothing to do. An ACL need not allow XTRIM.
+                if bytes > tonumber(limit) then first, bytes = surplus(stream, bytes, limit * 0.95, last) end
+                last = last + 1
+                local number = string.format('%d', last)
+                call('XADD', stream, 'MINID', first, number .. '-' .. micros, 'journal', known.entries, 'data', data)
+                lines[#lines + 1] = number .. ' ' .. micros .. ' ' .. known.entries .. ' ' .. data
+              end
+              local function mark(part, isVoid)
+                local field = 'part:' .. string.match(part, '^[^/]*')
+                local stored = call('HGET', hash, field)
+                local kept = {}
+                for _, one in ipairs(stored and cjson.decode(stored) or {}) do
+                  if isVoid and (one == part or string.sub(one, 1, #part + 1) == part .. '/') then
+                    add(cjson.encode({ 'v', one }))
+                  elseif one ~= part then
+                    kept[#kept + 1] = one
+                  end
+                end
+                if not isVoid then kept[#kept + 1] = part end
+                if kept[1] then call('HSET', hash, field, cjson.encode(kept)) end
+                if stored and not kept[1] then call('HDEL', hash, field) end
+              end
+              if done + 1 < tonumber(batch) then add('["g"]') end
+              local signal
+              for place = at + 10, at + 9 + 2 * count, 2 do
+                local kind, value = ARGV[place], ARGV[place + 1]
+                if kind == 'add' then add(value) elseif kind == 'signal' then signal = value else
+                  mark(value, kind == 'void')
+                end
+              end
+              call('HSET', hash, 'streamed', string.format('%d %d %s %s', last, bytes, batch, writer),
+                'streams', ledger ~= '' and ledger or known.streams or '0')
+              -- A user without the channel is refused, and that must not end the script.
+              if lines[1] then redis.pcall(publish, channel, '\\30\\30' .. table.concat(lines, '\\n')) end
+              if signal then redis.pcall(publish, channel, signal) end
+              return { 'ok' }
             end
-          end
-          call('HSET', hash, 'streamed', string.format('%d %d %s %s', last, bytes, batch, writer),
-            'streams', ledger ~= '' and ledger or known[5] or '0')
-          -- A user without the channel is refused, and that must not end the script.
-          if lines[1] then redis.pcall(publish, channel, '\\30\\30' .. table.concat(lines, '\\n')) end
-          if signal then redis.pcall(publish, channel, signal) end
-          return { 'ok' }
-        end
-        local replies, at = {}, 1
-        while at < #ARGV do
-          replies[#replies + 1] = append(at)[1]
-          at = at + 10 + 2 * ARGV[at + 9]
-        end
-        return replies
-        """)
+            local replies, at = {}, 1
+            while at < #ARGV do
+              replies[#replies + 1] = append(at)[1]
+              at = at + 10 + 2 * ARGV[at + 9]
+            end
+            return replies
+            """)
 
     /// Reads a page of a run's stream, and the entries of its journal that the stream shows.
     ///
@@ -110,38 +110,38 @@ enum StreamScripts {
     /// Atomic: a reader that sees the end has seen all that came before it.
     static let read: RedisScript = RedisScript(
         name: "agent.stream.read",
-        """
-        local call, P, id = redis.call, ARGV[1], ARGV[2]
-        local stream, journal = P .. ':hf:stream:' .. id, P .. ':hf:journal:' .. id
-        local known = call('HMGET', P .. ':hf:run:' .. id, 'status', 'entries')
-        if not known[1] then return { 'none' } end
-        local length, scanned = tonumber(known[2]), tonumber(ARGV[7])
-        if ARGV[5] ~= '0' then
-          local seen = call('XRANGE', journal, ARGV[5], ARGV[5])[1]
-          -- The fields of an entry are kind, at and data.
-          if not seen or seen[2][4] ~= ARGV[6] then return { 'lost' } end
-        end
-        local found = call('XRANGE', stream, ARGV[3], '+', 'COUNT', \(page + 1))
-        if ARGV[3] ~= '0' and not found[1] then return { 'lost' } end
-        local lines = {}
-        for _, entry in ipairs(found) do
-          local number, time = string.match(entry[1], '(%d+)-(%d+)')
-          if number ~= ARGV[3] then
-            lines[#lines + 1] = number .. ' ' .. time .. ' ' .. entry[2][2] .. ' ' .. entry[2][4]
-          elseif time ~= ARGV[4] then
-            return { 'lost' }
-          end
-        end
-        local shown = {}
-        if scanned > length then scanned = tonumber(ARGV[5]) end
-        if scanned < length then
-          local last = math.min(length, scanned + 32)
-          for _, entry in ipairs(call('XRANGE', journal, scanned + 1, last)) do
-            local kind = entry[2][2]
-            if kind == 'asked' or kind == 'decided' or kind == 'finished' then shown[#shown + 1] = entry end
-          end
-          scanned = last
-        end
-        return { known[1], length, scanned, shown, table.concat(lines, '\\n') }
-        """)
+        RunField.lua + """
+            local call, P, id = redis.call, ARGV[1], ARGV[2]
+            local stream, journal = P .. ':hf:stream:' .. id, P .. ':hf:journal:' .. id
+            local known = record(P .. ':hf:run:' .. id, 'status', 'entries')
+            if not known.status then return { 'none' } end
+            local length, scanned = tonumber(known.entries), tonumber(ARGV[7])
+            if ARGV[5] ~= '0' then
+              local seen = call('XRANGE', journal, ARGV[5], ARGV[5])[1]
+              -- The fields of an entry are kind, at and data.
+              if not seen or seen[2][4] ~= ARGV[6] then return { 'lost' } end
+            end
+            local found = call('XRANGE', stream, ARGV[3], '+', 'COUNT', \(page + 1))
+            if ARGV[3] ~= '0' and not found[1] then return { 'lost' } end
+            local lines = {}
+            for _, entry in ipairs(found) do
+              local number, time = string.match(entry[1], '(%d+)-(%d+)')
+              if number ~= ARGV[3] then
+                lines[#lines + 1] = number .. ' ' .. time .. ' ' .. entry[2][2] .. ' ' .. entry[2][4]
+              elseif time ~= ARGV[4] then
+                return { 'lost' }
+              end
+            end
+            local shown = {}
+            if scanned > length then scanned = tonumber(ARGV[5]) end
+            if scanned < length then
+              local last = math.min(length, scanned + 32)
+              for _, entry in ipairs(call('XRANGE', journal, scanned + 1, last)) do
+                local kind = entry[2][2]
+                if kind == 'asked' or kind == 'decided' or kind == 'finished' then shown[#shown + 1] = entry end
+              end
+              scanned = last
+            end
+            return { known.status, length, scanned, shown, table.concat(lines, '\\n') }
+            """)
 }
