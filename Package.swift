@@ -117,6 +117,7 @@ let package = Package(
         module("HoldfastYAML", [yams]),
         module("HoldfastProcess", ["CProcess", "HoldfastRuntime"]),
         module("HoldfastTerminal", ["HoldfastProcess", "HoldfastRuntime", log]),
+        module("HoldfastPostgres", ["HoldfastRuntime"]),
         module("HoldfastHTTP", ["CCurl", "HoldfastRuntime", deque]),
         module(
             "HoldfastRedis", ["CHiredis", "HoldfastProcess", "HoldfastRuntime", log, nioCore, nioPosix, nioTLS, deque]),
@@ -145,8 +146,8 @@ let package = Package(
         module(
             "HoldfastAgents",
             [
-                "HoldfastDigest", "HoldfastHTTP", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess",
-                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", log, metrics, tracing,
+                "HoldfastDigest", "HoldfastHTTP", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks", "HoldfastPostgres",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", log, metrics, tracing,
             ]),
         module("HoldfastWorkflows", ["HoldfastAgents", "HoldfastJobs", "HoldfastRuntime"]),
         module(
@@ -166,14 +167,14 @@ let package = Package(
             [
                 "HoldfastAgents", "HoldfastBridge",
                 "HoldfastCelery", "HoldfastDocuments", "HoldfastHTTP", "HoldfastJobs",
-                "HoldfastLocks", "HoldfastMCP", "HoldfastPrograms", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime", "HoldfastYAML",
+                "HoldfastLocks", "HoldfastMCP", "HoldfastPostgres", "HoldfastPrograms", "HoldfastProcess",
+                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastYAML",
             ]),
         module(
             "HoldfastDocuments",
             [
-                "CZlib", "HoldfastAgents", "HoldfastDigest", "HoldfastHTTP", "HoldfastJobs", "HoldfastProcess",
-                "HoldfastRedis", "HoldfastRuntime", sqlite,
+                "CZlib", "HoldfastAgents", "HoldfastDigest", "HoldfastHTTP", "HoldfastJobs", "HoldfastPostgres",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", sqlite,
             ]),
         module("HoldfastCompatibility", ["HoldfastAgents"]),
         module(
@@ -239,8 +240,9 @@ let package = Package(
                 "HoldfastChaos", "HoldfastCluster", "HoldfastDocuments",
                 "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastMCP",
-                "HoldfastMeasurement", "HoldfastMetrics", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
-                "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces", arguments, log, metrics,
+                "HoldfastMeasurement", "HoldfastMetrics", "HoldfastPostgres", "HoldfastProcess", "HoldfastPrograms",
+                "HoldfastRedis", "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces",
+                arguments, log, metrics,
                 nioCore, nioPosix, tracing, "HoldfastCrashTesting", "HoldfastTerminal",
             ], resources: [.embedInCode("VERSION")]),
         .executableTarget(name: "HoldfastMain", dependencies: ["HoldfastCommands"], swiftSettings: strict),
@@ -425,8 +427,8 @@ let package = Package(
             "HoldfastDocumentsTests",
             [
                 "HoldfastDocuments", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs",
-                "HoldfastMain", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LocalHTTPServer", "TestWorld",
-                "DocumentQuestions", "RedisFixture", "HoldfastTesting", sqlite,
+                "HoldfastMain", "HoldfastPostgres", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime",
+                "LocalHTTPServer", "TestWorld", "DocumentQuestions", "RedisFixture", "HoldfastTesting", sqlite,
             ]),
         tests("DocumentQuestionsTests", ["DocumentQuestions", "HoldfastHTTP", "HoldfastProcess"]),
         tests("HoldfastMetricsTests", ["HoldfastMetrics", "HoldfastHTTP", metrics]),

@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastPostgres
 import HoldfastProcess
 public import HoldfastRuntime
 
@@ -24,8 +25,8 @@ public struct DocumentLibrary: Sendable {
                 .invalid, "the collection needs the embedding model \(settings.name), and none was given")
         }
     ) {
-        shared = PostgresURL(directory).map { SharedLibrary(pool: .shared(for: $0), runtime: runtime) }
-        self.directory = shared?.pool.url.description ?? URL(filePath: directory).standardizedFileURL.path
+        shared = PostgresURL(directory).map { SharedLibrary(database: LibraryDatabase($0), runtime: runtime) }
+        self.directory = shared?.database.url.description ?? URL(filePath: directory).standardizedFileURL.path
         self.runtime = runtime
         self.models = models
     }
@@ -37,12 +38,12 @@ public struct DocumentLibrary: Sendable {
     /// - Throws: ``DocumentError`` with `storage` if the server of a shared library does not answer.
     public func collectionNames() async throws(DocumentError) -> [String] {
         guard let shared else { return collections }
-        return try await shared.pool.use(SharedLibrary.names)
+        return try await shared.database.use(SharedLibrary.names)
     }
 
     /// Like ``collectionNames()``, but it blocks while a server is asked, and is empty after a failure.
     public var collections: [String] {
-        if let shared { return (try? shared.pool.useBlocking(SharedLibrary.names)) ?? [] }
+        if let shared { return (try? shared.database.useBlocking(SharedLibrary.names)) ?? [] }
         let files = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
         return files.filter { $0.hasSuffix(Self.suffix) }.map { String($0.dropLast(Self.suffix.count)) }.sorted()
     }

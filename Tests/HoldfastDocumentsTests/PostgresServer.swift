@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastPostgres
 import HoldfastProcess
 import RedisFixture
 import TestWorld

@@ -9,6 +9,7 @@ import TestWorld
 import Testing
 
 @testable import HoldfastDocuments
+@testable import HoldfastPostgres
 
 @Suite("Libraries in PostgreSQL", .timeLimit(.minutes(10)), .tags(.slowPeers)) struct SlowSharedLibraryTests {
     private static func long(_ word: String, paragraphs: Int = 150) -> [UInt8] {
@@ -224,7 +225,7 @@ import Testing
     }
 
     @Test func aMachineWithoutTheClientIsToldWhatToInstall() {
-        let error = #expect(throws: DocumentError.self) { try LibPQ("libpq-missing.so") }
-        #expect(error?.code == .missingProgram && error?.message.contains("libpq5") == true)
+        let error = #expect(throws: PostgresError.self) { try LibPQ("libpq-missing.so") }
+        #expect(error?.code == .missingClient && error?.message.contains("libpq5") == true)
     }
 }

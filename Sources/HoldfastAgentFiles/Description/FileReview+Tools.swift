@@ -3,6 +3,7 @@ import HoldfastBridge
 import HoldfastDocuments
 import HoldfastHTTP
 import HoldfastJobs
+import HoldfastPostgres
 import HoldfastPrograms
 import HoldfastProcess
 import HoldfastYAML

@@ -3,6 +3,7 @@ import HoldfastAgents
 import HoldfastDocuments
 import HoldfastHTTP
 import HoldfastJobs
+import HoldfastPostgres
 import HoldfastRuntime
 
 /// The tools of collections of documents, and of long-term memory.

@@ -1,5 +1,6 @@
 import Foundation
 public import HoldfastJobs
+import HoldfastPostgres
 import HoldfastProcess
 public import HoldfastRedis
 public import HoldfastRuntime

@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastPostgres
 import HoldfastRuntime
 
 /// An upload waits in the database, so that a worker on any machine can index it.
@@ -11,7 +12,7 @@ extension SharedCollection {
         let content: [PostgresConnection.Parameter] = [
             .text(file.document), .bytes(file.digest), .text(DocumentParser.absence),
         ]
-        let row: Row? = try await pool.use { [schema] connection in
+        let row: Row? = try await database.use { [schema] connection in
             // Content that is indexed already need not be sent. The program that it lacked may be installed by now.
             let same: [Row] = try connection.query(
                 """
@@ -19,7 +20,7 @@ extension SharedCollection {
                 AND indexed = upload AND strpos(coalesce(remark, ''), $3) = 0
                 """, content)
             if let row = same.first { return row }
-            return try connection.transaction { () throws(DocumentError) in
+            return try connection.transaction {
                 let number: Int64? = try connection.query("SELECT nextval('\(schema).number')").first?.number(0)
                 try Self.send(file.path, as: number, to: schema, connection)
                 return try connection.query(
@@ -28,14 +29,16 @@ extension SharedCollection {
                 ).first
             }
         }
-        guard let number = row?.number(0) else { throw DocumentError(.storage, "\(pool.url) has not kept the upload") }
+        guard let number = row?.number(0) else {
+            throw DocumentError(.storage, "\(database.url) has not kept the upload")
+        }
         return DocumentUpload(number: number, document: file.document, isIndexed: row?.text(1) == "t")
     }
 
     /// The last chunk is shorter than the others, and may be empty. So a reader knows that it has all.
     private static func send(
         _ path: String, as upload: Int64?, to schema: String, _ connection: PostgresConnection
-    ) throws(DocumentError) {
+    ) throws {
         guard let file = FileHandle(forReadingAtPath: path) else {
             throw DocumentError(.storage, "cannot read \(path)")
         }
@@ -54,7 +57,7 @@ extension SharedCollection {
     func withFile<Value>(of upload: Int64, _ body: (String) async throws -> Value) async throws -> Value {
         let path: String = "\(scratchDirectory())/upload-\(runtime.randomHex(bytes: 12))"
         defer { try? FileManager.default.removeItem(atPath: path) }
-        try await pool.use { [schema] connection in
+        try await database.use { [schema] connection in
             guard FileManager.default.createFile(atPath: path, contents: nil, attributes: [.posixPermissions: 0o600]),
                 let file = FileHandle(forWritingAtPath: path)
             else { throw DocumentError(.storage, "cannot make the file \(path): set TMPDIR to a directory of yours") }

@@ -1,4 +1,5 @@
 import HoldfastDigest
+import HoldfastPostgres
 
 /// The vectors of each embedding model are in a table of their own, with an HNSW index of pgvector.
 extension SharedCollection {
@@ -13,12 +14,12 @@ extension SharedCollection {
 
     /// - Returns: whether the table exists.
     /// - Throws: ``DocumentError`` with `invalid` if its vectors have another length.
-    private static func check(_ table: String, length: Int, _ connection: PostgresConnection) throws(DocumentError)
+    private static func check(_ table: String, length: Int, _ connection: PostgresConnection) throws
         -> Bool
     {
         let sql: String = "SELECT atttypmod FROM pg_attribute WHERE attrelid = to_regclass($1) AND attname = 'value'"
         guard let stored = try connection.query(sql, [.text(table)]).first?.number(0) else { return false }
-        guard stored == length else { throw .otherLength(length, stored: Int(stored)) }
+        guard stored == length else { throw DocumentError.otherLength(length, stored: Int(stored)) }
         return true
     }
 
@@ -27,10 +28,10 @@ extension SharedCollection {
         let (table, length): (String, Int) = (table(of: model), vectors[0].count)
         let (type, isIndexed) = Self.type(forLength: length)
         let values: String = vectors.map { "\"\(Self.literal(Vector.normalized($0)))\"" }.joined(separator: ",")
-        try await pool.use { [schema] connection in
+        try await database.use { [schema] connection in
             if try !Self.check(table, length: length, connection) {
                 let index: String = "CREATE INDEX ON \(table) USING hnsw (value \(type)_ip_ops)"
-                try connection.transaction { () throws(DocumentError) in
+                try connection.transaction {
                     try connection.script(SharedLibrary.lock)
                     if try Self.check(table, length: length, connection) { return }
                     try connection.script(
@@ -57,7 +58,7 @@ extension SharedCollection {
         let table: String = table(of: model)
         let distance: String = "value <#> $1::\(Self.type(forLength: vector.count).name)"
         let asked: [PostgresConnection.Parameter] = [.text(Self.literal(vector)), .number(count)]
-        let rows: [Row] = try await pool.use { [schema] connection in
+        let rows: [Row] = try await database.use { [schema] connection in
             guard try Self.check(table, length: vector.count, connection) else { return [] }
             if let document {
                 // The index would find the nearest of all documents, so the sum keeps the planner from it.
@@ -67,7 +68,7 @@ extension SharedCollection {
                     WHERE key = \(schema).key($3) ORDER BY (\(distance)) + 0, id LIMIT $2
                     """, asked + [.text(document)])
             }
-            return try connection.transaction { () throws(DocumentError) in
+            return try connection.transaction {
                 var found: [Row] = []
                 // The index also has the parts of drafts. If they hide too many, the search looks deeper.
                 for depth in [max(200, 2 * count), 1000] where found.count < count {

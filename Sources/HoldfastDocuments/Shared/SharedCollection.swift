@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastAgents
+import HoldfastPostgres
 import HoldfastRuntime
 
 /// A collection in PostgreSQL, with its uploads. ``SharedSchema`` has its tables and functions.
@@ -7,7 +8,7 @@ struct SharedCollection: CollectionStorage {
     typealias Row = PostgresConnection.Row
 
     let schema: String
-    let pool: PostgresPool
+    let database: LibraryDatabase
     let runtime: any Runtime
 
     private static let columns: String = "name, title, problem, remark, parts, bytes, uploaded, indexed = upload"
@@ -88,7 +89,7 @@ struct SharedCollection: CollectionStorage {
     }
 
     func query(_ sql: String, _ parameters: PostgresConnection.Parameter...) async throws(DocumentError) -> [Row] {
-        try await pool.use { try $0.query(sql, parameters) }
+        try await database.use { try $0.query(sql, parameters) }
     }
 
     private static func info(_ row: Row) -> DocumentInfo {

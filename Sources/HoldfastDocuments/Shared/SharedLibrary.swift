@@ -1,9 +1,10 @@
+import HoldfastPostgres
 import HoldfastRuntime
 
 /// A library in a PostgreSQL database. The table `holdfast_library.collection` lists the collections, and each has a
 /// schema of its own; see ``SharedSchema``.
 struct SharedLibrary: Sendable {
-    let pool: PostgresPool
+    let database: LibraryDatabase
     let runtime: any Runtime
 
     /// Lets one process at a time make or remove tables. The number is "HFDO".
@@ -19,7 +20,7 @@ struct SharedLibrary: Sendable {
         )
         """
 
-    @Sendable static func names(_ connection: PostgresConnection) throws(DocumentError) -> [String] {
+    @Sendable static func names(_ connection: PostgresConnection) throws -> [String] {
         try list("SELECT name FROM holdfast_library.collection ORDER BY name", [], connection).compactMap { $0.text(0) }
     }
 
@@ -29,11 +30,11 @@ struct SharedLibrary: Sendable {
         _ name: String, mustExist: Bool, settings: String?
     ) async throws(DocumentError) -> (storage: any CollectionStorage, settings: String?)? {
         let newID: String = runtime.randomHex(bytes: 8)
-        let row: PostgresConnection.Row? = try await pool.use { connection in
+        let row: PostgresConnection.Row? = try await database.use { connection in
             let select: String = "SELECT id, version, embeddings FROM holdfast_library.collection WHERE name = $1"
             let known: PostgresConnection.Row? = try Self.list(select, [.text(name)], connection).first
             if known == nil ? mustExist : settings == nil { return known }
-            return try connection.transaction { () throws(DocumentError) in
+            return try connection.transaction {
                 try connection.script(known == nil ? "\(Self.lock); \(Self.catalogue)" : Self.lock)
                 if settings != nil { try Self.installVectors(connection) }
                 let row: PostgresConnection.Row? = try connection.query(
@@ -51,14 +52,14 @@ struct SharedLibrary: Sendable {
             throw DocumentError(
                 .invalid, "the collection \(name) was made by a later version of Holdfast: use that one")
         }
-        return (SharedCollection(schema: try Self.schema(row), pool: pool, runtime: runtime), row.text(2))
+        return (SharedCollection(schema: try Self.schema(row), database: database, runtime: runtime), row.text(2))
     }
 
     /// - Returns: whether the collection was there.
     func remove(_ name: String) throws(DocumentError) -> Bool {
-        try pool.useBlocking { connection in
+        try database.useBlocking { connection in
             guard try Self.names(connection).contains(name) else { return false }
-            return try connection.transaction { () throws(DocumentError) in
+            return try connection.transaction {
                 try connection.script(Self.lock)
                 let sql: String = "DELETE FROM holdfast_library.collection WHERE name = $1 RETURNING id"
                 guard let row = try connection.query(sql, [.text(name)]).first else { return false }
@@ -71,9 +72,9 @@ struct SharedLibrary: Sendable {
     /// Reads the catalogue, which does not exist before the first collection.
     private static func list(
         _ sql: String, _ parameters: [PostgresConnection.Parameter], _ connection: PostgresConnection
-    ) throws(DocumentError) -> [PostgresConnection.Row] {
+    ) throws -> [PostgresConnection.Row] {
         do { return try connection.query(sql, parameters) } catch {
-            guard error.code == .notFound else { throw error }
+            guard error.code == .missingTable else { throw error }
             return []
         }
     }

@@ -29,14 +29,14 @@ struct LibPQ: Sendable {
     let isNull: @convention(c) (OpaquePointer, Int32, Int32) -> Int32
     let clear: @convention(c) (OpaquePointer) -> Void
 
-    static let loaded: Result<LibPQ, DocumentError> = Result { () throws(DocumentError) in try LibPQ("libpq.so.5") }
+    static let loaded: Result<LibPQ, PostgresError> = Result { () throws(PostgresError) in try LibPQ("libpq.so.5") }
 
-    /// - Throws: ``DocumentError`` with `missingProgram`.
-    init(_ file: String) throws(DocumentError) {
-        let missing: DocumentError = DocumentError(
-            .missingProgram, "a shared library needs PostgreSQL's client \(file): install Debian's package libpq5")
+    /// - Throws: ``PostgresError`` with `missingClient`.
+    init(_ file: String) throws(PostgresError) {
+        let missing: PostgresError = PostgresError(
+            .missingClient, "PostgreSQL's client \(file) is missing: install Debian's package libpq5")
         guard let handle = dlopen(file, RTLD_NOW | RTLD_LOCAL) else { throw missing }
-        func function<Function>(_ name: String) throws(DocumentError) -> Function {
+        func function<Function>(_ name: String) throws(PostgresError) -> Function {
             guard let address = dlsym(handle, name) else { throw missing }
             return unsafeBitCast(address, to: Function.self)
         }

@@ -3,17 +3,17 @@ import HoldfastRuntime
 import Synchronization
 
 /// The connections of this process to one database. They stay open, because an agent opens its library at each step.
-final class PostgresPool: Sendable {
+package final class PostgresPool: Sendable {
     private static let mostConnections: Int = 8
     private static let pools: Mutex<[PostgresURL: PostgresPool]> = Mutex([:])
 
-    let url: PostgresURL
+    package let url: PostgresURL
     private let permits: AsyncSemaphore = AsyncSemaphore(permits: mostConnections)
     private let idle: Mutex<[PostgresConnection]> = Mutex([])
 
     private init(_ url: PostgresURL) { self.url = url }
 
-    static func shared(for url: PostgresURL) -> PostgresPool {
+    package static func shared(for url: PostgresURL) -> PostgresPool {
         pools.withLock { pools in
             let pool: PostgresPool = pools[url] ?? PostgresPool(url)
             pools[url] = pool
@@ -23,10 +23,11 @@ final class PostgresPool: Sendable {
 
     /// Runs `body` with a connection, on a thread that may block. A cancellation ends the connection; a write may still
     /// take effect then.
-    func use<Value: Sendable>(
+    /// - Throws: ``PostgresError``, and what `body` throws.
+    package func use<Value: Sendable>(
         _ body: @escaping @Sendable (PostgresConnection) throws -> Value
-    ) async throws(DocumentError) -> Value {
-        let cancelled: DocumentError = DocumentError(.cancelled, "cancelled while the library \(url) was used")
+    ) async throws -> Value {
+        let cancelled: PostgresError = PostgresError(.cancelled, "cancelled")
         guard !Task.isCancelled, await permits.waitUnlessCancelled() else { throw cancelled }
         defer { permits.signal() }
         let connection: PostgresConnection = try await Self.blocking(take)
@@ -37,17 +38,17 @@ final class PostgresPool: Sendable {
             } onCancel: {
                 connection.interrupt()
             }
-        } catch { throw Task.isCancelled ? cancelled : Self.failure(error) }
+        } catch { throw Task.isCancelled ? cancelled : error }
     }
 
     /// Runs `body` with a connection, on this thread.
-    func useBlocking<Value>(_ body: (PostgresConnection) throws -> Value) throws(DocumentError) -> Value {
+    package func useBlocking<Value>(_ body: (PostgresConnection) throws -> Value) throws -> Value {
         let connection: PostgresConnection = try take()
         defer { putBack(connection) }
-        do { return try body(connection) } catch { throw Self.failure(error) }
+        return try body(connection)
     }
 
-    @Sendable private func take() throws(DocumentError) -> PostgresConnection {
+    @Sendable private func take() throws(PostgresError) -> PostgresConnection {
         while let connection = idle.withLock({ $0.popLast() }) { if connection.isUsable { return connection } }
         return try PostgresConnection(url)
     }
@@ -57,16 +58,10 @@ final class PostgresPool: Sendable {
         idle.withLock { if $0.count < Self.mostConnections { $0.append(connection) } }
     }
 
-    private static func blocking<Value: Sendable>(
-        _ body: @escaping @Sendable () throws -> Value
-    ) async throws(DocumentError) -> Value {
-        let result: Result<Value, any Error> = await withCheckedContinuation { continuation in
-            DispatchQueue.global().async { continuation.resume(returning: Result(catching: body)) }
+    private static func blocking<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value
+    {
+        try await withCheckedThrowingContinuation { continuation in
+            DispatchQueue.global().async { continuation.resume(with: Result(catching: body)) }
         }
-        return try result.mapError(failure).get()
-    }
-
-    private static func failure(_ error: any Error) -> DocumentError {
-        error as? DocumentError ?? DocumentError(.storage, "\(error)")
     }
 }

@@ -1,22 +1,35 @@
-import Foundation
+package import Foundation
 
 /// One connection to PostgreSQL. Its calls block.
 ///
 /// libpq says: "no two threads attempt to manipulate the same PGconn object at the same time". ``PostgresPool`` hands a
 /// connection to one user at a time.
-final class PostgresConnection: @unchecked Sendable {
-    enum Parameter: Sendable {
+package final class PostgresConnection: @unchecked Sendable {
+    package enum Parameter: Sendable {
         case text(String?)
         case bytes(Data)
 
-        static func number(_ number: (some BinaryInteger)?) -> Parameter { .text(number.map { String($0) }) }
+        package static func number(_ number: (some BinaryInteger)?) -> Parameter { .text(number.map { String($0) }) }
+
+        /// A `bytea[]` in its binary form: the dimensions, no nulls, the type of the elements, their number, the first
+        /// index, and each element behind its length.
+        package static func list(_ elements: [[UInt8]]) -> Parameter {
+            var data: Data = Data(capacity: elements.reduce(20) { $0 + 4 + $1.count })
+            func add(_ number: Int) { withUnsafeBytes(of: Int32(number).bigEndian) { data.append(contentsOf: $0) } }
+            for number in [1, 0, 17, elements.count, 1] { add(number) }
+            for element in elements {
+                add(element.count)
+                data.append(contentsOf: element)
+            }
+            return .bytes(data)
+        }
     }
 
-    struct Row: Sendable {
-        let columns: [Data?]
+    package struct Row: Sendable {
+        package let columns: [Data?]
 
-        func text(_ column: Int) -> String? { columns[column].map { String(decoding: $0, as: UTF8.self) } }
-        func number(_ column: Int) -> Int64? { text(column).flatMap { Int64($0) } }
+        package func text(_ column: Int) -> String? { columns[column].map { String(decoding: $0, as: UTF8.self) } }
+        package func number(_ column: Int) -> Int64? { text(column).flatMap { Int64($0) } }
     }
 
     private let library: LibPQ
@@ -26,7 +39,7 @@ final class PostgresConnection: @unchecked Sendable {
     private let socket: Int32
 
     /// The URL and libpq's variables, such as `PGPASSWORD`, have all other settings. The URL can replace timeouts.
-    init(_ url: PostgresURL) throws(DocumentError) {
+    package init(_ url: PostgresURL) throws(PostgresError) {
         let library: LibPQ = try LibPQ.loaded.get()
         let settings: [(name: String, value: String)] = [
             ("connect_timeout", "10"), ("keepalives_idle", "30"), ("keepalives_interval", "10"),
@@ -38,11 +51,10 @@ final class PostgresConnection: @unchecked Sendable {
                 library.connect(names, values, 1)
             }
         }
-        guard let opened else { throw DocumentError(.storage, "there is no memory for a connection to \(url)") }
+        guard let opened else { throw PostgresError(.unreachable, "there is no memory for a connection") }
         guard library.status(opened) == 0 else {
             defer { library.finish(opened) }
-            throw DocumentError(
-                .storage, "cannot connect to the library \(url): \(Self.complaint(library, opened, url))")
+            throw PostgresError(.unreachable, Self.complaint(library, opened, url))
         }
         // libpq would print the server's notices.
         _ = library.setNoticeProcessor(opened, { _, _ in }, nil)
@@ -69,12 +81,14 @@ final class PostgresConnection: @unchecked Sendable {
     /// Runs statements without parameters, in one transaction unless they begin their own.
     /// - Returns: the rows of the last one.
     @discardableResult
-    func script(_ sql: String) throws(DocumentError) -> [Row] { try rows(library.execute(handle, sql)) }
+    package func script(_ sql: String) throws(PostgresError) -> [Row] { try rows(library.execute(handle, sql)) }
 
     /// Runs one statement.
     /// - Parameter isBinary: Whether the columns arrive in their binary form, which for `bytea` is its bytes.
     @discardableResult
-    func query(_ sql: String, _ parameters: [Parameter] = [], isBinary: Bool = false) throws(DocumentError) -> [Row] {
+    package func query(_ sql: String, _ parameters: [Parameter] = [], isBinary: Bool = false) throws(PostgresError)
+        -> [Row]
+    {
         var (values, formats): ([Data?], [Int32]) = ([], [])
         for parameter in parameters {
             switch parameter {
@@ -96,7 +110,7 @@ final class PostgresConnection: @unchecked Sendable {
     }
 
     /// Runs `body` in a transaction. After an error the connection is not used again, which ends the transaction too.
-    func transaction<Value>(_ body: () throws(DocumentError) -> Value) throws(DocumentError) -> Value {
+    package func transaction<Value>(_ body: () throws -> Value) throws -> Value {
         // A suspended process must not keep its locks for ever.
         try script("BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '60s'")
         let value: Value = try body()
@@ -104,7 +118,7 @@ final class PostgresConnection: @unchecked Sendable {
         return value
     }
 
-    private func rows(_ result: OpaquePointer?) throws(DocumentError) -> [Row] {
+    private func rows(_ result: OpaquePointer?) throws(PostgresError) -> [Row] {
         defer { result.map(library.clear) }
         // PGRES_COMMAND_OK and PGRES_TUPLES_OK.
         guard let result, [1, 2].contains(library.resultStatus(result)) else { throw failure(result) }
@@ -120,15 +134,14 @@ final class PostgresConnection: @unchecked Sendable {
         }
     }
 
-    private func failure(_ result: OpaquePointer?) -> DocumentError {
+    private func failure(_ result: OpaquePointer?) -> PostgresError {
         func field(_ code: Unicode.Scalar) -> String? {
             result.flatMap { library.resultErrorField($0, Int32(code.value)) }.map { String(cString: $0) }
         }
         let message: String = field("M") ?? Self.complaint(library, handle, url)
         switch field("C") {
-        // The schema or the table does not exist.
-        case "3F000", "42P01": return DocumentError(.notFound, "the collection was removed from \(url): \(message)")
-        default: return DocumentError(.storage, "the library \(url) failed: \(message)")
+        case "3F000", "42P01": return PostgresError(.missingTable, message)
+        default: return PostgresError(.failed, message)
         }
     }
 
