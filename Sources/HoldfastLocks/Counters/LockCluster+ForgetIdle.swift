@@ -43,7 +43,7 @@ extension LockCluster {
             patient, scripts: LockScripts.forSweeps, transport: transport, runtime: runtime)
         let sweeper = CounterSweeper(
             keys: LockKeys(prefix: configuration.prefix), seconds: olderThan.roundedUpSeconds, dryRun: dryRun,
-            runtime: runtime, progress: progress)
+            isStore: configuration.isStore, runtime: runtime, progress: progress)
         let sweep = await sweeper.run(clients)
         await clients.close()
         if Task.isCancelled { throw .cancelled(name: "the sweep of idle counters") }
@@ -62,6 +62,7 @@ private struct CounterSweeper: Sendable {
     let keys: LockKeys
     let seconds: Int64
     let dryRun: Bool
+    let isStore: Bool
     let runtime: any Runtime
     let progress: @Sendable (Int, CounterSweep.Node) -> Void
 
@@ -92,7 +93,10 @@ private struct CounterSweeper: Sendable {
         var node = CounterSweep.Node(server: client.server)
         do throws(RedisError) {
             let runID = try await client.ready().runID
-            guard try await NodeRecord.read(client, keys).admitted == runID else { throw notAdmitted(client) }
+            let admitted: String? = try await NodeRecord.read(client, keys).admitted
+            // A store admits itself at its first grant, so without a record it has no counters.
+            if isStore, admitted == nil { return node }
+            guard admitted == runID else { throw notAdmitted(client) }
             var cursor = "0"
             repeat {
                 let began = runtime.now
