@@ -37,6 +37,8 @@ build() { { "$swift" build "${flags[@]}" "$@" 2>&1 >&3 | sed --unbuffered "/$har
 
 if [[ "${1:-}" == --build-tests && ! -e "$built/holdfastPackageTests.xctest" ]]; then
     echo "-whole-module-optimization -disable-batch-mode -num-threads $(nproc)" >"$mode"
+    # A later build would trust these records, and link the objects of both kinds together.
+    find "$built" -maxdepth 2 -name '*.priors' -delete
     build "$@" | sed --unbuffered '/^remark: Incremental compilation has been disabled/d'
 else
     : >"$mode"
