@@ -92,6 +92,7 @@ fi
 
 if [[ "$level" == tests ]]; then
     has_daemon rabbitmq-server || missing+=(rabbitmq-server) # for tests with Celery
+    has luacheck || missing+=(lua-check) # checks the scripts of runs
     has pandoc || missing+=(pandoc) # writes office files
     has openssl || missing+=(openssl) # makes the certificates of the TLS tests
     # The gateway is tested in a browser and behind a proxy, and its metrics with Prometheus' checker.
