@@ -104,6 +104,7 @@ nav:
   - Operate:
       - dashboard.md
       - retention.md
+      - archive.md
       - backup.md
       - Servers:
           - store.md

@@ -21,6 +21,8 @@ public struct HoldfastCommand: AsyncParsableCommand {
               HOLDFAST_DIR    The directory of a local cluster; see --dir.
               HOLDFAST_NODES  The URLs of the lock nodes; see --nodes.
               HOLDFAST_STORE  The URL of the store; see --store.
+              HOLDFAST_ARCHIVE
+                              The URL of the store's archive; see --archive.
               HOLDFAST_TLS_CA, HOLDFAST_TLS_CERT, HOLDFAST_TLS_KEY
                               The files for rediss:// URLs; see --tls-ca.
               HOLDFAST_EMBEDDED

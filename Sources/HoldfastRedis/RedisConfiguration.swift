@@ -38,6 +38,9 @@ public struct RedisConfiguration: Sendable, Hashable {
     public var neverEvicts = false
     /// The operator accepts that the store evicts keys. It then gets no warning, and takes new work while it evicts.
     public var acceptsEviction: Bool = false
+    /// For a store: the `postgresql://` URL of its archive, to which workers move ended runs and resting threads. All
+    /// processes of the store need the same one.
+    public var archiveURL: String?
     /// For a lock node: the days for which it keeps the version of a name that nobody uses. Nil stands for two.
     public var versionDays: Int?
     /// The operator guarantees that no replica ever takes the server's place. This is for lock nodes that cannot prove

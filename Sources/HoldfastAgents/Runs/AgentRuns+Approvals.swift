@@ -79,7 +79,7 @@ extension RunStore {
         }
         let data = RunEvent.decided(place, decision).json.text
         let digest = RunNames.digest(decision.identity)
-        let reply = try await call(
+        let reply = try await callGated(
             RunScripts.decide,
             [
                 RedisArgument(run), RedisArgument("\(place)"), RedisArgument(digest), RedisArgument(data),

@@ -34,13 +34,8 @@ extension AgentRuns {
     /// undone then fails as before, and the caller gets that error.
     package func reactivate(_ run: String, turns: Int = AgentLimits().turns, by: String) async throws(RunError) {
         let data = RunEvent.reopened(turns: turns, by: by).json.text
-        let store: RunStore = try await store.holding(run)
-        let reply: RedisReply
-        do {
-            reply = try await store.client.run(
-                RunScripts.reopen, keys: [],
-                arguments: [RedisArgument(store.keys.prefix), RedisArgument(run), RedisArgument(data)])
-        } catch { throw .store(error) }
+        let reply: RedisReply = try await store.holding(run).callGated(
+            RunScripts.reopen, [RedisArgument(run), RedisArgument(data)], isIdempotent: false)
         switch (reply.array?.first?.text, reply.array?.last?.text ?? "") {
         case ("ok", _): return
         case ("none", _): throw Self.notFound(run)
@@ -60,12 +55,13 @@ extension AgentRuns {
         // The script is sent again if its reply is lost, and then finds no run.
         guard let record = try await store.record(of: run) else { throw Self.notFound(run) }
         if record.status.isOver, let thread = record.thread { try await store.forget(run, in: thread) }
-        let reply = try await store.call(RunScripts.remove, [RedisArgument(run)])
+        let reply = try await store.callGated(RunScripts.remove, [RedisArgument(run)])
         if reply.text != "ok", reply.text != "none" {
             throw .wrongState("the run \(run) is \(reply.text ?? ""): cancel it first")
         }
         // The index notices by itself only that the oldest runs are gone.
         _ = try? await store.listed([run])
         try await releaseCheckpoints(ofDeleted: record, in: store)
+        await store.trySettlingTombstones()
     }
 }

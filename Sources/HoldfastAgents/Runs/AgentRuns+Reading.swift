@@ -18,7 +18,12 @@ extension AgentRuns {
         let parts: [[RunInfo]] = try await store.partitions.gather { part throws(RunError) in
             try await part.list(statuses, limit: limit)
         }
-        return Array(parts.joined().sorted { $0.updated > $1.updated }.prefix(limit))
+        var filter: RunFilter = RunFilter()
+        filter.statuses = statuses
+        let stored: Set<String> = Set(parts.joined().map(\.id))
+        let archived: [RunInfo]? = try await ArchivedRuns(matching: filter, in: store)?
+            .page(before: nil, limit: max(1, limit)).compactMap { stored.contains($0.place.id) ? nil : $0.run?.info }
+        return Array((parts.joined() + (archived ?? [])).sorted { $0.updated > $1.updated }.prefix(limit))
     }
 
     /// The entries of a run's journal after a number, oldest first.
@@ -40,8 +45,9 @@ extension AgentRuns {
             "XREVRANGE", RedisArgument(store.key("journal", run)), "+", "-", "COUNT", RedisArgument(limit))
         var entries: [RunEntry] = []
         for entry in (try await store.send(command).array ?? []).reversed() { entries.append(try RunEntry(entry)) }
-        if entries.isEmpty { throw Self.notFound(run) }
-        return entries
+        guard entries.isEmpty else { return entries }
+        guard let record = try await store.record(of: run) else { throw Self.notFound(run) }
+        return try await store.entries(of: run, after: max(0, record.entries - limit), limit: limit)
     }
 
     /// Passes the entries of a run's journal after a number to `body`, also new ones as they arrive, until the run is

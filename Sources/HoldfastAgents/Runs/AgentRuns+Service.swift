@@ -63,7 +63,7 @@ extension AgentRuns.Service {
     private func resume(_ run: String, in store: RunStore, _ owner: LeaseHolder) async throws -> RunExit? {
         guard let kept, let execution = kept.take(run) else { return nil }
         // After a failure, the replay reads the record again and reports that.
-        guard let record = try? await store.record(of: run), !record.status.isOver,
+        guard let record = try? await store.storedRecord(of: run), !record.status.isOver,
             await execution.prepare(for: owner, record)
         else {
             await execution.release()
@@ -107,7 +107,7 @@ extension AgentRuns.Service {
     private func read(_ run: String, in store: RunStore) async throws -> (record: RunRecord, entries: [RunEntry])? {
         // Both reads share a round trip.
         async let early: [RunEntry]? = try? journals.entries(of: run, in: store)
-        guard let record = try await store.record(of: run), !record.status.isOver else {
+        guard let record = try await store.storedRecord(of: run), !record.status.isOver else {
             _ = await early
             journals.remove(run)
             return nil
@@ -241,7 +241,9 @@ extension AgentRuns.Service {
                 let exit: RunExit = try await driver.drive(program, as: kind, mistake: mistake, trace: record.trace)
                 await locks.releaseAll()
                 // The run has ended anyway. After a failure here, its checkpoints stay until the thread's next end.
-                if case .over = exit, kind.form == .checkpointed { try? await store.expireCheckpoints(of: run) }
+                if case .over = exit, kind.form == .checkpointed || kind.framework != nil {
+                    try? await store.expireCheckpoints(of: run)
+                }
                 if exit == .interrupted, pauses, try await driver.pause() { return .waiting }
                 return exit
             }

@@ -23,8 +23,9 @@ public struct AgentRuns: Sendable {
 
     /// The queue whose workers execute runs.
     public var queue = QueueName.agents
-    /// How long an ended run is kept.
-    public var retention = Retention.span(.seconds(30 * 86_400))
+    /// How long an ended run is kept. If the store has an archive, that one's age replaces the default of 30 days.
+    public var retention = AgentRuns.usualRetention
+    static let usualRetention: Retention = .span(.seconds(30 * 86_400))
     /// The most ended runs of each status that are kept. The oldest are deleted first. Nil sets no limit beside
     /// ``retention``. On a cluster each partition keeps so many.
     public var mostKept: Int?
@@ -105,10 +106,11 @@ public struct AgentRuns: Sendable {
         try Self.check(request, id: id ?? "-")
         do { try await client.recordLayout() } catch { throw .store(error) }
         let required: RedisClient? = try await store.requiredPartition(for: request)
+        let isDrawn: Bool = id == nil
         func create(_ id: String, in partition: RedisClient, _ token: String) async throws(RunError) -> Begun {
             try await self.create(
                 request, in: store.part(in: partition), id: id, policy, by: by, as: execution, webhook: webhook,
-                reservation: token)
+                reservation: token, isDrawn: isDrawn)
         }
         guard let id else {
             let partition: RedisClient = if let required { required } else { await client.availablePartition() }
@@ -117,24 +119,31 @@ public struct AgentRuns: Sendable {
         let partition: RedisClient = required ?? client.partition(hashing: id)
         // The id of a call's run derives from that of its parent, which is unique. So the parent needs no other shard.
         guard client.isPartitioned, request.inherited == nil else { return try await create(id, in: partition, "") }
-        let outcome: IDReservation.Outcome<Begun> = try await IDReservation(
-            .run, ids: [id], keys: store.keys, store: client
-        ).create(in: partition, wrap: RunError.store, redis: \.redis) { token throws(RunError) in
-            try await create(id, in: partition, token)
-        }
-        switch outcome {
-        case .created(let started): return started
+        var holder: RedisClient?
+        do throws(RunError) {
+            let outcome: IDReservation.Outcome<Begun> = try await IDReservation(
+                .run, ids: [id], keys: store.keys, store: client
+            ).create(in: partition, wrap: RunError.store, redis: { $0.redis?.outcome == .notSent ? nil : $0.redis }) {
+                token throws(RunError) in
+                // No partition has the run now, so if there is one, its row is written.
+                holder = try await store.archiving(id)?.client
+                guard holder == nil else { throw .otherRequest(run: id) }
+                return try await create(id, in: partition, token)
+            }
+            switch outcome {
+            case .created(let started): return started
+            case .taken(let records): holder = records[0].partition
+            }
+        } catch { if holder == nil { throw error } }
         // That partition says whether it is the same request. Without a reservation it cannot create a run.
-        case .taken(let records): return try await create(id, in: records[0].partition, "none")
-        }
+        return try await create(id, in: holder ?? partition, "none")
     }
 
     /// Starts a run in one partition.
     /// - Parameter reservation: The token of an `IDReservation`, or empty if the id needs none.
     private func create(
         _ request: RunRequest, in store: RunStore, id: String, _ policy: ThreadPolicy, by: String, as execution: String,
-        webhook: String?,
-        reservation: String
+        webhook: String?, reservation: String, isDrawn: Bool
     ) async throws(RunError) -> Begun {
         // A run that has begun needs its children to end.
         do { if request.parent == nil { try await store.client.checkEviction() } } catch { throw .store(error) }
@@ -143,17 +152,24 @@ public struct AgentRuns: Sendable {
         if request.startedBy == nil, !by.isEmpty { request.startedBy = by }
         let cancellation = RunEvent.cancelled(reason: "the run \(id) replaces it", by: by)
         let sent: Instant = client.runtime.now
-        let reply = try await store.call(
+        let digest: String = RunNames.digest(request.identity.text)
+        let reply = try await store.callGated(
             RunScripts.create,
             [
-                RedisArgument(id), RedisArgument(RunNames.digest(request.identity.text)),
+                RedisArgument(id), RedisArgument(digest),
                 RedisArgument(RunNames.stem(of: id)), RedisArgument(execution), RedisArgument(queue.text),
                 RedisArgument(retention.wholeSeconds), RedisArgument(request.thread ?? ""),
                 RedisArgument(policy.rawValue), RedisArgument(request.parent ?? ""), RedisArgument(request.agent),
                 RedisArgument(RunEvent.created(request).json.text), RedisArgument(cancellation.json.text),
                 RedisArgument(AgentSpans.system.start(id, request)), RedisArgument(webhook ?? ""),
-                request.inherited == nil ? 0 : 1, RedisArgument(secrets), RedisArgument(reservation),
-            ] + request.attachments.arguments)
+                request.inherited == nil ? 0 : 1, RedisArgument(secrets), RedisArgument(reservation), isDrawn ? 1 : 0,
+            ] + request.attachments.arguments
+        ) { kind, archived in
+            guard kind == .run, archived.name == id else { return nil }
+            if archived.fields[RunField.digest.rawValue]?.text != digest { return .array([.status("other")]) }
+            // New secrets must be stored.
+            return secrets.isEmpty ? .array([.status("exists")]) : nil
+        }
         switch (reply.array?.first?.text, reply.array?.last?.text) {
         case ("taken", _):
             let attachment: Attachment = try Attachment(

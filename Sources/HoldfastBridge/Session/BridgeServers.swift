@@ -2,6 +2,7 @@ package import HoldfastAgents
 package import HoldfastJobs
 package import HoldfastLocks
 import HoldfastRedis
+import HoldfastRuntime
 import Synchronization
 
 /// The servers of a session. Each is connected when a request first needs it, so a client that takes only locks needs
@@ -43,6 +44,11 @@ package final class BridgeServers: Sendable {
         let found: AgentRuns = try await witness(try await runs(), self)
         if found.locks != nil { witnessed.withLock { $0 = found } }
         return found
+    }
+
+    /// Returns when its task is cancelled. An application may execute all its runs itself, and have no worker.
+    func keepArchiving(_ runtime: any Runtime) async {
+        while (try? await runtime.sleep(for: .seconds(30))) != nil { await store.known?.keepArchiving() }
     }
 
     func close() async {

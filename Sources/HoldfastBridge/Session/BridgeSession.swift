@@ -55,6 +55,10 @@ package final class BridgeSession: Sendable {
                 await self.watch(client)
                 return nil
             }
+            group.addTask {
+                await self.servers.keepArchiving(self.runtime)
+                return nil
+            }
             defer { group.cancelAll() }
             return await group.next() ?? nil
         }

@@ -9,16 +9,13 @@ struct FencedMap: Sendable {
     private static let page: Int64 = 200
 
     private let name: String
-    private let client: RedisClient
-    /// The values, the order of their keys, and the fence.
-    private let keys: [RedisArgument]
+    private let map: StoredMap
 
     init(_ name: String, in runs: AgentRuns) async throws {
         guard (1...Self.longestName).contains(name.utf8.count) else {
             throw BridgeError(.invalid, "the name of a map must have 1 to \(Self.longestName) bytes")
         }
-        let place: FencedMapKeys = try await runs.map(name)
-        (self.name, client, keys) = (name, place.client, place.keys)
+        (self.name, map) = (name, try await runs.map(name))
     }
 
     func write(_ fields: Fields) async throws -> JSONValue {
@@ -33,7 +30,8 @@ struct FencedMap: Sendable {
                 arguments += [RedisArgument(change), RedisArgument(key), RedisArgument(value)]
             }
         }
-        let reply: RedisReply = try await client.run(Self.write, keys: keys, arguments: arguments)
+        let reply: RedisReply = try await map.run(Self.write, arguments, isIdempotent: false)
+        if fields.flag("clear") { await map.settle() }
         guard let fence = reply.text, !fence.isEmpty else { return .null }
         throw BridgeError(
             .staleToken,
@@ -43,8 +41,7 @@ struct FencedMap: Sendable {
     func read(_ fields: Fields) async throws -> JSONValue {
         let wanted: [RedisArgument] = try fields.texts("keys").map { RedisArgument($0) }
         if wanted.isEmpty { return [] }
-        let reply: RedisReply = try await client.send(RedisCommand("HMGET", arguments: [keys[0]] + wanted).idempotent)
-        return .array((reply.array ?? []).map { .text($0.text) })
+        return .array((try await map.run(Self.read, wanted).array ?? []).map { .text($0.text) })
     }
 
     /// - Returns: pairs of key and value, and whether there may be more.
@@ -64,58 +61,91 @@ struct FencedMap: Sendable {
             RedisArgument(lower), RedisArgument(exclusive + upper), fields.flag("reverse") ? 1 : 0,
             RedisArgument(limit),
         ]
-        let reply: RedisReply = try await client.run(Self.range, keys: keys, arguments: arguments, idempotent: true)
-        let pairs: [JSONValue] = (reply.array ?? []).map { .array(($0.array ?? []).map { .text($0.text) }) }
-        return ["entries": .array(pairs), "more": .bool(limit > 0 && pairs.count == limit)]
+        var pairs: [[String]] = (try await map.run(Self.range, arguments).array ?? []).map {
+            ($0.array ?? []).map { $0.text ?? "" }
+        }
+        let end: String = String(decoding: upper.flatMap { $0 == 255 ? Array("\u{10FFFF}".utf8) : [$0] }, as: UTF8.self)
+        // One more than the limit, because the lower bound may be outside.
+        let archived: [String] = try await map.archivedKeys(
+            from: String(decoding: lower.dropFirst(), as: UTF8.self), before: end, isReversed: fields.flag("reverse"),
+            limit: Int(limit) + 1)
+        if !archived.isEmpty {
+            let stored: Set<String> = Set(pairs.map { $0[0] })
+            pairs += archived.filter { exclusive + $0.utf8 != lower && !stored.contains($0) }.map { [$0, ""] }
+            pairs.sort { $0[0].utf8.lexicographicallyPrecedes($1[0].utf8) }
+            pairs = Array((fields.flag("reverse") ? pairs.reversed() : pairs).prefix(Int(limit)))
+        }
+        let entries: [JSONValue] = pairs.map { .array($0.map(JSONValue.string)) }
+        return ["entries": .array(entries), "more": .bool(limit > 0 && pairs.count == limit)]
     }
 
     /// Checks the fence, raises it, and changes the map.
     ///
-    /// - KEYS: the values; the order; the fence.
-    /// - ARGV: the token, or '' to pass the fence; 1 to empty the map first; then for each change `delete`, `add` or
-    ///   `put`, the key and the value.
+    /// - KEYS: none; see `StoredMap.lua`.
+    /// - ARGV: prefix; the map; the token, or '' to pass the fence; 1 to empty the map first; then for each change
+    ///   `delete`, `add` or `put`, the key and the value.
     /// - Returns: '' after the write; the fence if it is above the token.
     /// Atomic: no write of an earlier holder follows one of a later holder.
     private static let write: RedisScript = RedisScript(
         name: "map.write",
-        """
-        local fence = redis.call('GET', KEYS[3])
-        if ARGV[1] ~= '' then
-          if fence and tonumber(fence) > tonumber(ARGV[1]) then return fence end
-          redis.call('SET', KEYS[3], ARGV[1])
-          -- Checkpoints expire with their last run, and this is a later one.
-          if fence ~= ARGV[1] then for at = 1, 2 do redis.call('PERSIST', KEYS[at]) end end
-        end
-        if ARGV[2] == '1' then redis.call('UNLINK', KEYS[1], KEYS[2]) end
-        for at = 3, #ARGV, 3 do
-          local change, key = ARGV[at], ARGV[at + 1]
-          if change == 'delete' then
-            redis.call('HDEL', KEYS[1], key)
-            redis.call('ZREM', KEYS[2], key)
-          else
-            redis.call(change == 'add' and 'HSETNX' or 'HSET', KEYS[1], key, ARGV[at + 2])
-            redis.call('ZADD', KEYS[2], 0, key)
-          end
-        end
-        return ''
-        """)
+        StoredMap.lua + """
+            local fence = redis.call('GET', keys.fence)
+            if ARGV[3] ~= '' then
+              if fence and tonumber(fence) > tonumber(ARGV[3]) then return fence end
+              redis.call('SET', keys.fence, ARGV[3])
+              -- Checkpoints expire with their last run, and this is a later one.
+              for _, key in ipairs(fence ~= ARGV[3] and { keys.values, keys.order } or {}) do
+                redis.call('PERSIST', key)
+              end
+            end
+            if ARGV[4] == '1' then redis.call('UNLINK', keys.values, keys.order) end
+            for at = 5, #ARGV, 3 do
+              local change, key = ARGV[at], ARGV[at + 1]
+              if change == 'delete' then
+                redis.call('HDEL', keys.values, key)
+                redis.call('ZREM', keys.order, key)
+              else
+                redis.call(change == 'add' and 'HSETNX' or 'HSET', keys.values, key, ARGV[at + 2])
+                redis.call('ZADD', keys.order, 0, key)
+              end
+            end
+            changed(ARGV[4] == '1')
+            return ''
+            """)
+
+    /// Reads values.
+    ///
+    /// - KEYS: none; see `StoredMap.lua`.
+    /// - ARGV: prefix; the map; the keys.
+    /// - Returns: the value of each key, or nothing for it.
+    private static let read: RedisScript = RedisScript(
+        name: "map.read",
+        StoredMap.lua + """
+            local found = {}
+            for at = 3, #ARGV, 1000 do
+              for _, value in ipairs(redis.call('HMGET', keys.values, unpack(ARGV, at, math.min(at + 999, #ARGV)))) do
+                found[#found + 1] = value
+              end
+            end
+            return found
+            """)
 
     /// Reads entries in the order of their keys.
     ///
-    /// - KEYS: the values; the order; the fence.
-    /// - ARGV: the lower and the upper bound, as for ZRANGEBYLEX; 1 to begin at the upper one; the most entries.
+    /// - KEYS: none; see `StoredMap.lua`.
+    /// - ARGV: prefix; the map; the lower and the upper bound, as for ZRANGEBYLEX; 1 to begin at the upper one; the
+    ///   most entries.
     /// - Returns: pairs of key and value.
     private static let range: RedisScript = RedisScript(
         name: "map.range",
-        """
-        local keys
-        if ARGV[3] == '1' then
-          keys = redis.call('ZREVRANGEBYLEX', KEYS[2], ARGV[2], ARGV[1], 'LIMIT', 0, ARGV[4])
-        else
-          keys = redis.call('ZRANGEBYLEX', KEYS[2], ARGV[1], ARGV[2], 'LIMIT', 0, ARGV[4])
-        end
-        local found = {}
-        for at, key in ipairs(keys) do found[at] = { key, redis.call('HGET', KEYS[1], key) } end
-        return found
-        """)
+        StoredMap.lua + """
+            local found
+            if ARGV[5] == '1' then
+              found = redis.call('ZREVRANGEBYLEX', keys.order, ARGV[4], ARGV[3], 'LIMIT', 0, ARGV[6])
+            else
+              found = redis.call('ZRANGEBYLEX', keys.order, ARGV[3], ARGV[4], 'LIMIT', 0, ARGV[6])
+            end
+            for at, key in ipairs(found) do found[at] = { key, redis.call('HGET', keys.values, key) } end
+            return found
+            """)
 }

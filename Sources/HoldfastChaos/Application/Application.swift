@@ -18,7 +18,7 @@ package struct Application: Sendable, Hashable {
 
     /// Variables that could lead a command to other servers than the run's, or give it their passwords.
     private static let hidden: Set<String> = [
-        "HOLDFAST_DIR", "HOLDFAST_NODES_PASSWORD_FILE", "HOLDFAST_NODES_PASSWORD_COMMAND",
+        "HOLDFAST_ARCHIVE", "HOLDFAST_DIR", "HOLDFAST_NODES_PASSWORD_FILE", "HOLDFAST_NODES_PASSWORD_COMMAND",
         "HOLDFAST_STORE_PASSWORD_FILE", "HOLDFAST_STORE_PASSWORD_COMMAND", "RQ_KEY_PREFIX",
     ]
 

@@ -17,6 +17,7 @@ struct AgentCommand: AsyncParsableCommand {
         subcommands: [
             AgentNew.self, AgentCheck.self, AgentRun.self, AgentList.self, AgentShow.self, AgentWatch.self,
             AgentApprovals.self, AgentApprove.self, AgentDeny.self, AgentSay.self, AgentSend.self, AgentResume.self,
-            AgentCancel.self, AgentFork.self, AgentExport.self, AgentDelete.self, AgentErase.self, AgentSchedule.self,
+            AgentCancel.self, AgentFork.self, AgentExport.self, AgentDelete.self, AgentErase.self, AgentArchive.self,
+            AgentSchedule.self,
         ])
 }

@@ -9,10 +9,10 @@ struct AgentDelete: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "delete", abstract: "Delete the records of runs that have ended: by their ids, or by their age.",
         discussion: """
-            Records are deleted automatically 30 days after the end of a run, unless its agent file or --keep-for says \
-            otherwise. Do not give a new run the id of a deleted one: its calls would have the same keys, and could \
-            get the old results. The run's thread forgets it. 'holdfast agent erase' deletes all data of a thread or a \
-            customer.
+            Records are deleted automatically 30 days after the end of a run, unless its agent file, --keep-for or an \
+            archive says otherwise. Do not give a new run the id of a deleted one: its calls would have the same keys, \
+            and could get the old results. The run's thread forgets it. 'holdfast agent erase' deletes all data of a \
+            thread or a customer.
 
             --older-than leaves a run whose parent is there and has not completed, because the parent may still need \
             its result. With --export, a run is deleted only after its line is on the disk. If the command is \
@@ -73,14 +73,14 @@ struct AgentDelete: AsyncParsableCommand {
             try await connection.withAgentRuns { runs in for id in ids { try await runs.delete(id) } }
             return try output.done("deleted: \(ids.joined(separator: ", "))", ["deleted": ids])
         }
-        let archive: RunArchive? = dryRun ? nil : try export.map(RunArchive.init)
-        let report: Report = try await connection.withAgentRuns { try await delete(olderThan: age, of: $0, archive) }
-        let done: String = dryRun ? "would delete" : archive == nil ? "deleted" : "exported and deleted"
+        let file: ExportFile? = dryRun ? nil : try export.map(ExportFile.init)
+        let report: Report = try await connection.withAgentRuns { try await delete(olderThan: age, of: $0, file) }
+        let done: String = dryRun ? "would delete" : file == nil ? "deleted" : "exported and deleted"
         let left: String = report.left == 0 ? "" : "; left \(report.left) that may still be needed"
         try output.done("\(done) \(report.runs.counted("run"))\(left)", report)
     }
 
-    private func delete(olderThan age: Duration, of runs: AgentRuns, _ archive: RunArchive?) async throws -> Report {
+    private func delete(olderThan age: Duration, of runs: AgentRuns, _ file: ExportFile?) async throws -> Report {
         var filter: RunFilter = RunFilter()
         filter.statuses = state.isEmpty ? RunBatch.Action.delete.statuses : Set(state.map(\.status))
         filter.agents = agent
@@ -89,13 +89,13 @@ struct AgentDelete: AsyncParsableCommand {
         try await runs.eachPage(of: filter) { [filter] page in
             var chosen: [ListedRun] = []
             for listed in page where try await !Self.isNeeded(listed.info, beside: filter, runs) {
-                if let archive {
+                if let file {
                     guard let run = try await runs.export(listed) else { continue }
-                    try archive.append(try run.line())
+                    try file.append(try run.line())
                 }
                 chosen.append(listed)
             }
-            try archive?.sync()
+            try file?.sync()
             var deleted: Int = dryRun ? chosen.count : 0
             for listed in chosen where !dryRun { if try await runs.delete(unchanged: listed) { deleted += 1 } }
             if (report.runs + deleted) / 10_000 > report.runs / 10_000 {

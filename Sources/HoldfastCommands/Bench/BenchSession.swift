@@ -67,7 +67,7 @@ struct BenchSession {
         let variables: [String: String] = [
             "--nodes": "HOLDFAST_NODES", "--store": "HOLDFAST_STORE", "--redis": "HOLDFAST_STORE",
             "--adapter": "HOLDFAST_ADAPTER", "--store-password-command": "HOLDFAST_STORE_PASSWORD_COMMAND",
-            "--nodes-password-command": "HOLDFAST_NODES_PASSWORD_COMMAND",
+            "--nodes-password-command": "HOLDFAST_NODES_PASSWORD_COMMAND", "--archive": "HOLDFAST_ARCHIVE",
         ]
         var words: [String] = ["holdfast"]
         var rest: ArraySlice<String> = arguments[...]

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import HoldfastCluster
+import HoldfastPostgres
 import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
@@ -32,8 +33,37 @@ struct ConnectionOptions: ParsableArguments {
                 + "the project's \(ProjectDirectory.name).", valueName: "dir"), completion: .directory)
     var dir: String?
 
-    @OptionGroup var tls: TLSOptions
-    @OptionGroup var passwords: PasswordOptions
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The postgresql:// URL of the archive, to which ended runs move. Default: HOLDFAST_ARCHIVE.",
+            valueName: "url"))
+    var archive: String?
+
+    // These are no groups, because a debug build checks a group several times for each group around it. That would
+    // take half of the time of a short command, and tests run thousands of them.
+    @Option(help: TLSOptions.caHelp, completion: .file()) var tlsCa: String?
+    @Option(help: TLSOptions.certHelp, completion: .file()) var tlsCert: String?
+    @Option(help: TLSOptions.keyHelp, completion: .file()) var tlsKey: String?
+    @Option(help: PasswordOptions.storeFileHelp, completion: .file()) var storePasswordFile: String?
+    @Option(help: PasswordOptions.storeCommandHelp) var storePasswordCommand: String?
+    @Option(help: PasswordOptions.nodesFileHelp, completion: .file()) var nodesPasswordFile: String?
+    @Option(help: PasswordOptions.nodesCommandHelp) var nodesPasswordCommand: String?
+
+    var tls: TLSOptions {
+        var tls: TLSOptions = TLSOptions()
+        (tls.tlsCa, tls.tlsCert, tls.tlsKey) = (tlsCa, tlsCert, tlsKey)
+        return tls
+    }
+
+    var passwords: PasswordOptions {
+        var passwords: PasswordOptions = PasswordOptions()
+        (passwords.storePasswordFile, passwords.storePasswordCommand) = (storePasswordFile, storePasswordCommand)
+        (passwords.nodesPasswordFile, passwords.nodesPasswordCommand) = (nodesPasswordFile, nodesPasswordCommand)
+        return passwords
+    }
+
+    func validate() throws { try tls.validate() }
 
     /// How to reach these servers; with TLS if one of them wants it.
     ///
@@ -45,7 +75,10 @@ struct ConnectionOptions: ParsableArguments {
     /// The servers for a process of this program. URLs may hold passwords, and everybody on the machine can read
     /// command lines.
     var variables: [String: String] {
-        let all = [("HOLDFAST_NODES", nodes), ("HOLDFAST_STORE", storeURL()), ("HOLDFAST_DIR", dir)]
+        let all = [
+            ("HOLDFAST_NODES", nodes), ("HOLDFAST_STORE", storeURL()), ("HOLDFAST_DIR", dir),
+            ("HOLDFAST_ARCHIVE", archive),
+        ]
         return Dictionary(uniqueKeysWithValues: all.compactMap { name, value in value.map { (name, $0) } })
             .merging(passwords.store.variables) { $1 }.merging(passwords.nodes.variables) { $1 }
             .merging(tls.variables) { $1 }
@@ -91,7 +124,11 @@ struct ConnectionOptions: ParsableArguments {
     ///
     /// - Throws: `RedisError` for an invalid URL, `CommandFailure` when the store is not given.
     func storeConfiguration(variable: (String) -> String? = GivenVariable.text) throws -> RedisConfiguration {
-        let server: RedisConfiguration = try RedisConfiguration(url: requiredStoreURL(variable: variable))
+        var server: RedisConfiguration = try RedisConfiguration(url: requiredStoreURL(variable: variable))
+        server.archiveURL = given(archive.flatMap { $0.isEmpty ? nil : $0 }, "HOLDFAST_ARCHIVE", variable)
+        if let url = server.archiveURL, PostgresURL(url) == nil {
+            throw CommandFailure("the archive's URL must begin with postgresql://", code: .usage)
+        }
         let isLocal: Bool = storeURL(variable: variable) == nil
         return try passwords.store.applied(to: [server], areLocal: isLocal, variable: variable)[0]
     }

@@ -5,25 +5,17 @@ import HoldfastRedisTLS
 
 /// The certificates for `rediss://` URLs.
 struct TLSOptions: ParsableArguments {
-    @Option(
-        help: ArgumentHelp(
-            "For rediss:// URLs: a PEM file with the certificate authorities to trust. Default: HOLDFAST_TLS_CA, "
-                + "else the system's.",
-            valueName: "file"), completion: .file())
-    var tlsCa: String?
+    static let caHelp: ArgumentHelp = ArgumentHelp(
+        "For rediss:// URLs: a PEM file with the certificate authorities to trust. Default: HOLDFAST_TLS_CA, else the "
+            + "system's.", valueName: "file")
+    static let certHelp: ArgumentHelp = ArgumentHelp(
+        "For rediss:// URLs: a PEM file with this client's certificate. Default: HOLDFAST_TLS_CERT.", valueName: "file")
+    static let keyHelp: ArgumentHelp = ArgumentHelp(
+        "For rediss:// URLs: a PEM file with the key of --tls-cert. Default: HOLDFAST_TLS_KEY.", valueName: "file")
 
-    @Option(
-        help: ArgumentHelp(
-            "For rediss:// URLs: a PEM file with this client's certificate. Default: HOLDFAST_TLS_CERT.",
-            valueName: "file"),
-        completion: .file())
-    var tlsCert: String?
-
-    @Option(
-        help: ArgumentHelp(
-            "For rediss:// URLs: a PEM file with the key of --tls-cert. Default: HOLDFAST_TLS_KEY.", valueName: "file"),
-        completion: .file())
-    var tlsKey: String?
+    @Option(help: caHelp, completion: .file()) var tlsCa: String?
+    @Option(help: certHelp, completion: .file()) var tlsCert: String?
+    @Option(help: keyHelp, completion: .file()) var tlsKey: String?
 
     func validate() throws {
         if (tlsCert == nil) != (tlsKey == nil) { throw ValidationError("Give --tls-cert and --tls-key together.") }

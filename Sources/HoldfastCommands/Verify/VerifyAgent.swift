@@ -157,6 +157,7 @@ struct VerifyAgent: AsyncParsableCommand {
             _ = try await LockCluster.initialize(try LockClusterConfiguration(urls: cluster.nodeURLs))
             crashFile.variables = [
                 "HOLDFAST_NODES": cluster.nodeURLs.joined(separator: ","), "HOLDFAST_STORE": cluster.storeURLs[0],
+                "HOLDFAST_ARCHIVE": "",
             ]
             return try await test(crashFile, script)
         }

@@ -63,7 +63,7 @@ extension GatewayServices {
         guard var filter = caller.reach.narrowed(filter) else { return nil }
         if let name = filter.thread { filter.thread = try await thread(toList: name, for: caller) }
         if caller.limits.allowsAllAgents { return filter }
-        let agents: [String] = filter.agents.isEmpty ? Array(try await runs.counts().keys) : filter.agents
+        let agents: [String] = filter.agents.isEmpty ? try await runs.agents(with: filter.statuses) : filter.agents
         filter.agents = agents.filter { caller.limits.allows(.agent, $0) }
         return filter.agents.isEmpty ? nil : filter
     }

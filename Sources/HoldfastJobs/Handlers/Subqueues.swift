@@ -15,6 +15,8 @@ package protocol Subqueues: Sendable {
 
     /// Learns of new subqueues in one partition.
     func refresh(in partition: RedisClient) async
+    /// Runs beside a worker that waits for jobs, until its task is cancelled.
+    func workerIsWaiting() async
     /// Is called when the worker has ended its last job.
     func workerHasStopped() async
 }

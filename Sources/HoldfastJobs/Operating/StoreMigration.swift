@@ -38,6 +38,18 @@ public struct StoreMigration: Sendable {
             throw JobsError(
                 .wrongState, "workers still use the source: stop \(workers.prefix(5).joined(separator: ", "))")
         }
+        let hasArchive: Bool = try await JobsError.wrapping { () async throws(RedisError) in
+            try await source.send(
+                RedisCommand("HEXISTS", RedisArgument("\(keys.prefix):hf:archive"), "moved").idempotent
+            )
+            .integer == 1
+        }
+        guard !hasArchive else {
+            throw JobsError(
+                .wrongState,
+                "the source has an archive, whose runs and threads a cluster would not find: start the cluster as a "
+                    + "new installation")
+        }
         let mark: RedisArgument = RedisArgument(target.configuration.key(Self.unfinished))
         let isFree: Bool = try await JobsError.wrapping { () async throws(RedisError) in try await prepare(mark) }
         guard isFree else {

@@ -18,6 +18,7 @@ extension Worker {
             }
             if let subqueues, !configuration.burst {
                 for partition in partitions { group.addTask { await self.watch(subqueues, in: partition) } }
+                group.addTask { await subqueues.workerIsWaiting() }
             }
             defer { group.cancelAll() }
             return await drainRequest.value { drainRequest.resolve(false) }

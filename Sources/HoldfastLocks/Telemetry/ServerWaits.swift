@@ -8,7 +8,9 @@ import Synchronization
 /// The counter `holdfast_server_waits_total`, with the dimension `server`, grows while that lasts.
 package enum ServerWaits {
     package enum Server: String, Sendable, CaseIterable {
-        case store, locks
+        case store, locks, archive
+
+        fileprivate var phrase: String { self == .locks ? "the lock nodes" : "the \(rawValue)" }
     }
 
     private struct State {
@@ -24,7 +26,7 @@ package enum ServerWaits {
     package static func note(_ server: Server, _ reason: @autoclosure () -> String, _ runtime: any Runtime) {
         count(server, runtime)
         guard state.withLock({ isDue(&$0.told[server], after: reminder, runtime.now) }) else { return }
-        let message: String = "work waits for \(server == .store ? "the store" : "the lock nodes"): \(reason())"
+        let message: String = "work waits for \(server.phrase): \(reason())"
         let listeners: [@Sendable (String) -> Void] = state.withLock { Array($0.listeners.values) }
         if listeners.isEmpty { Logger(label: "holdfast").warning("\(message)") }
         for listener in listeners { listener(message) }

@@ -65,13 +65,20 @@ extension RedisClient {
     }
 
     /// The partition that has a key. If none has it, the one that `name` chooses.
+    package func partition(
+        holding key: String, named name: String, likely: RedisClient? = nil
+    ) async throws(RedisError) -> RedisClient {
+        try await findPartition(holding: key, named: name, likely: likely) ?? partition(hashing: name)
+    }
+
+    /// The partition that has a key, or the only one.
     ///
     /// It looks at the likeliest partition, and then at all others at once.
     /// - Parameter likely: A partition that is likelier than that of the name.
     /// - Throws: If no partition has the key and one of them does not answer.
-    package func partition(
-        holding key: String, named name: String, likely: RedisClient? = nil
-    ) async throws(RedisError) -> RedisClient {
+    package func findPartition(
+        holding key: String, named name: String, likely: RedisClient?
+    ) async throws(RedisError) -> RedisClient? {
         guard isPartitioned else { return self }
         let (partitions, home): ([RedisClient], RedisClient) = (partitions, partition(hashing: name))
         let first: RedisClient = likely ?? routing.withLock { $0.hints[key] }.map { partitions[$0] } ?? home
@@ -79,7 +86,7 @@ extension RedisClient {
         let isUp: Bool = await first.isAvailable()
         if isUp, try await first.has(key) { return first }
         guard let holder = try await Self.search(partitions.filter { !isUp || $0 !== first }, for: key).get() else {
-            return home
+            return nil
         }
         routing.withLock { routing in
             if routing.hints.count >= Self.mostHints { routing.hints = [:] }

@@ -15,7 +15,7 @@ public struct RedisPartition: Sendable, Hashable {
     /// How many partitions the jobs and runs are spread over. All clients of an installation need the same number.
     public let count: Int
     /// Which of the partitions this is; nil for the whole installation, whose own keys are in the first one.
-    private(set) var index: Int?
+    package private(set) var index: Int?
     private var tag: String
 
     /// - Precondition: `name` has 1 to 64 letters, digits, `_`, `.` or `-`, and `count` is 1 to ``maximumCount``.

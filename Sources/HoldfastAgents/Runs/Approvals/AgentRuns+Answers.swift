@@ -14,8 +14,13 @@ extension AgentRuns {
 extension RunStore {
     fileprivate func answer(_ id: String, asked time: WallTime?, _ decision: RunDecision) async throws(RunError) -> Int
     {
+        var question: RunApproval? = try await questions([id]).first
+        if question == nil, let run = AgentRuns.run(ofCall: id) {
+            try await restore(run)
+            question = try await questions([id]).first
+        }
         // The store refuses the answer to a question that does not exist, or is not the newest, and says why.
-        guard let approval = try await questions([id]).first else {
+        guard let approval = question else {
             try await record(decision, about: id, asked: time ?? WallTime(microseconds: 0))
             return 0
         }

@@ -1,5 +1,5 @@
 import HoldfastLocks
-import HoldfastRedis
+import HoldfastRuntime
 
 /// The runs that continue one another. The id of each of them leads to the newest one.
 ///
@@ -64,19 +64,15 @@ enum RunChain {
         end
 
         """
-
-    /// Finds the newest run of a chain.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id.
-    /// - Returns: the id of that run.
-    static let latest: RedisScript = RedisScript(name: "agent.latest", RunLua.prelude + "return (current(ARGV[2]))")
 }
 
 extension RunStore {
-    /// The id itself, unless its run has continued as a new one.
+    /// The id itself, unless its run has continued as a new one. It is `current(id)` for runs that may be archived.
     func latest(of run: String) async throws(RunError) -> String {
-        try await call(RunChain.latest, [RedisArgument(run)]).text ?? run
+        guard let own = try await record(of: run) else { return run }
+        guard own.latest == nil, let id = own.first else { return own.latest ?? run }
+        guard let first = try await record(of: id), first.created <= own.created else { return run }
+        return first.latest ?? run
     }
 }
 

@@ -17,8 +17,8 @@ enum CheckpointScripts {
     /// Atomic: a run that was erased leaves no record, and an earlier execution does not lower the token.
     static let use: RedisScript = RedisScript(
         name: "agent.checkpoints.use",
-        RunLua.prelude + """
-            if call('EXISTS', run(ARGV[2])) == 0 then return end
+        ArchiveGate.lua + RunLua.prelude + """
+            if call('EXISTS', run(ARGV[2])) == 0 then return missing('run', ARGV[2]) end
             local used = decode(field(P .. ':hf:checkpoints:used', ARGV[2]))
             if tonumber(used[ARGV[3]] or 0) < tonumber(ARGV[4]) then used[ARGV[3]] = ARGV[4] end
             call('HSET', P .. ':hf:checkpoints:used', ARGV[2], cjson.encode(used))
@@ -58,41 +58,43 @@ enum CheckpointScripts {
 
     /// Lets a map expire, unless a later run has used it.
     ///
-    /// - KEYS: the values; the order; the fence.
-    /// - ARGV: the run's token, or '' for any; the seconds, or 0 to delete the map now.
+    /// - KEYS: none; see ``StoredMap/lua``.
+    /// - ARGV: prefix; the map; the run's token, or '' for any; the seconds, or 0 to delete the map now.
     /// - Returns: whether the map had entries, and whether it has some now.
     /// Atomic: the first write of a later run either comes before, or takes the expiry back.
     static let expire: RedisScript = RedisScript(
         name: "map.expire",
-        """
-        local fence, before = redis.call('GET', KEYS[3]), redis.call('EXISTS', KEYS[1])
-        if ARGV[1] == '' or fence and tonumber(fence) <= tonumber(ARGV[1]) then
-          for at = 1, 3 do redis.call('EXPIRE', KEYS[at], ARGV[2]) end
-        end
-        return { before, redis.call('EXISTS', KEYS[1]) }
-        """)
+        StoredMap.lua + """
+            local fence, before = redis.call('GET', keys.fence), redis.call('EXISTS', keys.values)
+            if ARGV[3] == '' or fence and tonumber(fence) <= tonumber(ARGV[3]) then
+              for _, key in pairs(keys) do redis.call('EXPIRE', key, ARGV[4]) end
+              changed(ARGV[4] == '0')
+            end
+            return { before, redis.call('EXISTS', keys.values) }
+            """)
 
     /// Deletes one entry of a map.
     ///
-    /// - KEYS: the values; the order; the fence.
-    /// - ARGV: its key.
+    /// - KEYS: none; see ``StoredMap/lua``.
+    /// - ARGV: prefix; the map; the entry's key.
     /// - Returns: nothing.
     static let unlist: RedisScript = RedisScript(
         name: "map.unlist",
-        """
-        redis.call('HDEL', KEYS[1], ARGV[1])
-        redis.call('ZREM', KEYS[2], ARGV[1])
-        """)
+        StoredMap.lua + """
+            redis.call('HDEL', keys.values, ARGV[3])
+            redis.call('ZREM', keys.order, ARGV[3])
+            changed(false)
+            """)
 
     /// Reads a map, unless a later run has used it.
     ///
-    /// - KEYS: the values; the order; the fence.
-    /// - ARGV: the run's token.
+    /// - KEYS: none; see ``StoredMap/lua``.
+    /// - ARGV: prefix; the map; the run's token.
     /// - Returns: keys and values in turn.
     static let export: RedisScript = RedisScript(
         name: "map.export",
-        """
-        if tonumber(redis.call('GET', KEYS[3]) or 0) > tonumber(ARGV[1]) then return {} end
-        return redis.call('HGETALL', KEYS[1])
-        """)
+        StoredMap.lua + """
+            if tonumber(redis.call('GET', keys.fence) or 0) > tonumber(ARGV[3]) then return {} end
+            return redis.call('HGETALL', keys.values)
+            """)
 }

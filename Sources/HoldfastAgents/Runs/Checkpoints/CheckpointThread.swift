@@ -3,15 +3,30 @@
 package struct CheckpointThread: Sendable, Hashable {
     /// The namespace of LangGraph's threads, unless the user has chosen another one.
     static let usualNamespace: String = "langgraph"
+    static let mapMark: String = "/thread/"
+    private static let listSuffix: String = "/threads"
 
     let namespace: String
     let name: String
 
     package init(namespace: String, name: String) { (self.namespace, self.name) = (namespace, name) }
 
+    /// Nil if the map has no checkpoints.
+    init?(map: String) {
+        guard let mark = map.utf8.firstRange(of: Self.mapMark.utf8) else { return nil }
+        (namespace, name) = (
+            String(Substring(map.utf8[..<mark.lowerBound])), String(Substring(map.utf8[mark.upperBound...]))
+        )
+    }
+
+    /// Nil if the map lists no threads.
+    static func namespace(ofList map: String) -> String? {
+        map.hasSuffix(listSuffix) ? String(map.dropLast(listSuffix.count)) : nil
+    }
+
     var runThread: String { "\(namespace)/\(name)" }
-    var map: String { "\(namespace)/thread/\(name)" }
-    var list: String { "\(namespace)/threads" }
+    var map: String { namespace + Self.mapMark + name }
+    var list: String { namespace + Self.listSuffix }
     var stored: String { JSONValue.texts([namespace, name]).text }
 
     /// All threads that runs of this thread may have used. Earlier releases have not recorded which one.

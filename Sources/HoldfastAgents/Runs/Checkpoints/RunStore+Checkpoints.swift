@@ -9,6 +9,16 @@ extension RunStore {
             in: try await send(RedisCommand("HGET", checkpointKey("used"), RedisArgument(run))).text)
     }
 
+    /// The same for a run that may be in the archive.
+    func checkpoints(usedBy run: String) async throws(RunError) -> [CheckpointThread: String] {
+        try await read(.run, run) { () async throws(RunError) -> [CheckpointThread: String]? in
+            let stored: [CheckpointThread: String] = try await checkpoints(of: run)
+            return stored.isEmpty ? nil : stored
+        } archived: {
+            $0.checkpoints
+        } ?? [:]
+    }
+
     /// Lets the checkpoints of an ended run expire with it, and deletes some whose runs are gone.
     func expireCheckpoints(of run: String) async throws(RunError) {
         let reply: [RedisReply] = try await call(CheckpointScripts.schedule, [RedisArgument(run)]).array ?? []
@@ -54,10 +64,8 @@ extension RunStore {
     /// The checkpoints that go with a run, by its thread.
     func exportCheckpoints(of run: String) async throws(RunError) -> [String: [String: String]] {
         var exported: [String: [String: String]] = [:]
-        for (thread, token) in try await checkpoints(of: run) {
-            let reply: RedisReply = try await installation.map(thread.map).run(
-                CheckpointScripts.export, [RedisArgument(token)])
-            let texts: [String] = (reply.array ?? []).map { $0.text ?? "" }
+        for (thread, token) in try await checkpoints(usedBy: run) {
+            let texts: [String] = try await installation.map(thread.map).export(upTo: token).map { $0.text ?? "" }
             for index in stride(from: 0, to: texts.count - 1, by: 2) {
                 exported[thread.runThread, default: [:]][texts[index]] = texts[index + 1]
             }
@@ -65,7 +73,7 @@ extension RunStore {
         return exported
     }
 
-    fileprivate func checkpointKey(_ name: String) -> RedisArgument { RedisArgument(key("checkpoints", name)) }
+    func checkpointKey(_ name: String) -> RedisArgument { RedisArgument(key("checkpoints", name)) }
 }
 
 extension AgentRuns {
@@ -75,7 +83,7 @@ extension AgentRuns {
             _ = try await store.first.send(
                 RedisCommand("SADD", store.first.checkpointKey("namespaces"), RedisArgument(thread.namespace)))
         }
-        _ = try await store.holding(run).call(
+        _ = try await store.holding(run).callGated(
             CheckpointScripts.use, [RedisArgument(run), RedisArgument(thread.stored), RedisArgument(token)])
     }
 
@@ -87,7 +95,7 @@ extension AgentRuns {
         var filter: RunFilter = RunFilter()
         filter.thread = thread.runThread
         if let heir = try await find(filter, before: nil, limit: 1).runs.first?.info.id {
-            _ = try await store.call(
+            _ = try await store.callGated(
                 CheckpointScripts.use, [RedisArgument(heir), RedisArgument(thread.stored), RedisArgument(token)])
             try await store.expireCheckpoints(of: heir)
         } else {
@@ -98,9 +106,6 @@ extension AgentRuns {
 
     /// The threads of frameworks that their users know by this name.
     func checkpointThreads(named name: String) async throws(RunError) -> [CheckpointThread] {
-        let chosen: RedisReply = try await store.first.send(
-            RedisCommand("SMEMBERS", store.first.checkpointKey("namespaces")))
-        let namespaces: [String] = [CheckpointThread.usualNamespace] + (chosen.array ?? []).compactMap(\.text)
-        return namespaces.map { CheckpointThread(namespace: $0, name: name) }
+        try await store.checkpointNamespaces().map { CheckpointThread(namespace: $0, name: name) }
     }
 }

@@ -62,7 +62,7 @@ extension AgentRuns {
             RedisCommand("HGET", RedisArgument(holder.key("run", run)), RunField.blocked.argument))
         var waiting: [String] = []
         for other in (stored.text.flatMap { try? JSONValue(text: $0) }?.object ?? [:]).keys.sorted() {
-            if try await holder.locate(other).record(of: other)?.status.isOver == false { waiting.append(other) }
+            if try await holder.locate(other).storedRecord(of: other)?.status.isOver == false { waiting.append(other) }
         }
         return waiting
     }

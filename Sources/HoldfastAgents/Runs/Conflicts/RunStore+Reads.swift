@@ -70,8 +70,13 @@ extension RunStore {
     func reads(ofCopy table: CallTable, in thread: String?) async throws(RunError) -> ReadSet {
         var reads: ReadSet.Reads = table.reads.detached
         guard let thread else { return ReadSet(reads) }
-        let fields: RedisReply = try await send(RedisCommand("HKEYS", RedisArgument(key("thread", thread))))
-        for field in (fields.array ?? []).compactMap(\.text) where field.hasPrefix(Self.readField) {
+        let fields: [String]? = try await read(.thread, thread) { () async throws(RunError) -> [String]? in
+            let reply: RedisReply = try await send(RedisCommand("HKEYS", RedisArgument(key("thread", thread))))
+            return reply.array?.isEmpty == false ? reply.array?.compactMap(\.text) : nil
+        } archived: {
+            Array($0.fields.keys)
+        }
+        for field in fields ?? [] where field.hasPrefix(Self.readField) {
             let key: String = String(field.trimmingPrefix(Self.readField))
             reads[key] = reads[key] ?? [NameRead(.null).inherited(from: .thread)]
         }

@@ -18,6 +18,7 @@ extension AgentRuns {
         for owner in try await owners(meantBy: owner) where erasure.active.isEmpty {
             try await erase(owner, &erasure, until: deadline, by: by)
         }
+        try await store.partitions.inTurn { part throws(RunError) in try await part.settleTombstones() }
         return erasure
     }
 
@@ -31,8 +32,11 @@ extension AgentRuns {
         for schedule in try await schedules() where owner.owns(schedule.request) {
             if try await unschedule(schedule.name) { erasure.schedules += 1 }
         }
-        // A run that changes while the list is read may be missing from it, so the list is read until it is empty.
-        while case let found = try await runs(of: owner), !found.isEmpty {
+        // A run that changes while the list is read may be missing from it, so the list must be empty twice.
+        while true {
+            var found: [RunInfo] = try await runs(of: owner)
+            if found.isEmpty { found = try await runs(of: owner) }
+            if found.isEmpty { break }
             let active: [String] = found.filter { !$0.status.isOver }.map(\.id)
             guard active.isEmpty else {
                 erasure.active = try await end(active, until: deadline, by: by)
@@ -45,12 +49,13 @@ extension AgentRuns {
             }
             for run in found.reversed().map(\.id) {
                 let store: RunStore = try await store.holding(run)
-                for thread in try await store.checkpoints(of: run).keys where try await store.delete(thread) {
+                try await store.restore(run)
+                for thread in try await store.checkpoints(usedBy: run).keys where try await store.delete(thread) {
                     erasure.threads += 1
                 }
                 try await store.forgetCheckpoints(of: run)
                 erasure.jobs += try await deleteJobs(of: run, in: store)
-                if try await store.call(RunScripts.remove, [RedisArgument(run)]).text == "ok" { erasure.runs += 1 }
+                if try await store.callGated(RunScripts.remove, [RedisArgument(run)]).text == "ok" { erasure.runs += 1 }
                 _ = try await store.call(RunIndexScript.update, [RedisArgument(run)])
             }
         }

@@ -11,15 +11,18 @@ extension RunStore {
     /// Atomic: the end of another run is not overwritten, and an active run does not bring a deleted memory back.
     static let forgetScript: RedisScript = RedisScript(
         name: "agent.forget",
-        RunLua.prelude + """
-            local key = thread(ARGV[2])
+        ArchiveGate.lua + RunLua.prelude + """
+            local key, question = thread(ARGV[2]), missing('thread', ARGV[2])
+            if question then return question end
             if ARGV[3] then
               if field(key, 'memory') ~= ARGV[3] then return 0 end
               call('HSET', key, 'memory', ARGV[4])
+              bury('thread', ARGV[2])
               return 1
             end
             local active = live(field(key, 'active'))
             local existed = call('DEL', key)
+            bury('thread', ARGV[2])
             if active then
               call('HSET', key, 'active', active)
               call('HSET', run(active), 'forget', '1')
@@ -29,22 +32,25 @@ extension RunStore {
 
     /// - Returns: whether there was such a thread.
     func delete(thread: String) async throws(RunError) -> Bool {
-        try await call(Self.forgetScript, [RedisArgument(thread)]).integer == 1
+        try await callGated(Self.forgetScript, [RedisArgument(thread)]).integer == 1
     }
 
     /// Removes the messages of an ended run from the memory of its thread.
     func forget(_ run: String, in thread: String) async throws(RunError) {
-        // A damaged run can still be deleted.
-        guard let events = try? await entries(of: run).map(\.event) else { return }
+        let events: [RunEvent]
+        do { events = try await entries(of: run).map(\.event) } catch {
+            // A damaged run can still be deleted.
+            guard case .damaged = error else { throw error }
+            return
+        }
         while true {
-            let stored: RedisReply = try await send(
-                RedisCommand("HGET", RedisArgument(key("thread", thread)), "memory"))
-            guard let bytes = stored.bytes, var messages = try? RunMemory.messages(bytes, of: thread),
+            guard let bytes = try await field("memory", ofThread: thread),
+                var messages = try? RunMemory.messages(bytes, of: thread),
                 let range = Self.range(of: events, in: messages)
             else { return }
             messages.removeSubrange(range)
             let rest: RedisArgument = RedisArgument(JSONValue.array(messages.map(\.json)).text)
-            let reply: RedisReply = try await call(
+            let reply: RedisReply = try await callGated(
                 Self.forgetScript, [RedisArgument(thread), RedisArgument(bytes), rest])
             if reply.integer == 1 { return }
         }

@@ -22,13 +22,9 @@ extension AgentRuns {
         let digest: String = key.map { String(RunNames.digest(JSONValue.texts([name, $0]).text).prefix(32)) } ?? ""
         let store: RunStore = try await store.holding(run)
         func attempt(isChecked: Bool) async throws(RunError) -> RedisReply {
-            let arguments: [String] = [
-                store.keys.prefix, run, event.kind, event.json.text, digest, isChecked ? "1" : "",
-            ]
-            do {
-                return try await store.client.run(
-                    Self.sendScript, keys: [], arguments: arguments.map { RedisArgument($0) }, idempotent: key != nil)
-            } catch { throw .store(error) }
+            let arguments: [String] = [run, event.kind, event.json.text, digest, isChecked ? "1" : ""]
+            return try await store.callGated(
+                Self.sendScript, arguments.map { RedisArgument($0) }, isIdempotent: key != nil)
         }
         var reply: RedisReply = try await attempt(isChecked: false)
         if reply.text == "new" || reply.text == "framework" {
@@ -125,7 +121,9 @@ extension AgentRuns {
     /// Atomic: either the run gets the event once, or the caller learns that it was too late.
     static let sendScript: RedisScript = RedisScript(
         name: "agent.send",
-        RunLua.prelude + """
+        ArchiveGate.lua + RunLua.prelude + """
+            local question = missingChain(ARGV[2])
+            if question then return question end
             local key, id, first = 'sent:' .. ARGV[5], current(ARGV[2])
             local known = record(run(id), 'status', 'entries', key, 'summary', 'keep')
             local isShared = ARGV[5] ~= '' and first ~= id

@@ -35,11 +35,20 @@ extension AgentRuns {
         return counts
     }
 
+    /// The names of the agents and workflows that may have runs with these statuses, also in the archive.
+    package func agents(with statuses: Set<RunStatus>) async throws(RunError) -> [String] {
+        var filter: RunFilter = RunFilter()
+        filter.statuses = statuses
+        let stored: Set<String> = Set(try await counts().keys)
+        return stored.union(try await ArchivedRuns(matching: filter, in: store)?.agents() ?? []).sorted()
+    }
+
     /// The 200 most recent reasons of failures. Those with the most runs come first.
     package func failures() async throws(RunError) -> [RunFailure] {
-        let parts: [[RunFailure]] = try await store.partitions.gather { part throws(RunError) in
+        var parts: [[RunFailure]] = try await store.partitions.gather { part throws(RunError) in
             try await part.failures()
         }
+        parts.append(try await ArchivedRuns(matching: RunFilter(), in: store)?.failures() ?? [])
         let failures: [RunFailure] = Dictionary(grouping: parts.joined(), by: \.key).compactMap { key, same in
             same.max { $0.last < $1.last }.map {
                 RunFailure(

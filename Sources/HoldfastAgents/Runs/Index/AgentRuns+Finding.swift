@@ -19,23 +19,24 @@ extension AgentRuns {
         let sources: [RunStore.Source] = try await store.partitions.gather { part throws(RunError) in
             try await part.smallestSource(for: filter)
         }
-        let size: Int = sources.map(\.size).reduce(0, +)
-        var page: RunPage = RunPage(runs: [], next: nil, count: filter.terms.count > 1 ? nil : size)
+        let archived: ArchivedRuns? = try await ArchivedRuns(matching: filter, in: store)
+        var page: RunPage = RunPage(runs: [], next: nil, count: nil)
+        if filter.terms.count <= 1, let more = archived == nil ? 0 : try await archived?.count() {
+            page.count = sources.map(\.size).reduce(more, +)
+        }
         var seen: Int = 0
         while true {
-            let wanted: Int = seen == 0 ? limit + 1 : 200
-            let found: [Set<IndexPlace>] = try await sources.concurrentMap { [cursor] source throws(RunError) in
-                try await source.runs.places(in: source.keys, filter, before: cursor, limit: wanted).union(source.named)
+            let wanted: Int = seen == 0 ? min(limit, .max - 1) + 1 : 200
+            var (places, runs): ([IndexPlace], [ListedRun]) = try await candidates(
+                in: sources, filter, before: cursor, limit: wanted)
+            if let rows = try await archived?.page(before: cursor, limit: wanted) {
+                let stored: Set<String> = Set(runs.map(\.info.id))
+                runs += rows.compactMap { stored.contains($0.place.id) ? nil : $0.run }
+                places = Array(Set(places + rows.map(\.place)).sorted(by: >).prefix(wanted))
             }
-            let places: [IndexPlace] = Array(
-                found.joined().filter { place in cursor.map { place < $0 } ?? true }.sorted(by: >).prefix(wanted))
             // A run that has changed since its place was read belongs to an earlier page.
             let expected: Set<IndexPlace> = Set(places)
-            let runs: [[ListedRun]] = try await Array(zip(sources, found)).concurrentMap {
-                source, own throws(RunError) in
-                try await source.runs.listed(Set(own.intersection(expected).map(\.id)).sorted())
-            }
-            let matches: [ListedRun] = runs.joined().filter { filter.matches($0) && expected.contains($0.place) }
+            let matches: [ListedRun] = runs.filter { filter.matches($0) && expected.contains($0.place) }
             for run in matches.sorted(by: { $0.place > $1.place }) {
                 guard page.runs.count < limit else {
                     page.next = page.runs.last?.place.text
@@ -54,13 +55,43 @@ extension AgentRuns {
         return page
     }
 
+    /// The next places of the store, and their runs.
+    private func candidates(
+        in sources: [RunStore.Source], _ filter: RunFilter, before cursor: IndexPlace?, limit: Int
+    ) async throws(RunError) -> ([IndexPlace], [ListedRun]) {
+        let found: [Set<IndexPlace>] = try await sources.concurrentMap { source throws(RunError) in
+            try await source.runs.places(in: source.keys, filter, before: cursor, limit: limit).union(source.named)
+        }
+        let places: [IndexPlace] = Array(
+            found.joined().filter { place in cursor.map { place < $0 } ?? true }.sorted(by: >).prefix(limit))
+        let runs: [[ListedRun]] = try await Array(zip(sources, found)).concurrentMap { source, own throws(RunError) in
+            try await source.runs.listed(Set(own.intersection(places).map(\.id)).sorted())
+        }
+        return (places, Array(runs.joined()))
+    }
+
     /// These runs, in this order, without those that do not exist.
     package func listed(_ ids: [String]) async throws(RunError) -> [ListedRun] {
-        if let id = ids.first, ids.count == 1 || !client.isPartitioned {
-            return try await store.holding(id).listed(ids)
+        if let id = ids.first, ids.count == 1 { return try await listed(one: id).map { [$0] } ?? [] }
+        let stored: [ListedRun] = Array(
+            try await store.partitions.gather { part throws(RunError) in try await part.listed(ids) }.joined())
+        let others: Set<String> = Set(ids).subtracting(stored.map(\.info.id))
+        guard !others.isEmpty, try await store.partitions.anyAvailable().checkedArchive() != nil else {
+            return stored.ordered(like: ids, by: \.info.id)
         }
-        return try await store.partitions.gather { part throws(RunError) in try await part.listed(ids) }.joined()
-            .ordered(like: ids, by: \.info.id)
+        let archived: [ListedRun?] = try await Array(others).concurrentMap { id throws(RunError) in
+            try await listed(one: id)
+        }
+        return (stored + archived.compactMap(\.self)).ordered(like: ids, by: \.info.id)
+    }
+
+    private func listed(one id: String) async throws(RunError) -> ListedRun? {
+        let part: RunStore = try await store.holding(id)
+        return try await part.read(.run, id) { () async throws(RunError) in
+            try await part.listed([id]).first
+        } archived: {
+            $0.listed
+        }
     }
 
     /// Lets the index catch up with the runs that have changed. The first call on a store reads all of them.

@@ -14,6 +14,8 @@ public struct ListedRun: Sendable, Hashable {
     public let reason: String?
     /// Where the exception was raised with which the run failed.
     let raisedAt: String?
+    /// See ``RunFilter/failure``.
+    let failure: String?
     /// See ``RunFilter/terms``.
     let terms: Set<String>
 
@@ -33,7 +35,8 @@ public struct ListedRun: Sendable, Hashable {
         let costs: [Double] = [record.summary["used"]?["cost"]?.double, below?.cost].compactMap(\.self)
         cost = costs.isEmpty ? price?.cost(of: record.usage) : costs.reduce(0, +)
         let listed: [String] = (entry["terms"]?.array ?? []).compactMap(\.string)
-        terms = Set(listed + ["id:\(record.run)"] + (entry["failure"]?.string.map { ["failure:\($0)"] } ?? []))
+        failure = entry["failure"]?.string
+        terms = Set(listed + ["id:\(record.run)"] + (failure.map { ["failure:\($0)"] } ?? []))
     }
 
     /// Compares bytes, as the index does. Swift takes different spellings of a letter as equal.

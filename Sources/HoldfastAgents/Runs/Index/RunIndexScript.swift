@@ -76,7 +76,7 @@ enum RunIndexScript {
 
     /// `sync(id)` makes the index agree with a run's record, and returns the run's status, or false if it is gone.
     /// `read` counts the bytes that were read from journals.
-    private static let entries: String = """
+    static let entries: String = """
         local index, read = P .. ':hf:index', 0
         local over = { completed = true, stopped = true, failed = true, cancelled = true }
         local function object(text)

@@ -43,6 +43,8 @@ final class RunRouter: Subqueues {
     var all: [QueueName] { state.withLock { $0.all } + (kept?.lane.isUsed == true ? lanes : []) }
     var watched: Set<QueueName> { state.withLock { $0.watched }.union(lanes) }
 
+    func workerIsWaiting() async { await runs.keepArchiving() }
+
     func workerHasStopped() async { await kept?.releaseAll() }
 
     func knows(_ name: String) -> Bool { state.withLock { $0.known.contains(name) } }

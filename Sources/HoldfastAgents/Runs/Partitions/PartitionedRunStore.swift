@@ -24,13 +24,16 @@ struct PartitionedRunStore: Sendable {
     /// The part that has a running job.
     func part(of job: JobContext) -> RunStore { part(in: client.partition(like: job.client)) }
 
-    /// The part that has a run. Without such a run, any part.
-    func holding(_ run: String) async throws(RunError) -> RunStore {
+    /// The part that has a run, or has moved it to the archive. Without such a run, any part.
+    func holding(_ run: String, likely: RedisClient? = nil) async throws(RunError) -> RunStore {
         guard client.isPartitioned else { return first }
         if let located, located.run == run { return located.part }
+        let holder: RedisClient?
         do {
-            return part(in: try await client.partition(holding: first.key("run", run), named: run))
+            holder = try await client.findPartition(holding: first.key("run", run), named: run, likely: likely)
         } catch { throw .store(error) }
+        if let holder { return part(in: holder) }
+        return try await archiving(run) ?? part(in: client.partition(hashing: run))
     }
 
     /// The partition that a new run needs. Nil if any will do.

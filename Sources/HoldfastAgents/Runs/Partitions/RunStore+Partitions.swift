@@ -9,9 +9,7 @@ extension RunStore {
 
     /// The part that has a run, which may be another one than this.
     func locate(_ run: String) async throws(RunError) -> RunStore {
-        do {
-            return part(in: try await whole.partition(holding: key("run", run), named: run, likely: client))
-        } catch { throw .store(error) }
+        try await installation.holding(run, likely: client)
     }
 
     func locate(_ job: JobID) async throws(JobsError) -> RunStore {

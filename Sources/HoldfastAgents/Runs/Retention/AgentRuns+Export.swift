@@ -17,8 +17,7 @@ extension AgentRuns {
         let id: String = listed.info.id
         let store: RunStore = try await store.holding(id)
         let entries: [RunEntry] = try await store.entries(of: id)
-        let files: [RedisReply] =
-            try await store.send(RedisCommand("HGETALL", RedisArgument(store.key("files", id)))).array ?? []
+        let files: [RedisReply] = try await store.files(of: id)
         let checkpoints: [String: [String: String]] = try await store.exportCheckpoints(of: id)
         guard let record = try await store.record(of: id), record.updated == listed.info.updated,
             record.entries == entries.last?.number
@@ -41,11 +40,12 @@ extension AgentRuns {
         guard let record = try await store.record(of: info.id) else { return true }
         guard record.status.isOver, record.updated == info.updated else { return false }
         if let thread = record.thread { try await store.forget(info.id, in: thread) }
-        let reply: RedisReply = try await store.call(
+        let reply: RedisReply = try await store.callGated(
             RunScripts.remove, [RedisArgument(info.id), RedisArgument(info.updated.microseconds / 1000)])
         _ = try? await store.listed([info.id])
         guard reply.text == "ok" || reply.text == "none" else { return false }
         try await releaseCheckpoints(ofDeleted: record, in: store)
+        await store.trySettlingTombstones()
         return true
     }
 }

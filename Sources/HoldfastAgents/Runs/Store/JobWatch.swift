@@ -17,7 +17,7 @@ struct JobWatch: Codable, Sendable {
     /// - Parameter store: The partition of the job, which need not be that of the run.
     func look(in store: RunStore, _ context: JobContext) async throws {
         let holder: RunStore = try await store.locate(run)
-        guard try await holder.record(of: run)?.status.isOver == false else {
+        guard try await holder.storedRecord(of: run)?.status.isOver == false else {
             try await store.discard(try JobID(alarm))
             let record: RedisArgument = RedisArgument(store.keys.job(context.jobID))
             _ = try await store.send(RedisCommand("HDEL", record, "repeats_left"))

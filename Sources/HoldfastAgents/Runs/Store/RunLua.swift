@@ -187,6 +187,9 @@ enum RunLua {
               local keep, index = tonumber(known.keep), P .. ':hf:runs:' .. status
               -- The first run of a chain leads to the newest one, and so expires only with that.
               if known.latest then keep, rule = -1, nil end
+              -- The archive's age replaces the usual retention, so nothing expires while the archive is away.
+              local isUsual = keep == \(AgentRuns.usualRetention.wholeSeconds) and not rule
+              if isUsual and call('HEXISTS', P .. ':hf:archive', 'id') == 1 then keep = -1 end
               if keep >= 0 then
                 call('EXPIRE', run(id), int(keep))
                 call('EXPIRE', journal(id), int(keep))

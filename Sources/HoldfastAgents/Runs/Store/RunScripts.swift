@@ -26,7 +26,7 @@ enum RunScripts {
         RunStore.forgetScript, RunStore.awaitClaimScript, OwnerScripts.attach, OwnerScripts.handBack,
         OwnerScripts.adopt,
         RouteScripts.announce, RouteScripts.forward, RouteScripts.offer, OwnerScripts.attendance, OwnerScripts.evict,
-        AgentRuns.sendScript, RunChain.latest,
+        AgentRuns.sendScript, ArchiveScripts.locate,
         StreamScripts.append, StreamScripts.read,
     ]
 
@@ -53,7 +53,8 @@ enum RunScripts {
     ///   thread has an active run (`reject`, `queue`, `interrupt`, `replace`); parent or ''; agent; data of the first
     ///   entry; data of the entry that cancels the active run; the trace of the run, in the form that jobs store, or
     ///   ''; the URL of its webhook or ''; 1 if a call of the parent starts it, else 0; the secrets of its context
-    ///   as JSON, or ''; the token of an ``IDReservation``, or ''; then the digest and the bytes of each attachment.
+    ///   as JSON, or ''; the token of an ``IDReservation``, or ''; 1 if the id was drawn at random, else 0; then the
+    ///   digest and the bytes of each attachment.
     /// - Returns: `{'created'}`; `{'taken', queue, job, record, first entry}` the execution has the new run;
     ///   `{'exists', status}` the same request has started the run before; `{'other'}` the id
     ///   belongs to another request; `{'busy', id}` the thread has this active run; `{'orphan'}` the parent is ending;
@@ -62,10 +63,16 @@ enum RunScripts {
     /// the parent either reaches the run or refuses it.
     static let create = RedisScript(
         name: "agent.create",
-        RunLua.prelude + RunLua.stop + RunStore.attachmentLua + """
+        ArchiveGate.lua + RunLua.prelude + RunLua.stop + RunStore.attachmentLua + """
             local id, digest, name, policy, parent = ARGV[2], ARGV[3], ARGV[8], ARGV[9], ARGV[10]
             local known = record(run(id), 'digest', 'status', 'secrets')
             local token = ARGV[18] ~= '' and ARGV[18]
+            -- Children stay in the store while their parent is live, so only a parent that has ended may miss one.
+            local isNew = ARGV[19] == '1' or ARGV[16] == '1' and field(run(parent), 'reopened') == ''
+            local question = not known.digest and not isNew and missing('run', id)
+              or not known.digest and name ~= '' and missing('thread', name)
+              or known.digest == digest and ARGV[17] ~= '' and missingChain(id)
+            if question then return question end
             if known.digest and token then call('ZREM', P .. ':hf:reserved:run:' .. id, token) end
             if known.digest and known.digest ~= digest then return { 'other' } end
             if known.digest then
@@ -101,8 +108,9 @@ enum RunScripts {
             call('HSET', run(id), '\(EarlierRelease.absentField)', '1')
             if ARGV[17] ~= '' then call('HSET', run(id), 'secrets', ARGV[17]) end
             -- An earlier release deletes a run without its stream.
-            call('DEL', stream(id))
-            attach(id, 19)
+            call('DEL', stream(id), absence('run', id))
+            if name ~= '' then touch('thread', name) end
+            attach(id, 20)
             write(id, 'created', ARGV[12])
             local taker = ARGV[5] ~= '' and ARGV[5]
             if not active then
@@ -282,8 +290,10 @@ enum RunScripts {
     /// Atomic: only one of two answers at the same time counts, and it always wakes the run.
     static let decide = RedisScript(
         name: "agent.decide",
-        RunLua.prelude + """
+        ArchiveGate.lua + RunLua.prelude + """
             local id, place, digest = ARGV[2], ARGV[3], ARGV[4]
+            local question = missing('run', id)
+            if question then return question end
             local state = field(run(id), 'ask:' .. place)
             if state == '' then return 'none' end
             local number = field(run(id), 'asked:' .. place) .. '-0'
@@ -313,7 +323,9 @@ enum RunScripts {
     /// Atomic: the end of a run never changes.
     static let cancel = RedisScript(
         name: "agent.cancel",
-        RunLua.prelude + RunLua.stop + """
+        ArchiveGate.lua + RunLua.prelude + RunLua.stop + """
+            local question = missingChain(ARGV[2])
+            if question then return question end
             local id = current(ARGV[2])
             local status = field(run(id), 'status')
             if status == '' then return 'none' end
@@ -354,9 +366,11 @@ enum RunScripts {
     /// Atomic: two calls at the same time start one activation.
     static let reopen = RedisScript(
         name: "agent.reopen",
-        RunLua.prelude + """
+        ArchiveGate.lua + RunLua.prelude + """
             local id = current(ARGV[2])
             local status, name = field(run(id), 'status'), field(run(id), 'thread')
+            local question = missingChain(ARGV[2]) or name ~= '' and status ~= 'completed' and missing('thread', name)
+            if question then return question end
             if status == '' then return { 'none' } end
             if status == 'completed' then return { 'completed' } end
             local parent = field(run(id), 'parent')
@@ -372,8 +386,10 @@ enum RunScripts {
               if active then return { 'busy', active } end
               call('HSET', thread(name), 'active', id)
               call('PERSIST', thread(name))
+              touch('thread', name)
             end
             call('HDEL', run(id), 'stop', 'forget')
+            call('HSET', run(id), 'reopened', '1')
             -- The limits count from zero again after one of them has stopped the run.
             if status == 'stopped' then call('HDEL', run(id), 'below') end
             if parent ~= '' then call('SADD', children(parent), id) end
@@ -399,14 +415,15 @@ enum RunScripts {
     /// Atomic: a run that is reopened at the same time is not deleted.
     static let remove = RedisScript(
         name: "agent.remove",
-        RunLua.prelude + """
+        ArchiveGate.lua + RunLua.prelude + """
             local id = ARGV[2]
-            local status = field(run(id), 'status')
-            if status == '' then return 'none' end
+            local status, question = field(run(id), 'status'), missing('run', id)
+            if status == '' then return question or 'none' end
             if not over[status] or ARGV[3] and field(run(id), 'updated') ~= ARGV[3] then return status end
             local latest = live(field(run(id), 'latest'))
             if latest then return 'continued as ' .. latest end
             forget(id, status)
+            bury('run', id)
             return 'ok'
             """)
 }

@@ -56,12 +56,9 @@ extension RunStore {
 
     /// An attachment of this run, or of an earlier run of its thread. Nil if it is gone, or belongs to others.
     func attachment(_ id: String, of run: String, thread: String?) async throws(RunError) -> ModelAttachment? {
-        func read(_ key: String, _ field: String) async throws(RunError) -> RedisReply {
-            try await send(RedisCommand("HGET", RedisArgument(key), RedisArgument(field)))
-        }
-        var bytes: [UInt8]? = try await read(key("files", run), id).bytes
-        if bytes == nil, let thread, let owner = try await read(key("thread", thread), "file:\(id)").text {
-            bytes = try await read(key("files", owner), id).bytes
+        var bytes: [UInt8]? = try await file(id, of: run)
+        if bytes == nil, let thread, let owner = try await field("file:\(id)", ofThread: thread) {
+            bytes = try await file(id, of: String(decoding: owner, as: UTF8.self))
         }
         return bytes.flatMap { try? ModelAttachment($0) }
     }

@@ -1,5 +1,3 @@
-import HoldfastRedis
-
 /// The journal has only the beginning of a large result, so that pages and watchers stay quick. The whole entry is
 /// stored beside the attachments, in the field `entry:NUMBER`.
 extension RunStore {
@@ -9,9 +7,8 @@ extension RunStore {
     func completed(_ entries: [RunEntry], of run: String) async throws(RunError) -> [RunEntry] {
         var entries: [RunEntry] = entries
         for (index, entry) in entries.enumerated() where entry.omittedBytes != nil {
-            let field: RedisArgument = RedisArgument("\(Self.wholeEntryField)\(entry.number)")
-            let reply: RedisReply = try await send(RedisCommand("HGET", RedisArgument(key("files", run)), field))
-            guard let bytes = reply.bytes, let json = try? JSONValue(bytes: bytes) else {
+            let bytes: [UInt8]? = try await file("\(Self.wholeEntryField)\(entry.number)", of: run)
+            guard let bytes, let json = try? JSONValue(bytes: bytes) else {
                 throw .damaged("the result of the entry \(entry.number) is missing")
             }
             let event: RunEvent = try RunEvent(kind: entry.event.kind, json: json)

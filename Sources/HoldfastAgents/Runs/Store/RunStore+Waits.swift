@@ -13,7 +13,7 @@ extension RunStore {
     /// - Returns: the status that the run had; nil if there is no such run.
     func cancel(_ run: String, reason: String, by: String) async throws(RunError) -> RunStatus? {
         let end = RunEnd(cancelledBecause: reason)
-        let reply = try await call(
+        let reply = try await callGated(
             RunScripts.cancel,
             [
                 RedisArgument(run), RedisArgument(RunEvent.cancelled(reason: reason, by: by).json.text),
@@ -69,8 +69,10 @@ extension RunStore {
         return Self.isOwn(job, run, place) ? "job:\(job)" : ""
     }
 
-    private func follow(run other: String, for run: String) async throws(RunError) -> String {
-        let holder: RunStore = try await locate(other)
+    private func follow(run id: String, for run: String) async throws(RunError) -> String {
+        let holder: RunStore = try await locate(id)
+        // A script cannot follow a chain from a run that is in the archive.
+        let other: String = hasArchiveURL ? try await holder.latest(of: id) : id
         guard holder.client !== client, let home = try await home(of: run) else { return "run:\(other)" }
         let arguments: [RedisArgument] = [RedisArgument(other), RedisArgument(run), RedisArgument(home.text)]
         if try await holder.call(Self.awaitScript, arguments).integer == 0 {

@@ -31,12 +31,7 @@ struct RunStore: Sendable {
         while true {
             let count = min(Self.page, (limit ?? .max) - journal.entries.count)
             guard count > 0 else { return journal }
-            let last: Int = journal.entries.last?.number ?? number
-            let reply = try await send(
-                RedisCommand(
-                    "XRANGE", RedisArgument(key("journal", run)), RedisArgument("(\(last)-0"), "+", "COUNT",
-                    RedisArgument(count)))
-            let page = reply.array ?? []
+            let page: [RedisReply] = try await page(of: run, after: journal.entries.last?.number ?? number, count)
             for entry in page {
                 journal.entries.append(try RunEntry(entry))
                 journal.bytes += MemoryLayout<RunEntry>.stride + (entry.array?.last?.array?.last?.bytes?.count ?? 0)
@@ -45,8 +40,31 @@ struct RunStore: Sendable {
         }
     }
 
+    private func page(of run: String, after last: Int, _ count: Int) async throws(RunError) -> [RedisReply] {
+        let first: Int = min(max(last, 0), .max - Self.page - 1) + 1
+        let selection: ArchivedItem.Selection = ArchivedItem.Selection(.journal, numbers: first...first + count - 1)
+        return try await read(.run, run, [selection]) { () async throws(RunError) -> [RedisReply]? in
+            let reply = try await send(
+                RedisCommand(
+                    "XRANGE", RedisArgument(key("journal", run)), RedisArgument("(\(last)-0"), "+", "COUNT",
+                    RedisArgument(count)))
+            return reply.array?.isEmpty == false ? reply.array : nil
+        } archived: { item throws(RunError) in
+            try item.content(of: .journal).filter { selection.numbers.contains(StreamCursor.Mark(of: $0).number) }
+        } ?? []
+    }
+
     /// The record of a run. Nil if the run does not exist.
     func record(of run: String) async throws(RunError) -> RunRecord? {
+        try await read(.run, run) { () async throws(RunError) in
+            try await storedRecord(of: run)
+        } archived: {
+            $0.record
+        }
+    }
+
+    /// The record of a run that is not in the archive, where no live run is.
+    func storedRecord(of run: String) async throws(RunError) -> RunRecord? {
         let command = RedisCommand("HMGET", arguments: [RedisArgument(key("run", run))] + RunRecord.fields)
         return RunRecord(run: run, try await send(command))
     }
@@ -83,7 +101,7 @@ struct RunStore: Sendable {
         for candidate in candidates {
             var (next, seen): (String?, Set<String>) = (candidate, [])
             while let one = next, one != run, seen.insert(one).inserted {
-                next = try await record(of: one).flatMap { $0.status.isOver ? nil : $0.parent }
+                next = try await storedRecord(of: one).flatMap { $0.status.isOver ? nil : $0.parent }
             }
             if next == run { members.insert(candidate) }
         }

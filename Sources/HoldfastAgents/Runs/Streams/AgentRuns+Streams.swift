@@ -81,8 +81,22 @@ extension RunStore {
         let (stream, journal): (StreamCursor.Mark, StreamCursor.Mark) = (merge.cursor.stream, merge.cursor.journal)
         let numbers: [Int] = [stream.number, stream.time, journal.number, journal.time, merge.scanned]
         let arguments: [RedisArgument] = [RedisArgument(merge.run)] + numbers.map { RedisArgument($0) }
-        let reply: [RedisReply] = try await call(StreamScripts.read, arguments).array ?? []
-        if reply.first?.text == "none" { throw AgentRuns.notFound(merge.run) }
+        let rest: [ArchivedItem.Selection] = [
+            ArchivedItem.Selection(.stream, numbers: stream.number...Int.max),
+            ArchivedItem.Selection(.journal, numbers: journal.number...Int.max),
+        ]
+        let found: StreamMerge.Page?? = try await read(.run, merge.run, rest) {
+            () async throws(RunError) -> StreamMerge.Page?? in
+            let reply: [RedisReply] = try await call(StreamScripts.read, arguments).array ?? []
+            return reply.first?.text == "none" ? .none : .some(try Self.page(reply))
+        } archived: { item throws(RunError) -> StreamMerge.Page?? in
+            .some(try item.page(after: merge))
+        }
+        guard let found else { throw AgentRuns.notFound(merge.run) }
+        return found
+    }
+
+    private static func page(_ reply: [RedisReply]) throws(RunError) -> StreamMerge.Page? {
         if reply.first?.text == "lost" { return nil }
         guard reply.count == 5, let status = reply[0].text.flatMap(RunStatus.init(rawValue:)) else {
             throw .damaged("the store gave an unknown reply")

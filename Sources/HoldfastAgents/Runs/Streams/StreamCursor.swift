@@ -1,3 +1,5 @@
+import HoldfastRedis
+
 /// The last entries that a reader has seen of a run's stream and of its journal.
 struct StreamCursor: Sendable, Hashable {
     /// A store that has lost entries gives their numbers to new ones. The time tells them apart.
@@ -28,5 +30,13 @@ extension StreamCursor {
             throw .invalid("\(text.excerpt) is not a cursor: pass that of an event, or none to read from the start")
         }
         (stream, journal) = (Mark(number: numbers[0], time: numbers[1]), Mark(number: numbers[2], time: numbers[3]))
+    }
+}
+
+extension StreamCursor.Mark {
+    /// - Parameter entry: An entry in a reply of XRANGE.
+    init(of entry: RedisReply) {
+        let parts: [Int] = (entry.array?.first?.text ?? "").split(separator: "-").compactMap { Int($0) }
+        self.init(number: parts.first ?? 0, time: parts.last ?? 0)
     }
 }

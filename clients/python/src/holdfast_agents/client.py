@@ -260,7 +260,10 @@ class Client:
         store: The URL of the store.
         directory: The folder of a local cluster, instead of URLs. A new folder gets an embedded cluster.
         program: The path of `holdfast`, if it is not that of HOLDFAST_PROGRAM, the wheel or PATH.
-        keep_for: For how many seconds the runs that this process ends are kept; 30 days by default.
+        archive: The `postgresql://` URL of the store's archive, to which ended runs and resting threads move. The
+            default is HOLDFAST_ARCHIVE.
+        keep_for: For how many seconds the runs that this process ends are kept. The default is 30 days, or the
+            archive's age.
         keep_runs: The most ended runs to keep of each workflow in each state.
         prices: The prices of the models that frameworks ask, by their names or by patterns such as `gpt-5-mini*`.
             A name counts before the first pattern that fits.
@@ -281,6 +284,7 @@ class Client:
         directory: str | os.PathLike[str] | None = None,
         program: str | os.PathLike[str] | None = None,
         *,
+        archive: str | None = None,
         keep_for: float | None = None,
         keep_runs: int | None = None,
         prices: Mapping[str, Price] | None = None,
@@ -297,7 +301,7 @@ class Client:
         settings: Settings = Settings(
             nodes=urls, store=store, directory=directory, tls_ca=tls_ca, tls_cert=tls_cert, tls_key=tls_key,
             store_password_file=store_password_file, store_password_command=store_password_command,
-            nodes_password_file=nodes_password_file, nodes_password_command=nodes_password_command,
+            nodes_password_file=nodes_password_file, nodes_password_command=nodes_password_command, archive=archive,
         )  # fmt: skip
         self._child = _Child(program, settings, _retention_options(keep_for, keep_runs))
         self._twin = AsyncClient(self._child, blocks=True)

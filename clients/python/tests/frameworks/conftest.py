@@ -1,12 +1,5 @@
 import os
-import pwd
-import shutil
-import signal
-import subprocess
-import tempfile
-import time
 from contextlib import ExitStack
-from pathlib import Path
 
 import pytest
 
@@ -32,31 +25,27 @@ def scripted(monkeypatch):
 
 
 @pytest.fixture(scope="session")
-def postgresql():
-    """The directory of the socket of a server of our own, with the schema holdfast."""
-    import psycopg
+def postgres_server():
+    from postgres_server import running_postgres
 
+    with running_postgres() as server:
+        yield server
+
+
+@pytest.fixture(scope="session")
+def postgresql(postgres_server):
+    """The directory of the socket of a server of our own, with the schema holdfast."""
     from holdfast_agents import postgres
 
-    found = sorted(Path("/usr/lib/postgresql").glob("*/bin/initdb")) or [shutil.which("initdb")]
-    assert found[-1], "PostgreSQL is not installed: run `make setup`"
-    programs = Path(found[-1]).resolve().parent
-    with tempfile.TemporaryDirectory(prefix="holdfast-pg-", dir="/tmp") as directory:
-        as_user = {"cwd": directory}
-        if os.geteuid() == 0:  # PostgreSQL refuses to run as root.
-            nobody = pwd.getpwnam("nobody")
-            os.chown(directory, nobody.pw_uid, nobody.pw_gid)
-            as_user |= {"user": nobody.pw_uid, "group": nobody.pw_gid, "extra_groups": []}
-        options = ["--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--no-locale"]
-        subprocess.run([programs / "initdb", *options, "data"], check=True, stdout=subprocess.DEVNULL, **as_user)
-        options = ["-D", "data", "-k", directory, "-c", "listen_addresses=", "-c", "fsync=off", "-p", "5432"]
-        with subprocess.Popen([programs / "postgres", *options], **as_user) as server:
-            try:
-                while subprocess.run([programs / "pg_isready", "-q", "-h", directory, "-p", "5432"]).returncode:
-                    assert server.poll() is None, "PostgreSQL did not start"
-                    time.sleep(0.05)
-                with psycopg.connect(host=directory, port=5432, user="postgres") as connection:
-                    postgres.install(connection)
-                yield directory
-            finally:
-                server.send_signal(signal.SIGINT)
+    with postgres_server.connect() as connection, connection.transaction():
+        postgres.install(connection)
+    return postgres_server.directory
+
+
+@pytest.fixture
+def archived(postgres_server, monkeypatch):
+    """An empty store with an archive, which the default client and the commands use."""
+    from archive_support import installation
+
+    with installation(postgres_server, monkeypatch) as both:
+        yield both

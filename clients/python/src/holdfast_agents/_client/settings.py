@@ -13,6 +13,7 @@ VARIABLES: dict[str, str] = {
     "nodes": "HOLDFAST_NODES",
     "store": "HOLDFAST_STORE",
     "directory": "HOLDFAST_DIR",
+    "archive": "HOLDFAST_ARCHIVE",
     "store_password_file": "HOLDFAST_STORE_PASSWORD_FILE",
     "store_password_command": "HOLDFAST_STORE_PASSWORD_COMMAND",
     "nodes_password_file": "HOLDFAST_NODES_PASSWORD_FILE",
@@ -22,6 +23,7 @@ VARIABLES: dict[str, str] = {
     "tls_key": "HOLDFAST_TLS_KEY",
 }
 _SERVERS: tuple[str, ...] = ("nodes", "store", "directory")
+_IN_VARIABLES: tuple[str, ...] = (*_SERVERS, "archive")
 _PASSWORDS: tuple[str, ...] = tuple(name for name in VARIABLES if "_password_" in name)
 
 
@@ -39,7 +41,8 @@ class Settings:
     @property
     def options(self) -> list[str]:
         """The options of the child process. It warns of a password that it does not use only if that is an option."""
-        return [f"--{name.replace('_', '-')}={value}" for name, value in self._given.items() if name not in _SERVERS]
+        names: list[str] = [name for name in self._given if name not in _IN_VARIABLES]
+        return [f"--{name.replace('_', '-')}={self._given[name]}" for name in names]
 
     @property
     def names_servers(self) -> bool:
@@ -47,10 +50,11 @@ class Settings:
 
     def environment(self, inherited: Mapping[str, str]) -> dict[str, str]:
         """The variables of the child process. URLs may hold passwords, and everybody can read a command line."""
-        servers: dict[str, str] = {VARIABLES[name]: self._given[name] for name in _SERVERS if name in self._given}
+        given: dict[str, str] = {VARIABLES[name]: self._given[name] for name in _IN_VARIABLES if name in self._given}
         # The inherited servers and their passwords are others than these.
-        ignored: list[str] = [VARIABLES[name] for name in _SERVERS + _PASSWORDS] if servers else []
-        return {name: value for name, value in inherited.items() if name not in ignored} | servers
+        has_servers: bool = any(name in self._given for name in _SERVERS)
+        ignored: list[str] = [VARIABLES[name] for name in _SERVERS + _PASSWORDS] if has_servers else []
+        return {name: value for name, value in inherited.items() if name not in ignored} | given
 
 
 def _text(name: str, value: str | os.PathLike[str]) -> str:

@@ -19,7 +19,8 @@ def holdfast(monkeypatch: pytest.MonkeyPatch) -> Iterator[Holdfast]:
     with ExitStack() as resources:
         # Each test has its own cluster, because the lock nodes also remember the ids of runs.
         cluster = resources.enter_context(hf.LocalCluster(nodes=3))
-        for name in ("HOLDFAST_NODES", "HOLDFAST_STORE"):  # They would win, and may name production.
+        # They would win, and may name production.
+        for name in ("HOLDFAST_NODES", "HOLDFAST_STORE", "HOLDFAST_ARCHIVE"):
             monkeypatch.delenv(name, raising=False)
         for name, value in cluster.environment.items():
             monkeypatch.setenv(name, value)

@@ -1,7 +1,7 @@
 import Foundation
 
 /// A file to which exported runs are appended, one a line. Only its owner can read a new one.
-final class RunArchive {
+final class ExportFile {
     private let path: String
     private let file: FileHandle
 

@@ -1,0 +1,122 @@
+import HoldfastPostgres
+import HoldfastRedis
+import HoldfastRuntime
+
+/// The part of a list that the archive has.
+///
+/// Read the store first. A run that moves meanwhile is then found twice, and not missed.
+struct ArchivedRuns: Sendable {
+    /// Counting stops here, unless the table of totals has the answer.
+    private static let mostCounted: Int = 10_000
+    private static let schema: String = ArchiveSchema.name
+
+    private let archive: RunArchive
+    private let store: PartitionedRunStore
+    private let filter: RunFilter
+    /// Each match has one of these.
+    private var terms: [String]
+
+    /// - Returns: nil if there is no archive, or if the filter wants only runs that have not ended.
+    init?(matching filter: RunFilter, in store: PartitionedRunStore) async throws(RunError) {
+        guard filter.statuses.isEmpty || filter.statuses.contains(where: \.isOver),
+            let archive = try await store.partitions.anyAvailable().checkedArchive()
+        else { return nil }
+        (self.archive, self.store, self.filter, terms) = (archive, store, filter, filter.terms.first ?? ["all"])
+        var fewest: Int = .max
+        for group in filter.terms where filter.terms.count > 1 {
+            let size: Int = try await count(group, hiding: RunArchive.list([]), upTo: 1000)
+            if size < fewest { (fewest, terms) = (size, group) }
+        }
+    }
+
+    /// The next candidates. Those whose own age has passed have only a place.
+    func page(before cursor: IndexPlace?, limit: Int) async throws(RunError) -> [(place: IndexPlace, run: ListedRun?)] {
+        let end: IndexPlace = IndexPlace(score: filter.milliseconds.before, id: "")
+        let before: IndexPlace = min(end, cursor ?? end)
+        let rows: [RunArchive.Row] = try await archive.query(
+            "SELECT head, (expires <= now())::text FROM \(Self.schema).page($1, $2, $3, $4, $5, $6, $7, $8)",
+            [
+                RunArchive.list(terms.map(RunArchive.digest)), .text(filter.text.map(RunArchive.column)), states,
+                Self.time(filter.milliseconds.from), try await hidden(), Self.time(before.score),
+                .text(RunArchive.column(before.id)), .number(min(limit, Int(Int32.max))),
+            ])
+        var found: [(place: IndexPlace, run: ListedRun?)] = []
+        for row in rows {
+            guard let run = try Self.run(row.bytes(0)) else { continue }
+            found.append((run.place, row.text(1) == "true" ? nil : run))
+        }
+        return found
+    }
+
+    /// The number of matches of a filter with at most one condition. Nil if there are too many to count.
+    func count() async throws(RunError) -> Int? {
+        var plain: RunFilter = RunFilter()
+        (plain.statuses, plain.agents) = (filter.statuses, filter.agents)
+        guard plain == filter else {
+            let size: Int = try await count(terms, hiding: try await hidden(), upTo: Self.mostCounted)
+            return size < Self.mostCounted ? size : nil
+        }
+        let condition: String =
+            "state = ANY ($1) AND ($2::jsonb = '[]' OR name IN (SELECT jsonb_array_elements_text($2::jsonb)))"
+        return try await archive.query(
+            """
+            SELECT ((SELECT coalesce(sum(runs), 0) FROM \(Self.schema).total WHERE \(condition))
+                - (SELECT count(*) FROM \(Self.schema).run WHERE key = ANY ($3) AND \(condition)))::text
+            """, [states, .text(JSONValue.texts(filter.agents.map(RunArchive.column)).text), try await hidden()]
+        ).first?.number(0).map { Int($0) }
+    }
+
+    func agents() async throws(RunError) -> [String] {
+        try await archive.query("SELECT DISTINCT name FROM \(Self.schema).total").compactMap { $0.text(0) }
+    }
+
+    func failures() async throws(RunError) -> [RunFailure] {
+        let rows: [RunArchive.Row] = try await archive.query(
+            "SELECT failure, runs::text, head FROM \(Self.schema).failures($1)", [try await hidden()])
+        var failures: [RunFailure] = []
+        for row in rows {
+            guard let run = try Self.run(row.bytes(2)), let reason = run.reason else { continue }
+            failures.append(
+                RunFailure(
+                    key: row.text(0) ?? "", reason: reason, place: run.raisedAt, count: Int(row.number(1) ?? 0),
+                    last: run.info.updated))
+        }
+        return failures
+    }
+
+    private func count(_ terms: [String], hiding hidden: RunArchive.Parameter, upTo limit: Int) async throws(RunError)
+        -> Int
+    {
+        let rows: [RunArchive.Row] = try await archive.query(
+            "SELECT \(Self.schema).count_up_to($1, $2, $3, $4, $5, $6)::text",
+            [
+                RunArchive.list(terms.map(RunArchive.digest)), states, Self.time(filter.milliseconds.from), hidden,
+                Self.time(filter.milliseconds.before), .number(limit),
+            ])
+        return Int(rows.first?.number(0) ?? 0)
+    }
+
+    /// The keys of the runs with an override. There are few: those on their way, resumed ones and deleted ones.
+    private func hidden() async throws(RunError) -> RunArchive.Parameter {
+        let keys: [[String]] = try await store.partitions.gather { part throws(RunError) in
+            let reply: RedisReply = try await part.send(RedisCommand("ZRANGE", part.overridesKey(.run), 0, -1))
+            return (reply.array ?? []).compactMap(\.text).map { RunArchive.key(.run, $0, in: part.index) }
+        }
+        return RunArchive.list(Array(keys.joined()))
+    }
+
+    private var states: RunArchive.Parameter {
+        RunArchive.list(
+            RunStatus.allCases.filter { $0.isOver && (filter.statuses.isEmpty || filter.statuses.contains($0)) }
+                .map(\.rawValue))
+    }
+
+    /// In microseconds, up to the year 2255.
+    private static func time(_ milliseconds: Int64) -> RunArchive.Parameter {
+        .number(min(max(milliseconds, 0), (1 << 53) / 1000) * 1000)
+    }
+
+    private static func run(_ head: [UInt8]) throws(RunError) -> ListedRun? {
+        try ArchivedItem(token: 0, expires: nil, head: head).listed
+    }
+}

@@ -1,0 +1,38 @@
+import HoldfastRedis
+
+extension RedisReply {
+    /// Reads what Redis's `cmsgpack` has made of nested lists of strings.
+    init(messagePack bytes: [UInt8]) throws(RunError) {
+        var rest: ArraySlice<UInt8> = bytes[...]
+        guard let value = Self.unpack(&rest, depth: 0), rest.isEmpty else {
+            throw .damaged("the archive has a row that is not as it was written")
+        }
+        self = value
+    }
+
+    private static func unpack(_ rest: inout ArraySlice<UInt8>, depth: Int) -> RedisReply? {
+        guard depth < 4, let format = rest.popFirst() else { return nil }
+        let (isList, width): (Bool, Int)
+        switch format {
+        case 0x90...0x9F: (isList, width) = (true, 0)
+        case 0xA0...0xBF: (isList, width) = (false, 0)
+        case 0xD9...0xDB: (isList, width) = (false, 1 << Int(format - 0xD9))
+        case 0xDC...0xDD: (isList, width) = (true, 2 << Int(format - 0xDC))
+        default: return nil
+        }
+        let count: Int =
+            width == 0 ? Int(format & (isList ? 0x0F : 0x1F)) : rest.prefix(width).reduce(0) { $0 << 8 | Int($1) }
+        guard rest.count >= width + count else { return nil }
+        rest.removeFirst(width)
+        guard isList else {
+            defer { rest.removeFirst(count) }
+            return .bytes(Array(rest.prefix(count)))
+        }
+        var elements: [RedisReply] = []
+        for _ in 0..<count {
+            guard let element = unpack(&rest, depth: depth + 1) else { return nil }
+            elements.append(element)
+        }
+        return .array(elements)
+    }
+}
