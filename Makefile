@@ -212,7 +212,7 @@ bench-python: setup-tools ## Python's tools, jobs and locks beside RQ and aiored
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/peers/python.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
 
-.PHONY: bench-runs bench-serving
+.PHONY: bench-runs bench-serving bench-archive
 bench-runs: setup-tools ## steps and whole runs from Python beside DBOS, on one machine and with a delay of 1 ms
 	@scripts/setup.sh peers
 	$(SWIFT) build -c release --product holdfast
@@ -222,6 +222,11 @@ bench-runs: setup-tools ## steps and whole runs from Python beside DBOS, on one 
 bench-serving: setup-tools ## how long a served run takes to start, to deliver a token, and to go on after a kill
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/serving/run.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
+
+bench-archive: setup-tools ## the memory that the archive saves, and how quickly it moves and finds runs
+	@scripts/setup.sh peers
+	$(SWIFT) build -c release --product holdfast
+	@Benchmarks/archive/run.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 
 bench-waiting: setup-tools ## durable runs that wait: a thousand for a slow model, one for a job at each step
 	$(SWIFT) build -c release --product holdfast

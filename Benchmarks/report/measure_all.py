@@ -21,8 +21,8 @@ ROOT: Path = Path(__file__).resolve().parents[2]
 PEERS: Path = ROOT / "Benchmarks/peers"
 RESULTS: Path = ROOT / ".build/bench-report"
 SUBJECTS: list[str] = [
-    "locks", "fairness", "jobs", "runs", "runs-delayed", "swift-runs", "serving", "agents",
-    "waiting", "replicas", "shards", "python", "documents", "gateway",
+    "locks", "fairness", "jobs", "runs-one-server", "runs", "runs-delayed", "swift-runs", "serving", "archive",
+    "agents", "waiting", "replicas", "shards", "python", "documents", "gateway",
 ]  # fmt: skip
 
 
@@ -84,10 +84,12 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
         "locks": (locks, rounds(f"{seconds:g} s")),
         "fairness": (fairness, rounds(f"{3 * seconds:g} s")),
         "jobs": (jobs, rounds(f"about {seconds:g} s")),
+        "runs-one-server": (plain("runs-one-server", *runs, "--one-server"), rounds(f"{seconds:g} s")),
         "runs": (plain("runs", *runs), rounds(f"{seconds:g} s")),
         "runs-delayed": (plain("runs-delayed", *runs, "--delay", "1ms"), rounds(f"{seconds:g} s")),
         "swift-runs": (swift_runs, rounds(f"{seconds:g} s")),
         "serving": (plain("serving", *serving), "one round"),
+        "archive": (plain("archive", ROOT / "Benchmarks/archive/run.sh", holdfast), "one round"),
         "agents": (agents, rounds(f"{options.steps} steps")),
         "waiting": (plain("waiting", sys.executable, PEERS / "agents/waiting.py", holdfast), "one round"),
         "replicas": (plain("replicas", *replicas), rounds(f"20,000 jobs or {options.steps} steps")),
