@@ -5,8 +5,11 @@ import contextlib
 import dataclasses
 import functools
 import importlib
+import itertools
 import logging
 import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 
 import pytest
@@ -43,13 +46,74 @@ def test_a_step_that_hides_an_approval_says_so(client, name, effects):
     def charge(order):
         guarded(order)
 
-    with pytest.warns(UserWarning, match="charge skips its approval"):
-        execute(name, lambda run: run.step(lambda: guarded("warned")))
+    locked = hf.tool(name="note", lock=name)(effects.add)
+    with pytest.warns(UserWarning, match="note skips its approval, lock"):
+        execute(name, lambda run: run.step(lambda: locked("warned")))
+    assert "nobody can approve it" in until_asked(f"{name}-1", lambda run: run.step(lambda: guarded("no"))).message
     assert "hides its approval" in until_asked(f"{name}-2", lambda run: run.step(charge, "refused")).message
     assert (
         until_asked(f"{name}-3", lambda run: run.step(functools.partial(guarded, line="asks"))).reason == "permission"
     )
     assert effects.lines() == ["warned"]
+
+
+def test_tools_in_a_thread_pool_are_steps(client, name, effects):
+    mail, pay = hf.tool(name="mail")(effects.add), hf.tool(name="pay", approve=True)(effects.add)
+
+    def code(run):
+        with ThreadPoolExecutor(2) as pool:
+            list(pool.map(lambda who: mail(who), ["ann", "bob"]))
+            pool.submit(pay, "paid").result()
+
+    assert until_asked(name, code).tool == "pay" and sorted(effects.lines()) == ["ann", "bob"]
+    continued(name, code)
+    assert sorted(effects.lines()) == ["ann", "bob", "paid"]
+
+
+def test_threads_of_a_pool_lose_no_update(client, name):
+    balance, both_have_read = [0], threading.Barrier(2)
+
+    def code(run):
+        def deposit(cents):
+            for attempt in itertools.count():
+                seen = run.step(lambda *_: balance[0], cents, name="read", effect="pure", reads=name)
+                if not attempt:
+                    both_have_read.wait(PATIENCE)
+                with contextlib.suppress(hf.Conflict):
+                    run.step(balance.__setitem__, 0, seen + cents, effect="idempotent", writes=name)
+                    break
+
+        with ThreadPoolExecutor(2) as pool:
+            list(pool.map(deposit, [1, 10]))
+
+    execute(name, code)
+    assert balance == [11]
+
+
+def test_a_run_that_cannot_inherit_reads_says_so(client, name):
+    other = hf.Workflow(lambda run: None, name=f"{name}-other")
+
+    def code(run):
+        other.run(id=f"{name}-before")
+        run.step(int, effect="pure", reads=name)
+        other.run()
+        other.run(id=f"{name}-after")
+
+    with pytest.warns(UserWarning, match="not checked against the reads") as warnings:
+        execute(name, code)
+    assert len(warnings) == 1
+
+
+def test_a_repeated_step_finds_the_runs_that_it_has_started(client, name):
+    other, started = hf.Workflow(lambda run, note: note, name=f"{name}-other"), []
+
+    def plan():
+        started.append([other.start(note, delay=3600) for note in ("same", "same", f"attempt {len(started)}")])
+        if len(started) == 1:
+            raise OSError("the connection is lost")
+
+    execute(name, lambda run: run.step(plan, effect="idempotent"))
+    assert started[0][:2] == started[1][:2] and len(client.runs(name=other.name)) == 4
 
 
 def test_a_run_of_an_earlier_revision_keeps_its_plain_calls(client, name, effects, monkeypatch):

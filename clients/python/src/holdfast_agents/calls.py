@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import itertools
+from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any, Literal
@@ -37,10 +38,15 @@ class Call:
     _connect: Callable[[], Connection] | None = field(default=None, repr=False, compare=False)
     _is_repeat: bool = field(default=False, repr=False, compare=False)
     """Whether the call repeats a read to check a write. No model and no code gets its result."""
+    _uses: dict[str, Iterator[int]] = field(default_factory=dict, repr=False, compare=False)
 
     def __getstate__(self) -> dict[str, Any]:
         """A copy in another process has no connection."""
-        return vars(self) | {"_connect": None}
+        return vars(self) | {"_connect": None, "_uses": {}}
+
+    def _count(self, name: str) -> int:
+        """How often this attempt has counted the name before. Any thread may call this."""
+        return next(self._uses.setdefault(name, itertools.count()))
 
     @property
     def is_cancelled(self) -> bool:

@@ -86,6 +86,12 @@ class Tool(Generic[P, T]):
                 f"{self.name} was not called, because a wrapper or its toolset hides its approval, lock, reads or "
                 "writes: pass the function with @hf.tool itself, or repeat its rules in the step or the table"
             )
+        # A run that began under an earlier release has no recorder, and keeps its plain calls.
+        if self._rules.approve not in (None, False) and recording.current.get() is not None:
+            raise Invalid(
+                f"{self.name} was not called, because nobody can approve it inside the step {outer}: call it between "
+                "steps, or give that step approve=True"
+            )
         warn(f"{self.name} skips its approval, lock, reads or writes inside the step {outer}: call it between steps")
 
     @functools.cached_property

@@ -145,6 +145,22 @@ def test_the_limit_on_idling_ends_with_the_transaction_and_never_grows(database,
     assert limit() == "0"
 
 
+def test_a_calls_key_serves_one_transaction_which_may_be_retried(cluster, database, name):
+    def add(rolls_back=False):
+        with database.transaction(force_rollback=rolls_back):
+            if postgres.guard(database):
+                database.execute("UPDATE accounts SET cents = cents + 1 WHERE name = %s", [name])
+
+    def add_twice():
+        add(rolls_back=True)
+        add()
+        with pytest.raises(hf.Invalid, match="a second transaction"):
+            add()
+
+    hf.run_sync(name, lambda run: run.step(add_twice, effect="idempotent"))
+    assert balance(database, name) == 1
+
+
 def test_old_keys_are_forgotten(database, name):
     for key in (f"{name}/old", f"{name}/new"):
         database.execute("SELECT holdfast.guard(key => %s)", [key])

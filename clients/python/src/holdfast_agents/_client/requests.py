@@ -10,6 +10,8 @@ from typing import Any, Literal, TypeVar
 
 from .._bridge.connection import Connection, result
 from .._execution import recording
+from .._execution.request_keys import key_in_step, lacks_key
+from ..calls import current_call
 
 OnBusy = Literal["reject", "queue", "interrupt", "replace"]
 Delay = float | timedelta | datetime
@@ -25,6 +27,9 @@ class _Requests:
 
     async def _call(self, op: str, /, **fields: Any) -> Any:
         if (recorder := recording.active()) is None:
+            # A step may be repeated. A job has no such key, because one that repeats by its schedule keeps its own.
+            if (call := current_call()) is not None and call._connect is not None and lacks_key(op, fields):
+                fields |= key_in_step(call, op, fields)
             return await self._call_unrecorded(op, **fields)
         send = functools.partial(self._connect().exchange, self._blocks, op)
         return result(await recorder.request(op, fields, send, self._blocks))

@@ -69,6 +69,12 @@ def below(path: str, name: str) -> str:
     return f"{path}/{hashlib.sha256(name.encode(errors='replace')).hexdigest()[:10]}".removeprefix("/")
 
 
+def fork() -> None:
+    """Begin a branch below that of the current context."""
+    if (parent := _current.get()) is not None:
+        _current.set(_Branch(parent.owner, parent))
+
+
 def _is_plain_step(work: Any) -> bool:
     """A task that only awaits one step has no code of its own, so the code that has made it sees the result."""
     module: str | None = getattr(getattr(work, "cr_frame", None), "f_globals", {}).get("__name__")

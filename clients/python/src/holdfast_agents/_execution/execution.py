@@ -31,6 +31,7 @@ class Execution:
         self.state: State = State()
         self.make_input: Callable[..., Any] = lambda input=None: input
         """Turns the arguments of the workflow into the input of a run."""
+        self.has_read: bool = False
         self.identities = Identities(event["run"] if self.revision else None)
         self.branches = Branches()
         self.turns = turns.Turns(owner.connection, self.number, width)
@@ -188,6 +189,7 @@ class Execution:
 
     def _with_author(self, fields: Message) -> Message:
         """A child may read and write whatever its step declares."""
+        self.has_read = self.has_read or bool(fields.get("reads"))
         has_names = fields.get("kind") == "run" or any(fields.get(rule) for rule in ("reads", "writes", "locks"))
         if "author" in fields or not has_names:
             return fields

@@ -15,6 +15,7 @@ from ..runs import Run
 from ..steps import Step
 from ..tools import Effect, Tool
 from .recording import Send
+from .request_keys import KEYS, lacks_key, recorded
 
 _EFFECTS: dict[str, Effect] = {
     **dict.fromkeys(("run.info", "run.wait", "run.result", "run.find", "run.questions", "schedule.list"), "pure"),
@@ -23,15 +24,6 @@ _EFFECTS: dict[str, Effect] = {
     **dict.fromkeys(("job.enqueue", "job.cancel", "schedule.set", "schedule.remove", "map.write"), "idempotent"),
     **dict.fromkeys(("run.decide", "run.reopen", "thread.send"), "unprotected"),
 }
-# The field that makes a request safe to repeat, and the keyword by which users give it.
-_KEYS: dict[str, tuple[str, str]] = {
-    "run.start": ("run", "id"),
-    "run.fork": ("copy", "id"),
-    "job.enqueue": ("job", "id"),
-    "run.send": ("key", "key"),
-}
-# These differ between executions, or must stay out of the journal.
-_UNRECORDED: frozenset[str] = frozenset({"secrets", "trace", "delay", "token", "settings", "kind", "limits", "budget"})
 _REFUSALS: frozenset[str] = frozenset(
     {"invalid", "not_found", "wrong_state", "other_request", "thread_busy", "stale_token"}
 )
@@ -61,15 +53,14 @@ class ReplayedCode:
             return await send(fields)
 
         async def attempt() -> Any:
-            key: Message = {_KEYS[op][0]: _derived_id(op)} if _lacks_key(op, fields) else {}
+            key: Message = {KEYS[op][0]: _derived_id(op)} if lacks_key(op, fields) else {}
             return _outcome(op, await send(fields | key))
 
         # A repeated answer is harmless if it names the time of its question.
         effect: Effect = "idempotent" if op == "run.decide" and fields["asked"] else _EFFECTS[op]
-        arguments: Message = {name: value for name, value in fields.items() if name not in _UNRECORDED and value}
         step: Step = Step((lambda: finish(attempt())) if blocks else attempt)
         try:
-            step = step.options(name=op, effect=effect, arguments=arguments, timeout=_NO_TIME_LIMIT)
+            step = step.options(name=op, effect=effect, arguments=recorded(fields), timeout=_NO_TIME_LIMIT)
             return {"ok": await self._perform(step, blocks)}
         except StepFailed as failure:
             reply: Message | None = getattr(failure.__cause__, "reply", None)
@@ -108,8 +99,8 @@ class CheckpointedCode:
     async def request(self, op: str, fields: Message, send: Send, blocks: bool) -> Message:
         if op == "thread.send":
             raise _refusal("send", "call it inside a step")
-        if _lacks_key(op, fields):
-            raise _refusal(op.partition(".")[2], f"pass {_KEYS[op][1]}=…, or call it inside a step")
+        if lacks_key(op, fields):
+            raise _refusal(op.partition(".")[2], f"pass {KEYS[op][1]}=…, or call it inside a step")
         return await send(fields)
 
     async def child(self, fields: Message, execute: Callable[[Message], Any], blocks: bool) -> str:
@@ -121,10 +112,6 @@ class CheckpointedCode:
 
 def _refusal(name: str, remedy: str) -> Invalid:
     return Invalid(f"{name} was not called, because code with checkpoints would repeat it after a crash: {remedy}")
-
-
-def _lacks_key(op: str, fields: Message) -> bool:
-    return op in _KEYS and fields.get(_KEYS[op][0]) is None
 
 
 def _derived_id(op: str) -> str:

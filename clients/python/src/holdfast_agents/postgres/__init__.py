@@ -17,6 +17,7 @@ from importlib import resources
 from typing import Any, Protocol
 
 from ..calls import current_call
+from ..errors import Invalid
 from ._drivers import KeyReused, NotInstalled, NoTransaction, Statement, aexecute, execute
 
 __all__ = [
@@ -91,7 +92,8 @@ def guard(connection: Any, lease: Holder | None = None, *, key: str | None = Non
     """Checks the lease's token and records the key. Call it first in your transaction, before you read.
 
     Inside a step or a tool, it needs only the connection: without a lease it checks the token of each name that the
-    call has locked, and without a lease and a key it records the call's key.
+    call has locked, and without a lease and a key it records the call's key. That key serves one transaction; a
+    second one raises `hf.Invalid`.
 
     PostgreSQL closes the connection if the transaction idles for longer than the lease's ttl, or 10 s without a lease.
 
@@ -102,7 +104,7 @@ def guard(connection: Any, lease: Holder | None = None, *, key: str | None = Non
         request: A JSON value that describes the effect. The same key with another one raises `KeyReused`.
     """
     rows = [execute(connection, statement) for statement in _guards(lease, key, request)]
-    return _guarded(rows[-1])
+    return _guarded(rows[-1], has_own_key=lease is not None or key is not None)
 
 
 async def aguard(
@@ -117,7 +119,7 @@ async def aguard(
         request: A JSON value that describes the effect. The same key with another one raises `KeyReused`.
     """
     rows = [await aexecute(connection, statement) for statement in _guards(lease, key, request)]
-    return _guarded(rows[-1])
+    return _guarded(rows[-1], has_own_key=lease is not None or key is not None)
 
 
 def remember(connection: Any, key: str, result: object) -> None:
@@ -179,5 +181,12 @@ def _remember(key: str, result: object) -> Statement:
     )
 
 
-def _guarded(row: str) -> Guarded:
-    return Guarded(**json.loads(row))
+def _guarded(row: str, has_own_key: bool) -> Guarded:
+    guarded: Guarded = Guarded(**json.loads(row))
+    # After a rollback the key is free again, so a transaction may be retried within a call.
+    if not has_own_key and (call := current_call()) is not None and call._count("postgres.guard") and not guarded:
+        raise Invalid(
+            f"{call.name} guards a second transaction with the call's key, which would skip it as a repeat: give "
+            'each its own, such as key=f"{hf.call().key}/{order}"'
+        )
+    return guarded
