@@ -59,6 +59,10 @@ def counter(run, count: int = 0) -> int:
     return run.continue_as_new(count + more)
 
 
+def repeat_prompts(messages):
+    return {"say": "".join(f"+{message.text}" for message in messages if message.role == "user")}
+
+
 def served(kind, name):
     """Returns ask(prompt, id, thread). The runs of workers keep their conversation in the store."""
     agent = kind(name, {})
@@ -78,7 +82,7 @@ class World:
         self.client, self.name = both.client, name
         earlier = {run.id for run in self.client.runs(limit=1000)}
         self.ann = {"context": {"customer": f"{name}-ann"}}
-        self.model = scripted(lambda messages: {"say": "+".join(["", *(m.text for m in messages if m.role == "user")])})
+        scripted(repeat_prompts)
         self.ask = {framework: served(kind, framework) for framework, kind in FRAMEWORKS.items()}
         for framework, ask in self.ask.items():
             ask("one", f"{name}-{framework}", f"{name}-{framework}")
@@ -313,6 +317,22 @@ def test_the_archives_age_replaces_only_the_usual_retention(archived, scripted, 
     archived.sql("UPDATE holdfast_archive.item SET used = used - interval '2 days' WHERE name LIKE '%%earlier'")
     holdfast("agent", "archive", "--keep-for", "1d", "--move")
     assert archived.rows("hour") == archived.rows("earlier") == 0 < archived.rows("usual")
+
+
+@pytest.mark.parametrize("framework", FRAMEWORKS)
+def test_a_worker_waits_for_a_conversation_while_the_archive_is_away(archived, scripted, framework, caplog):
+    scripted(repeat_prompts)
+    served(FRAMEWORKS[framework], framework)("one", "first", "ann")
+    archived.move()
+    agent = FRAMEWORKS[framework](framework, {})
+    agent.call("start_sync", "two", "ann", id="second")
+    archived.postgres.stop()
+    with worker(agent.thing):
+        try:
+            eventually(lambda: "waits for its conversation" in caplog.text)
+        finally:
+            archived.postgres.start()
+        assert archived.client.handle("second").result(PATIENCE)["output"] == "+one+two"
 
 
 def test_a_full_store_can_still_move_its_runs(archived, name):

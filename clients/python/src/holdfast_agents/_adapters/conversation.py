@@ -2,17 +2,23 @@
 
 from __future__ import annotations
 
+import asyncio
+import logging
+import time
 from dataclasses import asdict, dataclass
 from fnmatch import fnmatchcase
 from typing import Any, Literal
 
 from .._blocking import finish
 from .._values.encoding import from_text, to_json
-from ..client import Client
+from ..client import AsyncClient, Client
 from ..costs import Price
-from ..errors import storable
+from ..errors import Unavailable, storable
 from ..maps import AsyncMap
-from ..runs import Run
+from ..runs import Run, current_run
+
+_log: logging.Logger = logging.getLogger("holdfast_agents")
+_OUTAGE_PAUSE: float = 2.0
 
 Streaming = Literal["off", "as it comes", "tokens"]
 """How a model's text reaches the run's stream. Only "tokens" changes the requests to the model."""
@@ -92,7 +98,25 @@ def original_thread(run: Run) -> str | None:
 
 def own_map(client: Client, name: str, blocks: bool = False) -> AsyncMap:
     """A map for an adapter's own records. Its requests are no steps, although a run's code makes them."""
-    return AsyncMap((client._twin if blocks else client.aio)._call_unrecorded, name)
+    requests: AsyncClient = client._twin if blocks else client.aio
+
+    async def call(op: str, /, **fields: Any) -> Any:
+        while True:
+            try:
+                return await requests._call_unrecorded(op, **fields)
+            except Unavailable as outage:
+                # A caller gets the error. On a worker it would fail a run that needs only to wait, as for the archive.
+                if (run := current_run()) is None or run._execution.is_attached:
+                    raise
+                if run.suspended:
+                    raise run._execution.suspend() from None
+                _log.warning("run %r waits for its conversation: %s", run.id, outage)
+            if blocks:
+                time.sleep(_OUTAGE_PAUSE)
+            else:
+                await asyncio.sleep(_OUTAGE_PAUSE)
+
+    return AsyncMap(call, name)
 
 
 def own_thread(run: Run, namespace: str, thread: str) -> None:
