@@ -95,6 +95,11 @@ test-frameworks: setup ## the suite of the Python frameworks, on the oldest and 
 	@scripts/build.sh --product holdfast
 	@scripts/test-frameworks.sh
 
+.PHONY: test-upgrade
+test-upgrade: setup ## follow the upgrade steps with the last release's own program, which it builds (some 10 minutes)
+	@scripts/build.sh --product holdfast
+	@scripts/test-upgrade.sh
+
 test-llm: setup-tools ## test the clients of models with a real one: URL=…/v1 MODEL=NAME, or FOLDER=PATH with a .gguf
 	@scripts/test-llm.sh
 

@@ -1,4 +1,4 @@
-"""The build uses what each release has stored in PostgreSQL: a shared library, and the fences and keys of `guard`."""
+"""The build uses what each release has stored in PostgreSQL: a library, an archive, and the keys of `guard`."""
 
 import gzip
 import json
@@ -10,12 +10,14 @@ from types import SimpleNamespace
 import psycopg
 import pytest
 import releases
+from archive_support import chat, installation, mended
 from releases import holdfast, output
 
 import holdfast_agents as hf
 from holdfast_agents import postgres
 
 NAME = "postgres.sql.gz"
+ARCHIVE = "archive.sql.gz"
 
 
 def program(name):
@@ -51,6 +53,15 @@ def search(url, question):
     return {passage["text"]: passage["document"] for passage in found}
 
 
+def record(name, directory, *source):
+    lines = output(program("pg_dump"), "--no-owner", *source).splitlines(keepends=True)
+    # An older psql does not know these commands.
+    script = "".join(line for line in lines if not line.startswith(("\\restrict", "\\unrestrict")))
+    dump = releases.file_to_record(name, otherwise=directory)
+    dump.write_bytes(gzip.compress(script.encode(), mtime=0))
+    return dump
+
+
 def restore(dump, url, directory):
     script = directory / "dump.sql"
     script.write_bytes(gzip.decompress(dump.read_bytes()))
@@ -84,11 +95,7 @@ def test_a_release_of_today_could_be_restored(database, tmp_path):
         postgres.install(connection)
         postgres.guard(connection, holder(5), key="refund", request=[7])
         postgres.remember(connection, "refund", "paid")
-    lines = output(program("pg_dump"), "--no-owner", url).splitlines(keepends=True)
-    # An older psql does not know these commands.
-    script = "".join(line for line in lines if not line.startswith(("\\restrict", "\\unrestrict")))
-    dump = releases.file_to_record(NAME, otherwise=tmp_path)
-    dump.write_bytes(gzip.compress(script.encode(), mtime=0))
+    dump = record(NAME, tmp_path, url)
     check(restore(dump, database(), tmp_path), tmp_path)
 
 
@@ -98,3 +105,21 @@ def test_a_build_that_forgets_the_fences_is_found(dump, database, tmp_path, monk
     monkeypatch.setattr(postgres, "schema", lambda: f"DROP SCHEMA holdfast CASCADE; {schema}")
     with pytest.raises(pytest.fail.Exception, match="DID NOT RAISE"):
         check(restore(dump, database(), tmp_path), tmp_path)
+
+
+def test_a_backup_of_an_archive_serves_a_new_store(postgres_server, monkeypatch, tmp_path):
+    with installation(postgres_server, monkeypatch) as both:
+        with pytest.raises(ValueError, match="not yet"):
+            chat.run("first", fails=True, id="backed-up", thread="ann")
+        both.move()
+        today = record(ARCHIVE, tmp_path, "--schema", "holdfast_archive", both.archive_url)
+    mended.add("backed-up")
+    for dump in {today, *releases.FOLDERS.glob(f"*/{ARCHIVE}")}:
+        with installation(postgres_server, monkeypatch) as both:
+            restore(dump, both.archive_url, tmp_path)
+            holdfast("agent", "archive", "--attach")
+            assert [run.id for run in both.client.runs(thread="ann", status="failed")] == ["backed-up"]
+            both.client.reopen("backed-up")
+            assert chat.run("first", fails=True, id="backed-up", thread="ann") == ["first"]
+            assert chat.run("second", thread="ann") == ["first", "second"]
+            assert both.move()["archivedRuns"] == 2

@@ -1,0 +1,53 @@
+"""An application that works with both releases: shop.py serve, or shop.py EXPRESSION, whose value it prints."""
+
+import json
+import os
+import sys
+import time
+from pathlib import Path
+
+import holdfast_agents as hf
+
+FOLDER = Path(os.environ["SHOP"])
+
+
+def note(line: str) -> None:
+    with (FOLDER / "ledger").open("a") as ledger:
+        ledger.write(f"{line}\n")
+
+
+def pack(order: str) -> None:
+    """It is under way when its worker is told to stop."""
+    (FOLDER / "packing").touch()
+    while not (FOLDER / "packed").exists():
+        time.sleep(0.02)
+    note(f"pack {order}")
+
+
+@hf.workflow
+def buy(run, order: str, waits_for: str) -> str:
+    run.step(note, f"reserve {order}")
+    if waits_for == "person":
+        assert run.ask("ship", {"order": order})
+    elif waits_for == "event":
+        run.receive("paid")
+    elif waits_for == "child":
+        run.child("buy", {"order": f"{order}-part", "waits_for": "person"})
+    elif waits_for == "packing":
+        run.step(pack, order)
+    run.step(note, f"ship {order}")
+    return order
+
+
+def token() -> int:
+    with hf.lock("stock", timeout=60) as lease:
+        return lease.token
+
+
+if __name__ == "__main__":
+    import shop
+
+    if sys.argv[1] == "serve":
+        hf.serve(shop.buy)
+    else:
+        print(json.dumps(eval(sys.argv[1], vars(shop) | {"client": hf.default_client()}), default=str))
