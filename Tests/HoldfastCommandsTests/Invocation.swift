@@ -18,7 +18,7 @@ struct Invocation {
         command.error = .pipe
         let child = try await ChildProcess.start(command)
         let (output, error) = (try #require(child.output), try #require(child.error))
-        async let written = output.readAll()
+        async let written = output.readAll(limit: 16 << 20)
         async let complained = error.readAll()
         return Invocation(
             status: await child.wait(), output: String(decoding: try await written, as: UTF8.self),

@@ -40,7 +40,7 @@ def buy(run, order: str, waits_for: str) -> str:
 
 
 def token() -> int:
-    with hf.lock("stock", timeout=60) as lease:
+    with hf.lock("stock", wait=60) as lease:
         return lease.token
 
 

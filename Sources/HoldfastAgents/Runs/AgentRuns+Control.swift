@@ -53,7 +53,11 @@ extension AgentRuns {
     public func delete(_ run: String) async throws(RunError) {
         let store: RunStore = try await store.holding(run)
         // The script is sent again if its reply is lost, and then finds no run.
-        guard let record = try await store.record(of: run) else { throw Self.notFound(run) }
+        guard let record = try await store.record(of: run) else {
+            // An earlier call may have failed at the archive.
+            try await store.settleTombstones()
+            throw Self.notFound(run)
+        }
         if record.status.isOver, let thread = record.thread { try await store.forget(run, in: thread) }
         let reply = try await store.callGated(RunScripts.remove, [RedisArgument(run)])
         if reply.text != "ok", reply.text != "none" {
@@ -62,6 +66,6 @@ extension AgentRuns {
         // The index notices by itself only that the oldest runs are gone.
         _ = try? await store.listed([run])
         try await releaseCheckpoints(ofDeleted: record, in: store)
-        await store.trySettlingTombstones()
+        try await store.settleTombstones()
     }
 }

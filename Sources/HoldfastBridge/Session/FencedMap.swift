@@ -31,7 +31,7 @@ struct FencedMap: Sendable {
             }
         }
         let reply: RedisReply = try await map.run(Self.write, arguments, isIdempotent: false)
-        if fields.flag("clear") { await map.settle() }
+        if fields.flag("clear") { try await map.settle() }
         guard let fence = reply.text, !fence.isEmpty else { return .null }
         throw BridgeError(
             .staleToken,

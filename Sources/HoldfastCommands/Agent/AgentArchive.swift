@@ -38,7 +38,7 @@ struct AgentArchive: AsyncParsableCommand {
     )
     var keepFor: String?
 
-    @Flag(help: "Give the archive to an empty store that has replaced its own at another address.")
+    @Flag(help: "Give the archive to an empty store at a new address, or accept that the archive has lost runs.")
     var attach: Bool = false
 
     @Flag(help: "Let the store forget an archive that is lost. The ids of its runs can then start new runs.")
@@ -71,8 +71,9 @@ struct AgentArchive: AsyncParsableCommand {
     private func retention() throws -> Retention? {
         guard let keepFor else { return nil }
         if keepFor == "forever" { return .forever }
-        guard let age = Duration(written: keepFor), age >= .seconds(1) else {
-            throw ValidationError("--keep-for must be 'forever', or a time of at least 1s, such as 400d.")
+        // A forgotten unit would mean seconds, and delete nearly all runs.
+        guard keepFor.last?.isLetter == true, let age = Duration(written: keepFor), age >= .seconds(1) else {
+            throw ValidationError("--keep-for must be 'forever', or a time with its unit, such as 400d.")
         }
         return .span(age)
     }

@@ -22,7 +22,7 @@ import Testing
         let fields = Set(RunField.allCases.map(\.rawValue) + RunField.Family.allCases.map { $0.rawValue + ":" })
         var (strangers, read): (Set<String>, Set<Substring>) = ([], [])
         // Swift's own regular expressions take a minute for this in a debug build.
-        let pattern = #"known = record\(([^\n]*(?:,\n[^\n]*)?)|known\.(\w+)|run\([\w.\[\]]+\), '([\w:]+)'"#
+        let pattern = #"known = record\(((?:.*,\n)?.*)|known\.(\w+)|run\([\w.\[\]]+\), '([\w:]+)'"#
         let text = source as NSString
         let expression = try? NSRegularExpression(pattern: pattern)
         for match in expression?.matches(in: source, range: NSRange(location: 0, length: text.length)) ?? [] {
@@ -50,8 +50,8 @@ import Testing
             for script in Self.scripts {
                 try script.source.write(toFile: "\(directory)/\(script.name).lua", atomically: false, encoding: .utf8)
             }
-            // A script need not use all that its prelude defines, and functions may reuse the names of the prelude.
-            let ignored = ["--ignore", "211", "4.1", "4.2", "--no-max-line-length"]
+            // A script need not use all that the preludes define, and may reuse their names. The jobs have `entry`.
+            let ignored = ["--ignore", "211", "231/ISO", "311/entry", "4.1", "4.2", "--no-max-line-length"]
             let globals = ["--std", "lua51", "--read-globals", "redis", "cjson", "cmsgpack", "KEYS", "ARGV"]
             var command = Command("luacheck", [directory, "--quiet", "--no-color", "--no-config"] + ignored + globals)
             command.output = .pipe

@@ -258,6 +258,9 @@ def test_a_rate_and_a_delay_hold_runs_back_without_a_worker(client, name):
             assert times(client, handle, "begun") == []
             handle.cancel()
             assert handle.wait(PATIENCE).status == "cancelled"
+        client.reopen(never)
+        assert eventually(lambda: (status := never.status()) not in ("queued", "running") and status) == "waiting"
+        never.cancel()
 
 
 def test_a_deadline_ends_a_run_that_waits_for_a_person(client, name):

@@ -81,6 +81,7 @@ extension AgentRuns {
         let settings: RunArchive.Settings = try await archive.settings(isFresh: true)
         let cutoff: Int64 = client.runtime.wallTime.microseconds / 1000 - Int64(settings.moveAfter.milliseconds)
         let counts: [[Int]] = try await store.partitions.concurrentMap { part throws(RunError) in
+            try await part.check(archive)
             let ended: [RedisArgument] = RunStatus.allCases.filter(\.isOver).map {
                 RedisArgument(part.key("runs", $0.rawValue))
             }
@@ -99,11 +100,12 @@ extension AgentRuns {
             dueRuns: sum(1), pendingDeletions: sum(2))
     }
 
-    /// Gives the archive to this store, which has taken the place of another one.
+    /// Gives the archive to this store, which has taken the place of another one. It also accepts lost commits.
     package func attachArchive() async throws(RunError) {
         try await RunArchive(of: client, prefix: keys.prefix)?.attach()
         let settings: RunArchive.Settings = try await requiredArchive().settings()
         _ = try await begin(settings, hasItems: settings.hasItems, lease: nil)
+        for part in store.partitions.all { _ = try await part.send(RedisCommand("HDEL", part.archiveKey, "written")) }
     }
 
     /// Lets the store forget its archive, whose runs are then gone for it.
@@ -111,7 +113,7 @@ extension AgentRuns {
     package func detachArchive() async throws(RunError) -> Bool {
         try await store.partitions.concurrentMap { part throws(RunError) in
             // The overrides stay, so that the same archive could be named again without deleted items coming back.
-            try await part.send(RedisCommand("HDEL", part.archiveKey, "id", "since", "moved")).integer != 0
+            try await part.send(RedisCommand("HDEL", part.archiveKey, "id", "since", "moved", "written")).integer != 0
         }.contains(true)
     }
 
@@ -148,6 +150,7 @@ extension AgentRuns {
             // The first move stops all processes without the URL, so a deployment gets the time to give it to them.
             let isEarly: Bool = !settings.hasItems && cutoff <= reply[2].integer ?? 0
             if lease != nil, isEarly || reply[3].integer != 1 { continue }
+            try await part.check(archive)
             let mover: ArchiveMover = ArchiveMover(
                 store: part, archive: archive, archiveID: settings.id, cutoff: WallTime(microseconds: cutoff * 1000))
             try await mover.moveAll { kind, count in

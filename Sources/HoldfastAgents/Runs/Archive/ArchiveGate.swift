@@ -10,7 +10,7 @@ import HoldfastRedis
 ///
 /// | key | content |
 /// |---|---|
-/// | `P:hf:archive` | `id` of the archive; `since` when, in ms; `moved` once it has items; the last `token`; stamps |
+/// | `P:hf:archive` | `id`; `since` (ms); `moved` once it has items; the last `token` and `written` token; stamps |
 /// | `P:hf:archive:KIND` | the overrides, by their tokens, which follow the clock in microseconds |
 /// | `P:hf:archive:absent:KIND:NAME` | a caller has found that the archive lacks this item |
 /// | `P:hf:archive:mover` | the lease of the worker that moves items; it only saves work |

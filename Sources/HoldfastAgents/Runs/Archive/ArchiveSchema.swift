@@ -17,7 +17,9 @@ enum ArchiveSchema {
             store text NOT NULL,
             -- In seconds.
             move_after bigint NOT NULL DEFAULT 300,
-            keep_for bigint
+            keep_for bigint,
+            -- The largest token that was ever written. The store knows it too, and so notices lost commits.
+            written bigint NOT NULL DEFAULT 0
         );
         CREATE TABLE item (
             -- A digest of kind, partition and name.
@@ -123,7 +125,7 @@ enum ArchiveSchema {
         -- Returns the keys of the items that it has written.
         CREATE FUNCTION write(_items json, _heads bytea[], _runs json, _chunks json, _data bytea[])
         RETURNS SETOF uuid LANGUAGE plpgsql \(settings) AS $$
-        DECLARE written uuid[];
+        DECLARE taken uuid[];
         BEGIN
             PERFORM begin_change();
             WITH changed AS (
@@ -140,12 +142,14 @@ enum ArchiveSchema {
                     used = CASE WHEN item.head = excluded.head THEN item.used ELSE excluded.used END
                 WHERE item.token < excluded.token
                 RETURNING key
-            ) SELECT ARRAY(SELECT key FROM changed) INTO written;
-            PERFORM clear(written);
+            ) SELECT ARRAY(SELECT key FROM changed) INTO taken;
+            UPDATE archive SET written = greatest(written, (SELECT max(token) FROM item WHERE key = ANY (taken)))
+            WHERE true;
+            PERFORM clear(taken);
             INSERT INTO chunk SELECT * FROM ROWS FROM (
                 json_to_recordset(_chunks) AS (key uuid, part text, first bigint, last bigint, field text),
                 unnest(_data)
-            ) given WHERE key = ANY (written);
+            ) given WHERE key = ANY (taken);
             WITH added AS (
                 INSERT INTO run SELECT key, id, name, state, instant(created), instant(updated), thread, parent,
                     started_by, task, labels, input_tokens, output_tokens, cost, reason, failure, terms
@@ -153,14 +157,14 @@ enum ArchiveSchema {
                     key uuid, id text, name text, state text, created bigint, updated bigint, thread text, parent text,
                     started_by text, task text, labels jsonb, input_tokens bigint, output_tokens bigint, cost float8,
                     reason text, failure text, terms uuid[]
-                ) WHERE key = ANY (written)
+                ) WHERE key = ANY (taken)
                 RETURNING *
             ), listed AS (
                 INSERT INTO term SELECT unnest(terms), state, updated, id, key FROM added
             ) INSERT INTO total SELECT name, state, failure, count(*), max(updated) FROM added GROUP BY 1, 2, 3
             ON CONFLICT (name, state, failure)
             DO UPDATE SET runs = total.runs + excluded.runs, updated = greatest(total.updated, excluded.updated);
-            RETURN QUERY SELECT unnest(written);
+            RETURN QUERY SELECT unnest(taken);
         END $$;
 
         -- Deletes the rows up to the tokens of tombstones.

@@ -220,6 +220,9 @@ enum ArchiveScripts {
                 if kind == 'run' then sync(name) end
                 release(kind, name)
                 gone[#gone + 1] = name
+                if tonumber(ARGV[at + 1]) > tonumber(call('HGET', archive, 'written') or 0) then
+                  call('HSET', archive, 'written', ARGV[at + 1])
+                end
               end
             end
             return gone

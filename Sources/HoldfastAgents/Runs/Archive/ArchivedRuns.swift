@@ -29,7 +29,7 @@ struct ArchivedRuns: Sendable {
         }
     }
 
-    /// The next candidates. Those whose own age has passed have only a place.
+    /// The next candidates. Those that do not count, such as expired ones, have only a place.
     func page(before cursor: IndexPlace?, limit: Int) async throws(RunError) -> [(place: IndexPlace, run: ListedRun?)] {
         let end: IndexPlace = IndexPlace(score: filter.milliseconds.before, id: "")
         let before: IndexPlace = min(end, cursor ?? end)
@@ -45,7 +45,15 @@ struct ArchivedRuns: Sendable {
             guard let run = try Self.run(row.bytes(0)) else { continue }
             found.append((run.place, row.text(1) == "true" ? nil : run))
         }
-        return found
+        // A store that was restored from a backup has older states of runs, without overrides. They count.
+        let areStale: [[Bool]] = try await store.partitions.gather { [found] part throws(RunError) in
+            let times: [RedisReply] = try await part.read(
+                all: found.map {
+                    RedisCommand("HGET", RedisArgument(part.key("run", $0.place.id)), RunField.updated.argument)
+                })
+            return zip(found, times).map { $1.integer ?? $0.place.score != $0.place.score }
+        }
+        return found.enumerated().map { index, row in (row.place, areStale.contains { $0[index] } ? nil : row.run) }
     }
 
     /// The number of matches of a filter with at most one condition. Nil if there are too many to count.

@@ -19,6 +19,8 @@ struct RunArchive: Sendable {
         let moveAfter: Duration
         let keepFor: Duration?
         let hasItems: Bool
+        /// The largest token that was ever written.
+        let written: Int64
     }
 
     static let schema: String = ArchiveSchema.name
@@ -57,10 +59,21 @@ struct RunArchive: Sendable {
         guard !fits(settings) else { return settings }
         throw refusal(
             recorded == ""
-                ? "the archive belongs to the store at \(settings.store): use another database. If this store has taken "
-                    + "that one's place, run 'holdfast agent archive --attach'"
+                ? "the archive belongs to the store at \(settings.store): use another database. If this store has "
+                    + "taken that one's place, run 'holdfast agent archive --attach'"
                 : "the store has another archive: give the URL of that one. If it is lost for good, run "
                     + "'holdfast agent archive --detach'")
+    }
+
+    /// - Parameter written: The largest token of the items that the store has deleted for it.
+    /// - Throws: `store` if the archive has lost that write, as after a restore from a backup.
+    func checkIsWhole(upTo written: Int64) async throws(RunError) {
+        guard try await settings().written < written, try await settings(isFresh: true).written < written else {
+            return
+        }
+        throw refusal(
+            "the archive has lost runs that the store has moved to it, so nothing more moves: restore a newer backup "
+                + "of it, or accept the loss with 'holdfast agent archive --attach'")
     }
 
     /// Makes this store the archive's own.
@@ -94,7 +107,8 @@ struct RunArchive: Sendable {
             }
             return try connection.query(
                 """
-                SELECT version, id, installation, store, move_after, keep_for, EXISTS (SELECT FROM \(Self.schema).item)
+                SELECT version, id, installation, store, move_after, keep_for, EXISTS (SELECT FROM \(Self.schema).item),
+                    written
                 FROM \(Self.schema).archive
                 """
             ).first
@@ -105,7 +119,7 @@ struct RunArchive: Sendable {
         let settings: Settings = Settings(
             id: row.text(1) ?? "", installation: row.text(2) ?? "", store: row.text(3) ?? "",
             moveAfter: .seconds(row.number(4) ?? 0), keepFor: row.number(5).map { .seconds($0) },
-            hasItems: row.text(6) == "t")
+            hasItems: row.text(6) == "t", written: row.number(7) ?? 0)
         Self.opened.withLock { $0[url] = settings }
         return settings
     }

@@ -27,6 +27,11 @@ extension RunStore {
         return archive
     }
 
+    /// - Throws: `store` if the archive has lost items of this partition.
+    func check(_ archive: RunArchive) async throws(RunError) {
+        try await archive.checkIsWhole(upTo: try await send(RedisCommand("HGET", archiveKey, "written")).integer ?? 0)
+    }
+
     /// Runs a script that begins with ``ArchiveGate/lua``, and first restores the items that it needs.
     /// - Parameter answering: May give the script's reply from the head of such an item, which then stays where it is.
     func callGated(
@@ -128,7 +133,7 @@ extension RunStore {
         } ?? []
     }
 
-    /// Deletes the rows of the items that were deleted here.
+    /// Deletes the rows of the items that were deleted here. Until then, tombstones hide them.
     func settleTombstones() async throws(RunError) {
         while true {
             let replies: [RedisReply] = try await read(
@@ -147,9 +152,6 @@ extension RunStore {
             if found.allSatisfy({ $0.count < 500 }) { return }
         }
     }
-
-    /// Like ``settleTombstones()``. If the archive is away, the tombstones hide its rows until a worker has done it.
-    func trySettlingTombstones() async { if hasArchiveURL { try? await settleTombstones() } }
 }
 
 extension PartitionedRunStore {

@@ -29,7 +29,7 @@ package struct StoredMap: Sendable {
     }
 
     /// Lets the archive delete its copy of a map that was emptied.
-    package func settle() async { await store.trySettlingTombstones() }
+    package func settle() async throws(RunError) { if store.hasArchiveURL { try await store.settleTombstones() } }
 
     /// If this map lists the threads of a framework, those that have left it for the archive. The keys lie between the
     /// bounds, or are equal to the lower one.

@@ -7,7 +7,7 @@ struct RunAdmission: Sendable {
     let concurrency: RunConcurrency
     /// How often a caller's own run looks for abandoned slots while it waits. Workers abandon none.
     let recheck: Duration?
-    /// The end of its delay, and its rate. Both are nil once the run has begun.
+    /// The end of its delay, and its rate. Both are nil once the run has begun. A resumed run has its rate again.
     private(set) var start: WallTime?
     private(set) var rate: ModelRate?
     /// The name of the rate in whose line the run may stand. A worker that only ends the run does not know its limits.
@@ -21,15 +21,17 @@ struct RunAdmission: Sendable {
         let limits: RunLimits = request.limits.completed(by: usual)
         concurrency = limits.concurrency
         let name: String = "runs:\(request.agent)"
-        rate = limits.rate.map { ModelRate(name: name, requests: $0.runs, per: $0.window) }
-        line = rate?.name
+        let limit: ModelRate? = limits.rate.map { ModelRate(name: name, requests: $0.runs, per: $0.window) }
+        (rate, line) = (limit, limit?.name)
         var hasBegun: Bool = false
         for entry in entries {
             switch entry.event {
             case .created:
                 start = request.delay.map(entry.at.advanced)
                 deadline = limits.deadline.map((start ?? entry.at).advanced)
-            case .reopened: deadline = limits.deadline.map(entry.at.advanced)
+            case .reopened:
+                deadline = limits.deadline.map(entry.at.advanced)
+                (rate, line, hasBegun) = (limit, limit?.name, false)
             case .cancelled: deadline = nil
             case .waiting where !hasBegun: line = name
             case .begun: (start, rate, line, hasBegun) = (nil, nil, nil, true)

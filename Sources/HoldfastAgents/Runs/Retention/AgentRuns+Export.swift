@@ -45,7 +45,7 @@ extension AgentRuns {
         _ = try? await store.listed([info.id])
         guard reply.text == "ok" || reply.text == "none" else { return false }
         try await releaseCheckpoints(ofDeleted: record, in: store)
-        await store.trySettlingTombstones()
+        try await store.settleTombstones()
         return true
     }
 }

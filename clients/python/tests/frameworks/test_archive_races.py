@@ -192,3 +192,32 @@ def test_an_emptied_store_finds_its_archive_and_another_store_is_refused(archive
     status, output = command("agent", "show", name, **second)
     assert status != 0 and "the archive belongs to the store at" in output
     assert command("agent", "archive", "--attach", **second)[0] == 0 == command("agent", "show", name, **second)[0]
+
+
+def test_an_archive_that_has_lost_commits_is_noticed(archived, name):
+    chat.run("first", id=name, thread=name)
+    archived.move()
+    archived.sql("UPDATE holdfast_archive.archive SET written = written - 1")
+    for words in ([], ["--move"]):
+        assert "the archive has lost runs" in command("agent", "archive", *words)[1]
+    assert command("agent", "archive", "--attach", "--move")[0] == 0
+
+
+def test_a_deletion_is_confirmed_only_when_the_archive_has_made_it(archived, name):
+    chat.run("first", id=name, thread=name)
+    archived.move()
+    archived.sql("ALTER FUNCTION holdfast_archive.discard RENAME TO broken")
+    with pytest.raises(hf.Unavailable, match="the archive has failed"):
+        archived.client.delete(name)
+    archived.sql("ALTER FUNCTION holdfast_archive.broken RENAME TO discard")
+    assert not archived.client.delete(name) and archived.sql("SELECT FROM holdfast_archive.run") == []
+
+
+def test_a_restored_store_lists_its_own_state_of_a_run(archived, name):
+    failed_chat(name)
+    with archived.redis as store:
+        record = store.hgetall(f"rq:hf:run:{name}")
+        resume(name)
+        archived.move()
+        store.hset(f"rq:hf:run:{name}", mapping=record)
+    assert archived.client.info(name).status == "failed" and not archived.client.runs(status="completed")
