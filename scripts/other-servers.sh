@@ -38,7 +38,10 @@ if (($# == 0)); then
         exit 0
     fi
     # The oldest version that jobs work with, and the newest minor version of each later one.
-    for package in redis-server=6.2 redis-server=7.4 redis-server=8 valkey-server=9; do
+    # The short battery leaves out the 7, which Debian's own server has.
+    packages=(redis-server=6.2 redis-server=8 valkey-server=9)
+    [[ "$battery" == short ]] || packages+=(redis-server=7.4)
+    for package in "${packages[@]}"; do
         place="$servers/$package"
         program="$place/bin/${package%%=*}"
         if [[ ! -x "$program" ]]; then
