@@ -210,14 +210,17 @@ def test_a_deletion_is_confirmed_only_when_the_archive_has_made_it(archived, nam
     with pytest.raises(hf.Unavailable, match="the archive has failed"):
         archived.client.delete(name)
     archived.sql("ALTER FUNCTION holdfast_archive.broken RENAME TO discard")
-    assert not archived.client.delete(name) and archived.sql("SELECT FROM holdfast_archive.run") == []
+    assert not archived.client.delete(name) and archived.sql("SELECT id FROM holdfast_archive.run") == []
 
 
 def test_a_restored_store_lists_its_own_state_of_a_run(archived, name):
     failed_chat(name)
     with archived.redis as store:
-        record = store.hgetall(f"rq:hf:run:{name}")
+        keys = archived.stored(name)
+        for key in keys:
+            store.copy(key, f"backup:{key}")
         resume(name)
         archived.move()
-        store.hset(f"rq:hf:run:{name}", mapping=record)
+        for key in keys:
+            store.rename(f"backup:{key}", key)
     assert archived.client.info(name).status == "failed" and not archived.client.runs(status="completed")
