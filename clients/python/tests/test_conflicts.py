@@ -1,9 +1,11 @@
 """Workflows that share state."""
 
 import asyncio
+import functools
 import pickle
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from contextvars import Context
 
 import pytest
 from support import PATIENCE, eventually
@@ -34,7 +36,8 @@ class Account:
     def write_in_another_run(self, cents):
         with ThreadPoolExecutor() as thread:
             id = f"{self.name}-writes-{cents}"
-            thread.submit(hf.run_sync, "other", lambda run: run.perform(self.write(cents)), id=id).result(PATIENCE)
+            outside = functools.partial(thread.submit, Context().run)
+            outside(hf.run_sync, "other", lambda run: run.perform(self.write(cents)), id=id).result(PATIENCE)
         return id
 
 

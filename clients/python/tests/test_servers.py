@@ -64,7 +64,8 @@ def calls(store):
     return {name[8:]: stats["calls"] for name, stats in store.info("commandstats").items()}
 
 
-def test_a_store_that_has_granted_no_lock_has_nothing_to_forget(tmp_path):
+def test_a_store_that_has_granted_no_lock_has_nothing_to_forget(tmp_path, monkeypatch):
+    monkeypatch.delenv("HOLDFAST_DIR", raising=False)
     with server(tmp_path) as url:
         report = json.loads(holdfast("locks", "forget", "--idle", "7d", "--store", url, "--json"))
     assert [node["seen"] for node in report["nodes"]] == [0]

@@ -3,7 +3,7 @@ import HoldfastRuntime
 
 /// The reads on which a run's writes rest, as a value. It follows from the journal.
 ///
-/// Each author has its own reads, and copies of those that the authors below it have made. ``WriteRule`` judges them.
+/// Each author has its own reads, and copies of those that the authors below it have made. `WriteRule` judges them.
 public struct ReadSet: Sendable, Hashable {
     /// Reads by their names, or by ``key(ofPrefix:)``. The oldest comes first.
     typealias Reads = [String: [NameRead]]

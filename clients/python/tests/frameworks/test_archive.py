@@ -104,9 +104,9 @@ class World:
             cancelled.cancel()
             for one in (handle, chain, cancelled, broken.start(id=f"{name}-broken", secrets={"pin": "12345678"})):
                 self.client.wait(one, timeout=PATIENCE)
-        # The later runs of a chain have random ids.
+        # The ids of the later runs of a chain begin with another word.
         own = [run for run in self.client.runs(limit=1000) if run.id not in earlier]
-        self.ids = [run.id for run in sorted(own, key=lambda run: (run.name, run.created))]
+        self.ids = sorted((run.id for run in own), key=lambda id: id if id.startswith(name) else "")
 
     def run_agent(self, text, id, *more):
         thread = f"{self.name}-clerk"
@@ -258,7 +258,8 @@ def test_changes_give_the_same_answers(archived, scripted, tmp_path):
         for request in changes(world):
             between()
             answers[name].append(re.sub(name, "NAME", str(outcome(request))))
-    assert answers["moved"] == answers["stored"]
+    for stored, moved in zip(*answers.values(), strict=True):
+        assert moved == stored, f"{moved}\n{stored}"
     assert answers["moved"][5].startswith("('87'")
     assert answers["moved"][10] == str(["+one+two"] * 3) and answers["moved"][16] == str(["+new"] * 3)
     assert archived.rows("moved-ann") == archived.rows("moved-clerk") == 0

@@ -6,6 +6,7 @@ import os
 import threading
 import warnings
 from concurrent.futures import ThreadPoolExecutor
+from contextvars import Context
 from typing import TypedDict
 
 import agents
@@ -62,7 +63,7 @@ class Account:
     def write_in_another_run(self, cents):
         with ThreadPoolExecutor() as thread:
             step = hf.Step(self.tools[1], cents).options(writes=self.name)
-            thread.submit(hf.run_sync, "other", lambda run: run.perform(step)).result(PATIENCE)
+            thread.submit(Context().run, hf.run_sync, "other", lambda run: run.perform(step)).result(PATIENCE)
 
     def script(self, *turns):
         """A model that gives these answers. Another run writes 5 before it gives the second one."""
