@@ -88,6 +88,7 @@ fi
 if [[ "$level" == peers ]]; then
     [[ -e /usr/share/java/zookeeper.jar ]] || missing+=(libzookeeper-java)
     has java || missing+=(default-jre-headless)
+    has wrk || missing+=(wrk)
 fi
 
 if [[ "$level" == tests ]]; then
