@@ -43,18 +43,17 @@ async def step() -> None:
     pass
 
 
-@hf.workflow
 async def three_steps(run: hf.Run) -> None:
     for _ in range(3):
         await run.step(step)
 
 
 def finish_runs(count: int) -> None:
-    numbers = iter(range(count))
+    workflow, numbers = hf.workflow(three_steps), iter(range(count))
 
     async def one_after_the_other() -> None:
         for number in numbers:
-            await three_steps.run_async(context={"customer": str(number % 1000)})
+            await workflow.run_async(context={"customer": str(number % 1000)})
 
     async def all_at_once() -> None:
         await asyncio.gather(*(one_after_the_other() for _ in range(AT_ONCE)))
