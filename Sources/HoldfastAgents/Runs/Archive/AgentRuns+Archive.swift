@@ -50,7 +50,8 @@ extension AgentRuns {
                 pause = min(max(settings.moveAfter / 4, .seconds(1)), Self.longestArchivePause)
                 let moved: ArchiveCounts = try await move(to: archive, after: settings.moveAfter, lease: pause) { _ in }
                 // Many runs may have to stay, such as the children of live runs. Passing them must not load the store.
-                if moved == ArchiveCounts() { pause = max(pause, start.duration(to: runtime.now) * 20) }
+                let relief: Duration = min(start.duration(to: runtime.now) * 20, Self.pruneInterval)
+                if moved == ArchiveCounts() { pause = max(pause, relief) }
             } catch {
                 if !Task.isCancelled { ServerWaits.note(.archive, "\(error)", runtime) }
                 // The next pass asks the archive before it reads runs for it.
