@@ -35,10 +35,10 @@ RUN HOLDFAST_COMMIT="$COMMIT" scripts/install.sh .build/release/holdfast /usr/lo
 
 FROM swift:6.3-bookworm-slim AS program
 # redis-server is for `holdfast demo` and `holdfast cluster` inside the container; no service of it is started.
-# poppler-utils and uchardet read documents. tzdata has the time zones of cron entries.
+# poppler-utils and uchardet read documents. tzdata has the time zones of cron entries. libpq5 is for the archive.
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends libhiredis0.14 libcurl4 libssl3 librabbitmq4 zlib1g \
-        ca-certificates libsqlite3-0 redis-server poppler-utils uchardet tzdata \
+        ca-certificates libsqlite3-0 libpq5 redis-server poppler-utils uchardet tzdata \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --create-home --uid 10001 holdfast \
     # A volume for tokens gets the owner of this directory.
