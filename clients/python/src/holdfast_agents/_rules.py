@@ -66,9 +66,13 @@ class CallRules:
         return {name: value for name, value in vars(self).items() if value is not None}
 
     @property
+    def has_approval(self) -> bool:
+        return self.approve not in (None, False)
+
+    @property
     def is_guarded(self) -> bool:
         """Whether a call has names or may need an approval, so that only a step can follow its rules."""
-        return self.approve not in (None, False) or bool(self.lock or self.reads or self.writes)
+        return self.has_approval or bool(self.lock or self.reads or self.writes)
 
     @property
     def is_read(self) -> bool:

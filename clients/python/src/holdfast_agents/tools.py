@@ -87,7 +87,7 @@ class Tool(Generic[P, T]):
                 "writes: pass the function with @hf.tool itself, or repeat its rules in the step or the table"
             )
         # A run that began under an earlier release has no recorder, and keeps its plain calls.
-        if self._rules.approve not in (None, False) and recording.current.get() is not None:
+        if self._rules.has_approval and recording.current.get() is not None:
             raise Invalid(
                 f"{self.name} was not called, because nobody can approve it inside the step {outer}: call it between "
                 "steps, or give that step approve=True"
