@@ -8,7 +8,8 @@ directory="$PWD/.build/frameworks"
 HOLDFAST_PROGRAM="${HOLDFAST_PROGRAM:-$("${SWIFT:-swift}" build --show-bin-path)/holdfast}"
 export HOLDFAST_PROGRAM PYTHONPATH="$PWD/clients/python/src"
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE='' HOLDFAST_ALL_CELLS=1
-(($# > 0)) || set -- tests/frameworks/{suite,grid} tests/frameworks/test_{openai,pydantic,langgraph,other,provider}*.py
+tests="$PWD/clients/python/tests/frameworks"
+(($# > 0)) || set -- "$tests"/{suite,grid} "$tests"/test_{openai,pydantic,langgraph,other,provider}*.py
 
 # The packages, and the words in the names of their tests.
 declare -A drivers=([langgraph]=langgraph [openai-agents]=openai [pydantic-ai-slim]=pydantic)
