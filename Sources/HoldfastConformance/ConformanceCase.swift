@@ -9,7 +9,6 @@ public import HoldfastResources
 /// ```
 /// Each case uses its own resource names, so that one store can serve all cases, once. The cases never sleep and do not
 /// depend on timing.
-/// judge no duration.
 public struct ConformanceCase: Sendable, CustomStringConvertible {
     /// Opens a handle to the resource with that name in the tested store. Several handles with the same name must refer
     /// to the same resource.

@@ -45,7 +45,7 @@ struct FlawedResource: FencedResource {
     func raise(to token: FencingToken) async throws(ResourceError) -> [UInt8]? {
         try check(token)
         let before = store.state.withLock { $0.values[id]?.value }
-        if flaw == .theValueIsReadBeforeRaising { for _ in 0..<10 { await Task.yield() } }
+        if flaw == .theValueIsReadBeforeRaising { await roundTrip() }
         let raised = try result { state -> Result<[UInt8]?, ResourceError> in
             var it = state.values[id, default: Store.Value()]
             if token.rawValue < it.fence, flaw != .raiseIgnoresTheFence, flaw != .raiseLowersTheFence {
@@ -81,9 +81,12 @@ struct FlawedResource: FencedResource {
             return try result { state in apply(value, token, key, to: &state, checkingAt: state) }
         }
         let before = store.state.withLock { $0 }
-        for _ in 0..<10 { await Task.yield() }
+        await roundTrip()
         return try result { state in apply(value, token, key, to: &state, checkingAt: before) }
     }
+
+    /// Yielding would not do: on a busy machine, each task of a crowd can end before the next one is made.
+    private func roundTrip() async { try? await Task.sleep(for: .milliseconds(2)) }
 
     private func apply(
         _ value: [UInt8], _ token: FencingToken, _ key: IdempotencyKey, to state: inout Store.State,
