@@ -38,7 +38,7 @@ struct AgentArchive: AsyncParsableCommand {
     )
     var keepFor: String?
 
-    @Flag(help: "Give the archive to an empty store at a new address, or accept that the archive has lost runs.")
+    @Flag(help: "Give the archive to an empty store at a new address, accept that it has lost runs, or undo --detach.")
     var attach: Bool = false
 
     @Flag(help: "Let the store forget an archive that is lost. The ids of its runs can then start new runs.")

@@ -14,7 +14,7 @@ import Testing
             ArchiveScripts.begin, ArchiveScripts.snapshot, ArchiveScripts.evict, ArchiveScripts.restore,
             ArchiveScripts.settle, ArchiveScripts.offer, CheckpointScripts.use, CheckpointScripts.schedule,
             CheckpointScripts.due, CheckpointScripts.expire, CheckpointScripts.unlist, CheckpointScripts.export,
-            OwnerScripts.leaveLine, RunStore.awaitScript,
+            OwnerScripts.leaveLine, RunStore.awaitScript, ArchiveScripts.detach,
         ]
 
     /// The names that a script uses as fields of a record, but that the description lacks or the script has not read.

@@ -104,17 +104,18 @@ extension AgentRuns {
     /// Gives the archive to this store, which has taken the place of another one. It also accepts lost commits.
     package func attachArchive() async throws(RunError) {
         try await RunArchive(of: client, prefix: keys.prefix)?.attach()
+        for part in store.partitions.all {
+            _ = try await part.send(RedisCommand("HDEL", part.archiveKey, "written", "detached"))
+        }
         let settings: RunArchive.Settings = try await requiredArchive().settings()
         _ = try await begin(settings, hasItems: settings.hasItems, lease: nil)
-        for part in store.partitions.all { _ = try await part.send(RedisCommand("HDEL", part.archiveKey, "written")) }
     }
 
     /// Lets the store forget its archive, whose runs are then gone for it.
     /// - Returns: whether it had one.
     package func detachArchive() async throws(RunError) -> Bool {
         try await store.partitions.concurrentMap { part throws(RunError) in
-            // The overrides stay, so that the same archive could be named again without deleted items coming back.
-            try await part.send(RedisCommand("HDEL", part.archiveKey, "id", "since", "moved", "written")).integer != 0
+            try await part.callOnce(ArchiveScripts.detach, []).integer == 1
         }.contains(true)
     }
 

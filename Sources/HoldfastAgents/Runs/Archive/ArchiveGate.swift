@@ -11,6 +11,7 @@ import HoldfastRedis
 /// | key | content |
 /// |---|---|
 /// | `P:hf:archive` | `id`; `since` (ms); `moved` once it has items; the last `token` and `written` token; stamps |
+/// | | `detached`: the id of an archive that the store takes back only on request |
 /// | `P:hf:archive:KIND` | the overrides, by their tokens, which follow the clock in microseconds |
 /// | `P:hf:archive:absent:KIND:NAME` | a caller has found that the archive lacks this item |
 /// | `P:hf:archive:mover` | the lease of the worker that moves items; it only saves work |

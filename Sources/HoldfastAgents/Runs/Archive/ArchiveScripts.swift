@@ -10,7 +10,7 @@ enum ArchiveScripts {
     private static let batchBytes: Int = 8 << 20
     private static let chunkBytes: Int = 128 << 10
 
-    /// - `admit(id, hasItems)`: records the archive. Returns false if the store has another one.
+    /// - `admit(id, hasItems)`: records the archive. Returns false if the store has another one, or detached it.
     /// - `headOf(kind, name)`: the head of an item.
     /// - `release(kind, name)`: removes an override, after which the archive has the truth.
     private static let prelude: String =
@@ -21,6 +21,7 @@ enum ArchiveScripts {
             local used, due, expiring = P .. ':hf:checkpoints:used', P .. ':hf:checkpoints:due', P .. ':hf:expiring'
             local function run(id) return P .. ':hf:run:' .. id end
             local function admit(id, hasItems)
+              if field(archive, 'detached') == id then return false end
               if call('HSETNX', archive, 'id', id) == 1 then call('HSET', archive, 'since', int(MS)) end
               if field(archive, 'id') ~= id then return false end
               if hasItems then call('HSET', archive, 'moved', '1') end
@@ -93,6 +94,21 @@ enum ArchiveScripts {
             local isMine = admit(ARGV[2], ARGV[3] == '1') and ARGV[4] ~= '0'
               and call('SET', archive .. ':mover', '', 'NX', 'PX', ARGV[4])
             return { field(archive, 'id'), int(MS), field(archive, 'since'), isMine and 1 or 0 }
+            """)
+
+    /// Forgets the archive. The overrides stay, so that the items that were deleted so far do not come back with it.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix.
+    /// - Returns: 1 if the store had an archive.
+    /// Atomic: a process that still has the URL cannot record the archive again.
+    static let detach: RedisScript = RedisScript(
+        name: "agent.archive.detach",
+        prelude + """
+            if call('HEXISTS', archive, 'id') == 0 then return 0 end
+            call('HSET', archive, 'detached', field(archive, 'id'))
+            call('HDEL', archive, 'id', 'since', 'moved', 'written')
+            return 1
             """)
 
     /// Tells where an item is.

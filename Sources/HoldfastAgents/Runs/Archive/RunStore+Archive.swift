@@ -18,12 +18,18 @@ extension RunStore {
     }
 
     func archive(recorded: String) async throws(RunError) -> RunArchive {
-        guard let archive = try RunArchive(of: whole, prefix: keys.prefix) else {
-            let message: String =
-                "the store moves runs to an archive, and this process lacks its URL: set HOLDFAST_ARCHIVE"
-            throw .store(RedisError(.invalidConfiguration, .notSent, message, server: client.server))
+        func refusal(_ message: String) -> RunError {
+            .store(RedisError(.invalidConfiguration, .notSent, message, server: client.server))
         }
-        try await archive.settings(recorded: recorded)
+        guard let archive = try RunArchive(of: whole, prefix: keys.prefix) else {
+            throw refusal("the store moves runs to an archive, and this process lacks its URL: set HOLDFAST_ARCHIVE")
+        }
+        let id: String = try await archive.settings(recorded: recorded).id
+        if recorded.isEmpty, try await send(RedisCommand("HGET", archiveKey, "detached")).text == id {
+            throw refusal(
+                "the store was detached from this archive: unset HOLDFAST_ARCHIVE. To take it back, with the runs "
+                    + "that were erased since, run 'holdfast agent archive --attach'")
+        }
         return archive
     }
 
@@ -56,10 +62,7 @@ extension RunStore {
     func callOnce(
         _ script: RedisScript, _ arguments: [RedisArgument], isIdempotent: Bool = true
     ) async throws(RunError) -> RedisReply {
-        let all: [RedisArgument] = [RedisArgument(keys.prefix)] + arguments + [hasArchiveURL ? 1 : 0]
-        do { return try await client.run(script, keys: [], arguments: all, idempotent: isIdempotent) } catch {
-            throw .store(error)
-        }
+        try await call(script, arguments + [hasArchiveURL ? 1 : 0], isIdempotent: isIdempotent)
     }
 
     /// Copies a run back into the store, if it is in the archive.

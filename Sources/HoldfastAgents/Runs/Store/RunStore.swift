@@ -117,10 +117,12 @@ struct RunStore: Sendable {
     }
 
     /// Runs a script that may be repeated. Adds the prefix as the first argument.
-    func call(_ script: RedisScript, _ arguments: [RedisArgument]) async throws(RunError) -> RedisReply {
+    func call(
+        _ script: RedisScript, _ arguments: [RedisArgument], isIdempotent: Bool = true
+    ) async throws(RunError) -> RedisReply {
         do {
             return try await client.run(
-                script, keys: [], arguments: [RedisArgument(keys.prefix)] + arguments, idempotent: true)
+                script, keys: [], arguments: [RedisArgument(keys.prefix)] + arguments, idempotent: isIdempotent)
         } catch { throw .store(error) }
     }
 }

@@ -224,3 +224,15 @@ def test_a_restored_store_lists_its_own_state_of_a_run(archived, name):
         for key in keys:
             store.rename(f"backup:{key}", key)
     assert archived.client.info(name).status == "failed" and not archived.client.runs(status="completed")
+
+
+def test_a_detached_archive_comes_back_only_on_request(archived, name):
+    chat.run("first", id=name, thread=name)
+    archived.move()
+    holdfast("agent", "archive", "--detach")
+    for words in (["show", name], ["list"], ["archive", "--move"]):
+        status, output = command("agent", *words)
+        assert status != 0 and "was detached from this archive" in output, output
+    assert command("agent", "list", HOLDFAST_ARCHIVE="")[0] == 0
+    holdfast("agent", "archive", "--attach")
+    assert archived.client.info(name).status == "completed"
