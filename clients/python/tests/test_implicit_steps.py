@@ -70,6 +70,58 @@ def test_tools_in_a_thread_pool_are_steps(client, name, effects):
     assert sorted(effects.lines()) == ["ann", "bob", "paid"]
 
 
+def in_bare_thread(work):
+    def attempt():
+        with contextlib.suppress(hf.Invalid):
+            work()
+
+    thread = threading.Thread(target=attempt)
+    thread.start()
+    thread.join()
+
+
+def test_a_bare_thread_that_would_skip_an_approval_stops_its_run(client, name, effects):
+    pay = hf.tool(lambda: effects.add("paid"), name="pay", approve=True)
+    with pytest.raises(hf.RunFailed, match="pay would skip its approval"):
+        execute(name, lambda run: in_bare_thread(pay))
+    assert effects.lines() == []
+
+
+def test_a_bare_thread_warns_only_of_the_effects_that_are_no_steps(client, name, effects):
+    mail = hf.tool(lambda: effects.add("mail"), name="mail")
+    look = hf.tool(lambda: 1, name="look", effect="pure")
+    other = hf.Workflow(lambda run: mail(), name=f"{name}-other")
+
+    def code(run):
+        for work in (look, lambda: run.step(mail), lambda: other.run(id=f"{name}-own")):
+            in_bare_thread(work)
+        run.step(lambda: in_bare_thread(mail))
+        for work in (mail, other.run, lambda: other.start(delay=3600)):
+            in_bare_thread(work)
+
+    with pytest.warns(UserWarning, match="is no step in a bare thread") as warnings:
+        execute(name, code)
+    assert [str(warning.message).split()[0] for warning in warnings] == ["mail", other.name, "start"]
+    assert effects.lines() == ["mail"] * 5
+
+
+def test_a_pool_that_a_run_has_used_serves_others_outside_it(client, name):
+    pay = hf.tool(lambda: "paid", name="pay", approve=True)
+    with ThreadPoolExecutor(1) as pool:
+        assert execute(name, lambda run: pool.submit(hf.current_run).result().id) == name
+        assert pool.submit(pay).result() == "paid"
+
+
+def test_a_question_without_await_is_no_approval(client, name, effects):
+    async def code(run):
+        if run.ask("refund"):
+            await run.step(effects.add, "refunded")
+
+    with pytest.raises(TypeError, match="write `await run.ask"):
+        execute(name, code)
+    assert effects.lines() == []
+
+
 def test_threads_of_a_pool_lose_no_update(client, name):
     balance, both_have_read = [0], threading.Barrier(2)
 

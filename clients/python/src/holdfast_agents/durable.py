@@ -19,7 +19,7 @@ from ._execution.causes import record_origin
 from ._execution.continuation import Continuation, continuation_in
 from ._execution.execution import Execution
 from ._execution.implicit_steps import CheckpointedCode, ReplayedCode
-from ._execution.pools import follow_thread_pools
+from ._execution.user_threads import follow_threads
 from ._values.encoding import from_text, to_text
 from .client import Client, OnBusy, default_client
 from .costs import Budget
@@ -135,6 +135,8 @@ async def attach(order: Order, function: Callable[[Any], Any], blocks: bool, in_
     """
     options, parent = order.options, runs.current.get()
     recorder = recording.active() if options.id is None else None
+    if options.id is None and not recorder:
+        recording.check_unrecorded(order.name)
     if parent and parent._execution.has_read and (options.id or options.thread) and recording.active():
         warn(
             f"{order.name} has an id or a thread, so it is no child, and its writes are not checked against the reads "
@@ -335,7 +337,7 @@ async def _code(run: Run, function: Callable[[Any], Any], blocks: bool) -> str |
     execution.enter(blocks, has_order=not run.checkpoints)
     outer_run, outer_call = runs.current.set(run), calls.current.set(None)
     recorder = CheckpointedCode() if run.checkpoints else ReplayedCode(run)
-    follow_thread_pools()
+    follow_threads()
     outer_recorder = recording.current.set(recorder if execution.revision > 0 else None)
     try:
         return to_text(function(run.sync) if blocks else await function(run), "the result of the run")

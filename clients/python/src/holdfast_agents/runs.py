@@ -9,6 +9,7 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, Protocol, TypeVar, overload
 
 from . import calls
+from ._awaiting import true_only_when_awaited
 from ._blocking import blocking, finish
 from ._client.options import Order, RunOptions
 from ._execution.continuation import Continuation
@@ -184,6 +185,7 @@ class Run(_View):
         except Diverged as error:
             raise self._execution.diverge(str(error)) from None
 
+    @true_only_when_awaited
     async def ask(
         self, name: str, details: Any = None, *, expires: float | None = None, key: str | None = None
     ) -> Answer:

@@ -69,6 +69,8 @@ class Tool(Generic[P, T]):
             return typing.cast(T, recorder.call(self, args, kwargs))
         if (outer := calls.current.get()) is not None and outer._skips_rules and self._rules.is_guarded:
             self._report_skipped_rules(outer.name)
+        if self.effect != "pure" or self._rules.is_guarded:
+            recording.check_unrecorded(self.name, self._rules.is_guarded)
         return self.function(*args, **kwargs)
 
     def __get__(self, instance: object, owner: type | None = None) -> Tool[P, T]:

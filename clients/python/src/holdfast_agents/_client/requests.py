@@ -30,6 +30,8 @@ class _Requests:
             # A step may be repeated. A job has no such key, because one that repeats by its schedule keeps its own.
             if (call := current_call()) is not None and call._connect is not None and lacks_key(op, fields):
                 fields |= key_in_step(call, op, fields)
+            elif lacks_key(op, fields):
+                recording.check_unrecorded(op.partition(".")[2])
             return await self._call_unrecorded(op, **fields)
         send = functools.partial(self._connect().exchange, self._blocks, op)
         return result(await recorder.request(op, fields, send, self._blocks))

@@ -9,6 +9,8 @@ from typing import Any, Protocol, TypeVar
 
 from .. import calls
 from .._bridge.connection import Message
+from .._collisions import warn
+from ..errors import Invalid
 
 T = TypeVar("T")
 Send = Callable[[Message], Awaitable[Message]]
@@ -32,11 +34,26 @@ class Recorder(Protocol):
 
 
 current: ContextVar[Recorder | None] = ContextVar("holdfast_recorder", default=None)
+in_bare_thread: ContextVar[Callable[[str], object] | None] = ContextVar("holdfast_bare_thread", default=None)
+"""In a thread that a run's code has started: the function that stops this run with a reason."""
 
 
 def active() -> Recorder | None:
     """None outside a run, inside a step, and in a run that began under an earlier release."""
     return current.get() if calls.current.get() is None else None
+
+
+def check_unrecorded(name: str, is_guarded: bool = False) -> None:
+    """Call this before an effect that has no recorder. It objects if the caller is a bare thread of a run's code."""
+    if (stop := in_bare_thread.get()) is None or calls.current.get() is not None:
+        return
+    remedy: str = "use a ThreadPoolExecutor, or give the thread run.step"
+    if is_guarded:
+        reason: str = f"{name} would skip its approval, lock, reads or writes in a bare thread: {remedy}"
+        # The thread's exception does not reach the code.
+        stop(reason)
+        raise Invalid(reason)
+    warn(f"{name} is no step in a bare thread, so each execution of the run's code repeats it: {remedy}")
 
 
 @contextmanager
