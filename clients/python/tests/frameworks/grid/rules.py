@@ -14,6 +14,7 @@ REFUSED = {"lock": {"job"}, "recheck": {"job"}, "look_up": {"job"}}
 class Cell:
     def __init__(self, world, row, way, id, folder):
         self.id, self.name, self.client = id, f"order/{id}", hf.default_client()
+        self.can_repeat_reads = way != "job"
         self._world, self._way = world, lambda plan: ways.WAYS[way](row, plan, id, folder)
 
     def run(self, *plan, behaviour=None):
@@ -110,7 +111,8 @@ def turn(cell):
     seen = []
 
     def behaviour(call):
-        if len(cell.calls("look")) == 3:  # The second look is the check's. By default, the turn lasts a minute.
+        # The check has a look of its own if it can. By default, the turn lasts a minute.
+        if len(cell.calls("look")) == 2 + cell.can_repeat_reads:
             seen.append(cell.is_locked(wait=20))
         return cell.write_during_the_first_look(call)
 
