@@ -104,11 +104,10 @@ extension AgentRuns {
     /// Gives the archive to this store, which has taken the place of another one. It also accepts lost commits.
     package func attachArchive() async throws(RunError) {
         try await RunArchive(of: client, prefix: keys.prefix)?.attach()
-        for part in store.partitions.all {
-            _ = try await part.send(RedisCommand("HDEL", part.archiveKey, "written", "detached"))
-        }
+        for part in store.partitions.all { _ = try await part.send(RedisCommand("HDEL", part.archiveKey, "detached")) }
         let settings: RunArchive.Settings = try await requiredArchive().settings()
         _ = try await begin(settings, hasItems: settings.hasItems, lease: nil)
+        for part in store.partitions.all { _ = try await part.send(RedisCommand("HDEL", part.archiveKey, "written")) }
     }
 
     /// Lets the store forget its archive, whose runs are then gone for it.
