@@ -122,6 +122,15 @@ def test_a_question_without_await_is_no_approval(client, name, effects):
     assert effects.lines() == []
 
 
+def test_a_question_can_be_a_task(client, name):
+    async def code(run):
+        task = asyncio.create_task(run.ask("refund"))
+        assert "Run.ask" in repr(task)
+        return (await asyncio.wait_for(task, 3600)).approved
+
+    assert twice(name, code) is True
+
+
 def test_threads_of_a_pool_lose_no_update(client, name):
     balance, both_have_read = [0], threading.Barrier(2)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import sys
 from collections.abc import Callable, Coroutine, Generator
 from typing import Any, TypeVar, cast
 
@@ -17,6 +18,9 @@ class _Pending(Coroutine[Any, Any, Any]):
         self._name: str = name
 
     def __bool__(self) -> bool:
+        # From Python 3.12 on, the `repr` of a task asks for this.
+        if sys._getframe(1).f_globals.get("__package__") == "asyncio":
+            return True
         self.close()
         raise TypeError(f"run.{self._name} has no answer yet: write `await run.{self._name}(...)`")
 
