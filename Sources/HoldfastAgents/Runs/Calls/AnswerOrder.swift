@@ -65,7 +65,7 @@ struct AnswerOrder: Sendable {
             answer.arrived.count < place.size
         else { return nil }
         let lacksEarlier: Bool = answer.arrived.count { $0 < place.index } < place.index
-        return order.tool.effect != .pure || lacksEarlier ? place.answer : nil
+        return order.tool.effect != .pure || lacksEarlier || answer.isAsking ? place.answer : nil
     }
 
     /// For a call that could begin an attempt.

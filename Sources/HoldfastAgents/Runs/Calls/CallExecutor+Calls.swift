@@ -128,6 +128,8 @@ extension CallExecutor {
             let isConcurrent: Bool = state.calls.caller == .program || order.tool.isConcurrent
             let action: CallTable.Action = running.contains(index) ? .wait : try await advance(index, order)
             if case .lookUp = action { lookUps.append(index) }
+            // A run that began to wait now would have only a part of the answer, and show only a part of its questions.
+            if case .asking = state.calls[index].stage, let answers { awaitsMissingCall(index, order, answers, &pause) }
             if case .begin = action, let answers, try await isHeldBack(index, order, by: answers, &pause) {
                 isAnyHeld = true
                 if state.calls[index].outcome == nil { (isAnyOpen, isBarred) = (true, isBarred || !isConcurrent) }
@@ -177,18 +179,24 @@ extension CallExecutor {
         return AnswerOrder(state.calls, orders)
     }
 
+    /// Whether the framework may still ask for another call of this answer. If so, `pause` keeps the run on its worker.
+    @discardableResult
+    private mutating func awaitsMissingCall(
+        _ index: Int, _ order: CallOrder, _ answers: AnswerOrder, _ pause: inout Duration?
+    ) -> Bool {
+        guard let answer = answers.incompleteAnswer(of: index, order, in: state.calls) else { return false }
+        let end: Instant = answerDeadlines[answer] ?? runtime.now.advanced(by: AnswerOrder.patience)
+        answerDeadlines[answer] = end
+        guard runtime.now < end else { return false }
+        pause = min(pause ?? AnswerOrder.patience, runtime.now.duration(to: end))
+        return true
+    }
+
     /// Whether the other calls of its answer keep a call from beginning. After a denial, this ends the call.
     private mutating func isHeldBack(
         _ index: Int, _ order: CallOrder, by answers: AnswerOrder, _ pause: inout Duration?
     ) async throws(RunError) -> Bool {
-        if let answer = answers.incompleteAnswer(of: index, order, in: state.calls) {
-            let end: Instant = answerDeadlines[answer] ?? runtime.now.advanced(by: AnswerOrder.patience)
-            answerDeadlines[answer] = end
-            if runtime.now < end {
-                pause = min(pause ?? AnswerOrder.patience, runtime.now.duration(to: end))
-                return true
-            }
-        }
+        if awaitsMissingCall(index, order, answers, &pause) { return true }
         switch answers.verdict(for: index, order, in: state.calls) {
         case .begins: return false
         case .waits: return true

@@ -2,6 +2,7 @@
 
 import asyncio
 import threading
+import time
 import uuid
 
 import pydantic
@@ -234,6 +235,18 @@ def test_a_call_has_the_arguments_that_were_approved_and_keeps_its_secrets(clien
     client.approve(question)
     assert texts(invoke()) == ["paid with {context.token}"]
     assert given == [{"token": secret, "reference": question.arguments["reference"]}]
+
+
+def test_a_question_waits_for_the_other_calls_of_its_answer(config, pay):
+    def late(request, handler):
+        if request.tool_call["name"] == "wire":
+            time.sleep(0.1)
+        return handler(request)
+
+    graph = durable(calling(pay, wire, wrap_tool_call=late), {"pay": {"approve": True}, "wire": {"approve": True}})
+    with pytest.raises(hf.RunWaiting) as waiting:
+        graph.invoke(NOTHING, config)
+    assert sorted(question.tool for question in waiting.value.questions) == ["pay", "wire"]
 
 
 def test_a_refusal_fails_the_run_although_a_fallback_catches_it(config, pay, keys):

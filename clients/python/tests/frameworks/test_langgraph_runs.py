@@ -57,7 +57,7 @@ def test_the_next_message_finds_a_true_result_for_each_call_of_an_ended_run(clie
 
     @wrap_tool_call
     def in_order(request, handler):
-        """The run waits for a person as soon as it is idle, so the calls without a question must begin first."""
+        """No effect begins while a person is asked, so the calls without a question must begin first."""
         earlier = {"wire": "pay", "mail": "wire"}.get(request.tool_call["name"])
         assert earlier is None or begun[earlier].wait(PATIENCE)
         return handler(request)
