@@ -43,8 +43,7 @@ def denial(cell):
 
 def approvals(cell):
     run = together(cell, 1000, 2000)
-    eventually(lambda: len(cell.client.questions(run)) == 2)  # LangGraph asks for each call in its own thread.
-    first, second = sorted(cell.client.questions(run), key=lambda one: one.arguments["cents"])
+    first, second = sorted(cell.client.wait(run, timeout=PATIENCE).questions, key=lambda one: one.arguments["cents"])
     cell.client.approve(second)
     assert len(cell.client.wait(run, timeout=PATIENCE).questions) == 1 and amounts(cell) == []
     cell.client.deny(first)
