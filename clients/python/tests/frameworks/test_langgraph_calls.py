@@ -2,8 +2,8 @@
 
 import asyncio
 import threading
-import time
 import uuid
+from contextvars import Context
 
 import pydantic
 import pytest
@@ -19,7 +19,7 @@ from langgraph.prebuilt import ToolNode
 from langgraph.pregel import _runner
 from langgraph.types import Command, RetryPolicy, Send, interrupt
 from suite.scene import serve_mcp
-from support import PATIENCE
+from support import PATIENCE, eventually
 
 import holdfast_agents as hf
 from holdfast_agents.langgraph import HoldfastSaver, _trial, durable
@@ -237,15 +237,15 @@ def test_a_call_has_the_arguments_that_were_approved_and_keeps_its_secrets(clien
     assert given == [{"token": secret, "reference": question.arguments["reference"]}]
 
 
-def test_a_question_waits_for_the_other_calls_of_its_answer(config, pay):
+def test_a_question_waits_for_the_other_calls_of_its_answer(client, config, name, pay):
     def late(request, handler):
         if request.tool_call["name"] == "wire":
-            time.sleep(0.1)
+            Context().run(eventually, lambda: client.questions(name))
         return handler(request)
 
     graph = durable(calling(pay, wire, wrap_tool_call=late), {"pay": {"approve": True}, "wire": {"approve": True}})
     with pytest.raises(hf.RunWaiting) as waiting:
-        graph.invoke(NOTHING, config)
+        graph.invoke(NOTHING, config, id=name)
     assert sorted(question.tool for question in waiting.value.questions) == ["pay", "wire"]
 
 
