@@ -69,7 +69,7 @@ extension Sample {
         """,
     ]
 
-    /// Leaves a run that waits for a job and a person, and one that no worker has seen.
+    /// Leaves a run with a job that waits for a person, and one that no worker has seen.
     func storeAgentFiles() async throws {
         try FileManager.default.createDirectory(atPath: agentsPath, withIntermediateDirectories: true)
         for (name, text) in Self.files {
@@ -92,10 +92,12 @@ extension Sample {
         }
         #expect(try AgentCatalogue(path: agentsPath).description(for: request)?.name == "office")
 
-        try await worker.worker(["files"], isBurst: true).run()
-        try await BuiltModules.output(of: ["agent", "approve", "file:1:1"] + storeOption)
-        try await BuiltModules.output(
-            of: ["agent", "resume", "file", "--agents", agentsPath] + storeOption + nodesOption)
+        // Since 0.3.0 the job begins only after the approval of the other call.
+        try await worker.serve(["files"]) {
+            try await BuiltModules.output(of: ["agent", "approve", "file:1:1"] + storeOption)
+            try await BuiltModules.output(
+                of: ["agent", "resume", "file", "--agents", agentsPath] + storeOption + nodesOption)
+        }
         #expect(try await worker.runs.end(of: "file")?.text == "Refunded.")
         #expect(try await worker.calls(of: "file") == ["bill"])
         let refunds = try String(contentsOfFile: "\(agentsPath)/refunds.log", encoding: .utf8)

@@ -55,8 +55,9 @@ class Installation:
 
 
 @contextlib.contextmanager
-def installation(postgres, monkeypatch, *options):
-    with tempfile.TemporaryDirectory(prefix="holdfast-") as directory:
+def installation(postgres, monkeypatch, *options, directory=None):
+    with tempfile.TemporaryDirectory(prefix="holdfast-") as temporary:
+        directory = directory or temporary
         report = holdfast("cluster", "up", "--json", "--dir", directory, *(options or ("--nodes", "0")))
         outer = hf.default_client()
         try:

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import psycopg
 import pytest
 import releases
-from archive_support import chat, installation, mended
+from archive_support import chat, effects, installation, mended
 from releases import holdfast, output
 
 import holdfast_agents as hf
@@ -18,6 +18,7 @@ from holdfast_agents import postgres
 
 NAME = "postgres.sql.gz"
 ARCHIVE = "archive.sql.gz"
+BOTH = "store-and-archive.tar.gz"
 
 
 def program(name):
@@ -54,10 +55,13 @@ def search(url, question):
 
 
 def record(name, directory, *source):
+    return write_dump(releases.file_to_record(name, otherwise=directory), *source)
+
+
+def write_dump(dump, *source):
     lines = output(program("pg_dump"), "--no-owner", *source).splitlines(keepends=True)
     # An older psql does not know these commands.
     script = "".join(line for line in lines if not line.startswith(("\\restrict", "\\unrestrict")))
-    dump = releases.file_to_record(name, otherwise=directory)
     dump.write_bytes(gzip.compress(script.encode(), mtime=0))
     return dump
 
@@ -123,3 +127,39 @@ def test_a_backup_of_an_archive_serves_a_new_store(postgres_server, monkeypatch,
             assert chat.run("first", fails=True, id="backed-up", thread="ann") == ["first"]
             assert chat.run("second", thread="ann") == ["first", "second"]
             assert both.move()["archivedRuns"] == 2
+
+
+def continue_both(sample, directory, postgres_server, monkeypatch):
+    releases.unpack(sample, directory)
+    with installation(postgres_server, monkeypatch, directory=directory / "cluster") as both:
+        restore(directory / ARCHIVE, both.archive_url, directory)
+        effects.clear()
+        assert both.stored("moved") == [] and len(both.client.runs(status="completed")) == 2
+        assert chat.run("first", id="moved", thread="ann") == ["first"]
+        assert chat.run("first", id="stayed", thread="bob") == ["first"]
+        assert effects == []
+        assert chat.run("second", thread="ann") == ["first", "second"]
+        with hf.lock("order/ann") as lease:
+            assert lease.token > lease.read()
+        assert both.move()["archivedRuns"] == 3
+
+
+@pytest.mark.parametrize("sample", releases.files(BOTH))
+def test_a_released_store_goes_on_with_its_archive(sample, postgres_server, monkeypatch, tmp_path):
+    continue_both(sample, tmp_path / "sample", postgres_server, monkeypatch)
+
+
+def test_a_store_of_today_could_go_on_with_its_archive(postgres_server, monkeypatch, tmp_path):
+    made = tmp_path / "made"
+    with installation(postgres_server, monkeypatch, directory=made / "cluster") as both:
+        chat.run("first", id="moved", thread="ann")
+        both.move()
+        chat.run("first", id="stayed", thread="bob")
+        with hf.lock("order/ann") as lease:
+            lease.write(lease.token)
+        write_dump(made / ARCHIVE, "--schema", "holdfast_archive", both.archive_url)
+        # A sample is opened years after it was made.
+        with both.redis as store:
+            for key in store.keys():
+                store.persist(key)
+    continue_both(releases.pack(made, BOTH, otherwise=tmp_path), tmp_path / "sample", postgres_server, monkeypatch)

@@ -1,9 +1,6 @@
-"""The build continues the Python runs that each release has stored: on one store, with partitions, and embedded."""
+"""The build continues the Python runs that each release has stored, on each arrangement of servers."""
 
-import json
-import random
-import socket
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 
 import pytest
 import released_agents
@@ -12,14 +9,15 @@ import released_runs
 import released_waits
 import releases
 from released_runs import effects_of
-from releases import holdfast, output
+from releases import holdfast
 from support import Ledger
 
 import holdfast_agents as hf
 from holdfast_agents.langgraph import HoldfastSaver
 
 CASES = released_runs.CASES | released_calls.CASES | released_agents.CASES | released_waits.CASES
-STORES = {"python.tar.gz": [], "python-partitions.tar.gz": ["--shards", "1", "--partitions", "4"]}
+ONE_SERVER = "python-one-server.tar.gz"
+STORES = {"python.tar.gz": [], "python-partitions.tar.gz": ["--shards", "1", "--partitions", "4"], ONE_SERVER: []}
 EMBEDDED = "python-embedded.tar.gz"
 EMBEDDED_CASES = ["booked", "thread", "values", "read", "events", "streamed"]
 
@@ -40,9 +38,9 @@ def application(sample, **servers):
 
 
 @contextmanager
-def servers(sample, *options):
+def servers(sample, name, *options):
     directory = sample / "cluster"
-    holdfast("cluster", "up", "--dir", directory, "--nodes", "3", *options)
+    holdfast("cluster", "up", "--dir", directory, "--nodes", "0" if name == ONE_SERVER else "3", *options)
     try:
         with application(sample, directory=directory):
             yield
@@ -64,29 +62,11 @@ def embedded(sample):
             holdfast("cluster", "down", "--dir", sample / ".holdfast")
 
 
-def free_port():
-    """A node of a Redis Cluster also needs the port that is 10,000 higher."""
-    for port in random.sample(range(10_000, 20_000), 100):
-        with suppress(OSError), socket.socket() as first, socket.socket() as second:
-            first.bind(("127.0.0.1", port))
-            second.bind(("127.0.0.1", port + 10_000))
-            return port
-    raise OSError("no free port was found")
-
-
 @contextmanager
 def opened(archive, directory):
     """Starts the servers of an archive, and gives the names of its cases."""
-    directory.mkdir()
-    output("tar", "-xzf", archive, "-C", directory)
-    is_embedded = archive.name == EMBEDDED
-    if not is_embedded:
-        # A Redis Cluster insists on its recorded port, which may be in use here.
-        file = directory / "cluster/cluster.json"
-        state = json.loads(file.read_text())
-        state["members"][-1]["port"] = free_port()
-        file.write_text(json.dumps(state))
-    with embedded(directory) if is_embedded else servers(directory):
+    releases.unpack(archive, directory)
+    with embedded(directory) if archive.name == EMBEDDED else servers(directory, archive.name):
         yield (directory / "cases").read_text().split()
 
 
@@ -113,13 +93,10 @@ def test_a_release_of_today_could_be_continued(name, tmp_path):
     sample.mkdir()
     ids = EMBEDDED_CASES if name == EMBEDDED else CASES
     (sample / "cases").write_text("\n".join(ids))
-    with embedded(sample) if name == EMBEDDED else servers(sample, *STORES[name]):
+    with embedded(sample) if name == EMBEDDED else servers(sample, name, *STORES[name]):
         for id in ids:
             CASES[id].store(id)
-    archive = releases.file_to_record(name, otherwise=tmp_path)
-    neutral = ["--sort=name", "--owner=0", "--group=0", "--mtime=2026-01-01", "--exclude=redis.*", "--exclude=lock"]
-    output("tar", "-czf", archive, "-C", sample, *neutral, ".")
-    finish_all(archive, tmp_path / "sample")
+    finish_all(releases.pack(sample, name, otherwise=tmp_path), tmp_path / "sample")
 
 
 @pytest.mark.parametrize("archive", releases.files("python.tar.gz")[:1])
