@@ -56,7 +56,7 @@ RUN apt-get update && apt-get install --yes --no-install-recommends python3-venv
     && install --directory --owner=holdfast --group=holdfast /home/holdfast/bank
 COPY clients/python /src/clients/python
 # The package's version is a link to this file.
-COPY Sources/HoldfastCommands/VERSION /src/Sources/HoldfastCommands/VERSION
+COPY Sources/Hosts/HoldfastCommands/VERSION /src/Sources/Hosts/HoldfastCommands/VERSION
 COPY Examples/chat /opt/chat
 RUN python3 -m venv /opt/venv \
     && /opt/venv/bin/pip install --no-cache-dir /src/clients/python --requirement /opt/chat/requirements.txt

@@ -14,8 +14,12 @@ func module(_ name: String, _ dependencies: [Target.Dependency] = [], resources:
     .target(name: name, dependencies: dependencies, resources: resources, swiftSettings: strict)
 }
 
+func program(_ name: String, _ dependencies: [Target.Dependency], resources: [Resource] = []) -> Target {
+    .executableTarget(name: name, dependencies: dependencies, resources: resources, swiftSettings: strict)
+}
+
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name, dependencies: dependencies + ["TestTags"], swiftSettings: strict)
+    .testTarget(name: name, dependencies: dependencies + ["Checkout", "TestTags"], swiftSettings: strict)
 }
 
 /// A product of a package that SwiftPM fetches only with the trait `Full`.
@@ -100,17 +104,24 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0"),
         .package(url: "https://github.com/apple/swift-nio-extras", from: "1.35.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
-    ],
-    targets: [
-        // C, each behind one small header.
+    ]
+)
+
+/// Each target has the folder of its name within that of its group, and lists all that it may import.
+@MainActor func add(_ group: String, _ targets: [Target]) {
+    for target in targets { target.path = "\(group)/\(target.name)" }
+    package.targets += targets
+}
+
+add(
+    "Sources/Base",
+    [
         .target(name: "CHiredis", linkerSettings: [.linkedLibrary("hiredis")]),
         .target(name: "CCurl", linkerSettings: [.linkedLibrary("curl")]),
         .target(name: "COpenSSL", linkerSettings: [.linkedLibrary("crypto")]),
         .target(name: "CProcess"),
         .target(name: "CRabbitMQ", linkerSettings: [.linkedLibrary("rabbitmq"), .linkedLibrary("ssl")]),
         .target(name: "CZlib", linkerSettings: [.linkedLibrary("z")]),
-
-        // Each module with what it may import; CONTRIBUTING.md says what it is for.
         module("HoldfastRuntime"),
         module("HoldfastJSON", ["HoldfastRuntime"]),
         module("HoldfastDigest", ["COpenSSL"]),
@@ -119,6 +130,13 @@ let package = Package(
         module("HoldfastTerminal", ["HoldfastProcess", "HoldfastRuntime", log]),
         module("HoldfastPostgres", ["HoldfastRuntime"]),
         module("HoldfastHTTP", ["CCurl", "HoldfastRuntime", deque]),
+        module("HoldfastMetrics", [metrics, httpTypes, hummingbird, log, nioCore]),
+        module("HoldfastTraces", ["HoldfastHTTP", "HoldfastRuntime", log, tracing]),
+    ])
+
+add(
+    "Sources/Redis",
+    [
         module(
             "HoldfastRedis", ["CHiredis", "HoldfastProcess", "HoldfastRuntime", log, nioCore, nioPosix, nioTLS, deque]),
         module("HoldfastRedisTLS", ["HoldfastRedis", "HoldfastRuntime", nioCore, nioSSL]),
@@ -143,6 +161,13 @@ let package = Package(
                 log, metrics, tracing,
             ]),
         module("HoldfastPrograms", ["HoldfastJSON", "HoldfastJobs", "HoldfastProcess", "HoldfastRuntime"]),
+        module("HoldfastServices", ["HoldfastJobs", "HoldfastLocks", "HoldfastRedis", serviceLifecycle]),
+        module("HoldfastCluster", ["HoldfastProcess", "HoldfastRedis", "HoldfastRuntime"]),
+    ])
+
+add(
+    "Sources/Runs",
+    [
         module(
             "HoldfastAgents",
             [
@@ -150,6 +175,25 @@ let package = Package(
                 "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", log, metrics, tracing,
             ]),
         module("HoldfastWorkflows", ["HoldfastAgents", "HoldfastJobs", "HoldfastRuntime"]),
+        module("HoldfastCompatibility", ["HoldfastAgents"]),
+        module(
+            "Holdfast",
+            [
+                "HoldfastAgents", "HoldfastCompatibility", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
+                "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
+            ]),
+        module(
+            "HoldfastTesting",
+            [
+                "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
+                "HoldfastRuntime",
+                "HoldfastWorkflows",
+            ]),
+    ])
+
+add(
+    "Sources/Hosts",
+    [
         module(
             "HoldfastBridge",
             [
@@ -176,21 +220,12 @@ let package = Package(
                 "CZlib", "HoldfastAgents", "HoldfastDigest", "HoldfastHTTP", "HoldfastJobs", "HoldfastPostgres",
                 "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", sqlite,
             ]),
-        module("HoldfastCompatibility", ["HoldfastAgents"]),
         module(
             "HoldfastMCP",
             [
                 "HoldfastAgents", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastResources", "HoldfastRuntime",
             ]),
-        module(
-            "Holdfast",
-            [
-                "HoldfastAgents", "HoldfastCompatibility", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
-            ]),
-        module("HoldfastServices", ["HoldfastJobs", "HoldfastLocks", "HoldfastRedis", serviceLifecycle]),
-        module("HoldfastMetrics", [metrics, httpTypes, hummingbird, log, nioCore]),
         module(
             "HoldfastGateway",
             [
@@ -203,7 +238,24 @@ let package = Package(
                 .embedInCode("Dashboard/Assets/dashboard.css"), .embedInCode("Dashboard/Assets/dashboard.js"),
                 .embedInCode("Dashboard/Assets/dashboard.svg"),
             ]),
-        module("HoldfastTraces", ["HoldfastHTTP", "HoldfastRuntime", log, tracing]),
+        module(
+            "HoldfastCommands",
+            [
+                "HoldfastAgentFiles", "HoldfastAgents", "HoldfastBridge",
+                "HoldfastChaos", "HoldfastCluster", "HoldfastDocuments",
+                "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastMCP",
+                "HoldfastMeasurement", "HoldfastMetrics", "HoldfastPostgres", "HoldfastProcess", "HoldfastPrograms",
+                "HoldfastRedis", "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces",
+                arguments, log, metrics,
+                nioCore, nioPosix, tracing, "HoldfastCrashTesting", "HoldfastTerminal",
+            ], resources: [.embedInCode("VERSION")]),
+        program("HoldfastMain", ["HoldfastCommands"]),
+    ])
+
+add(
+    "Sources/Proof",
+    [
         module(
             "HoldfastMeasurement",
             [
@@ -211,14 +263,6 @@ let package = Package(
                 "HoldfastResources", "HoldfastRuntime", "HoldfastTerminal", "HoldfastWorkflows", histogram, log,
             ]),
         module("HoldfastHistory", ["HoldfastJSON", "HoldfastRuntime"]),
-        module("HoldfastCluster", ["HoldfastProcess", "HoldfastRedis", "HoldfastRuntime"]),
-        module(
-            "HoldfastTesting",
-            [
-                "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
-                "HoldfastRuntime",
-                "HoldfastWorkflows",
-            ]),
         module(
             "HoldfastChaos",
             [
@@ -233,131 +277,131 @@ let package = Package(
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastChaos", "HoldfastHTTP", "HoldfastHistory",
                 "HoldfastProcess", "HoldfastRuntime", "HoldfastYAML", nioCore, nioHTTP1, nioPosix,
             ]),
-        module(
-            "HoldfastCommands",
-            [
-                "HoldfastAgentFiles", "HoldfastAgents", "HoldfastBridge",
-                "HoldfastChaos", "HoldfastCluster", "HoldfastDocuments",
-                "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastMCP",
-                "HoldfastMeasurement", "HoldfastMetrics", "HoldfastPostgres", "HoldfastProcess", "HoldfastPrograms",
-                "HoldfastRedis", "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces",
-                arguments, log, metrics,
-                nioCore, nioPosix, tracing, "HoldfastCrashTesting", "HoldfastTerminal",
-            ], resources: [.embedInCode("VERSION")]),
-        .executableTarget(name: "HoldfastMain", dependencies: ["HoldfastCommands"], swiftSettings: strict),
-        .executableTarget(
-            name: "HoldfastDemo", dependencies: ["HoldfastChaos", "HoldfastProcess", "HoldfastTerminal"],
-            swiftSettings: strict),
+        program("HoldfastDemo", ["HoldfastChaos", "HoldfastProcess", "HoldfastTerminal"]),
+    ])
 
-        // Benchmarks.
-        .target(name: "CFloor", path: "Benchmarks/CFloor", linkerSettings: [.linkedLibrary("hiredis")]),
-        .executableTarget(
-            name: "HoldfastBench",
-            dependencies: [
+add(
+    "Benchmarks",
+    [
+        .target(name: "CFloor", linkerSettings: [.linkedLibrary("hiredis")]),
+        program(
+            "HoldfastBench",
+            [
                 "CFloor", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastMeasurement",
                 "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LockSoak", arguments,
                 httpTypes, hummingbird, log, nioCore,
-            ], path: "Benchmarks/HoldfastBench", swiftSettings: strict),
+            ]),
+    ])
 
-        // Examples, each explained on a page in docs.
-        .executableTarget(
-            name: "DocumentQuestions",
-            dependencies: [
+add(
+    "Examples",
+    [
+        program(
+            "DocumentQuestions",
+            [
                 "Holdfast", "HoldfastCluster", "HoldfastDocuments", "HoldfastHTTP", arguments, httpTypes, hummingbird,
                 log, nioCore,
-            ], path: "Examples/DocumentQuestions",
+            ],
             resources: [
                 .embedInCode("Documents/coffee-machine.md"), .embedInCode("Documents/warranty.html"),
                 .embedInCode("Documents/recall.eml"), .embedInCode("page.html"),
-            ], swiftSettings: strict),
-        .executableTarget(
-            name: "InsuranceClaim",
-            dependencies: [
+            ]),
+        program(
+            "InsuranceClaim",
+            [
                 "Holdfast", "HoldfastCluster", "HoldfastGateway", "HoldfastHTTP", "HoldfastProcess", arguments,
                 httpTypes, hummingbird, log, nioCore,
-            ], path: "Examples/InsuranceClaim", swiftSettings: strict),
+            ]),
+    ])
 
-        // Support for tests.
-        .target(name: "TestTags", path: "Tests/TestTags", swiftSettings: strict),
-        .target(
-            name: "TestWorld", dependencies: ["HoldfastProcess", "HoldfastRuntime"], path: "Tests/TestWorld",
-            swiftSettings: strict),
-        .target(
-            name: "LocalHTTPServer", dependencies: [nioCore, nioPosix, nioHTTP1], path: "Tests/LocalHTTPServer",
-            swiftSettings: strict),
-        .target(
-            name: "RedisFixture",
-            dependencies: ["HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "TestWorld"],
-            path: "Tests/RedisFixture", swiftSettings: strict),
-        .target(
-            name: "LockFaults", dependencies: ["HoldfastRedis", "HoldfastRuntime", nioCore], path: "Tests/LockFaults",
-            swiftSettings: strict),
-        .target(
-            name: "LockSoak",
-            dependencies: [
+add(
+    "Tests/Support",
+    [
+        module("Checkout"),
+        module("TestTags"),
+        module("TestWorld", ["HoldfastProcess", "HoldfastRuntime"]),
+        module("LocalHTTPServer", [nioCore, nioPosix, nioHTTP1]),
+        module(
+            "RedisFixture",
+            ["HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "TestWorld"]),
+        module("LockFaults", ["HoldfastRedis", "HoldfastRuntime", nioCore]),
+        module(
+            "LockSoak",
+            [
                 "HoldfastCluster", "HoldfastLocks", "HoldfastMeasurement", "HoldfastRedis", "HoldfastRuntime",
                 "LockFaults",
-            ],
-            path: "Tests/LockSoak", swiftSettings: strict),
+            ]),
         // A process for the tests to kill while it writes to a fenced resource.
-        .executableTarget(
-            name: "resource-writer",
-            dependencies: ["HoldfastLocks", "HoldfastResources", "HoldfastRuntime", "HoldfastSQLite"],
-            path: "Tests/ResourceWriter", swiftSettings: strict),
+        program(
+            "resource-writer",
+            ["HoldfastLocks", "HoldfastResources", "HoldfastRuntime", "HoldfastSQLite"]),
         // Jobs with effects, and blows at the moments that matter.
-        .target(
-            name: "JobFaults",
-            dependencies: [
+        module(
+            "JobFaults",
+            [
                 "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis", "HoldfastResources",
                 "HoldfastRuntime", nioCore,
-            ], path: "Tests/JobFaults", swiftSettings: strict),
+            ]),
         // A worker for the tests to kill and to freeze.
-        .executableTarget(
-            name: "job-worker",
-            dependencies: ["HoldfastJobs", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "JobFaults"],
-            path: "Tests/JobWorker", swiftSettings: strict),
+        program(
+            "job-worker",
+            ["HoldfastJobs", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "JobFaults"]),
         // An agent with every kind of effect, and a worker of it for the tests to kill.
-        .target(
-            name: "AgentFaults",
-            dependencies: [
+        module(
+            "AgentFaults",
+            [
                 "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows", "HoldfastTesting", "TestWorld",
-            ], path: "Tests/AgentFaults", swiftSettings: strict),
-        .executableTarget(
-            name: "agent-worker",
-            dependencies: [
+            ]),
+        program(
+            "agent-worker",
+            [
                 "AgentFaults", "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastWorkflows", "JobFaults",
-            ], path: "Tests/AgentWorker", swiftSettings: strict),
+            ]),
         // A worker of agent files for the tests to kill.
-        .executableTarget(
-            name: "agent-file-worker",
-            dependencies: [
+        program(
+            "agent-file-worker",
+            [
                 "AgentFaults", "HoldfastAgentFiles", "HoldfastAgents", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastProcess", "HoldfastRedis", "JobFaults",
-            ], path: "Tests/AgentFileWorker", swiftSettings: strict),
+            ]),
         // A parent for the tests to kill: what it starts must die with it.
-        .executableTarget(
-            name: "holdfast-fixture", dependencies: ["HoldfastCluster", "HoldfastProcess"], path: "Tests/Fixture",
-            swiftSettings: strict),
-
+        program("holdfast-fixture", ["HoldfastCluster", "HoldfastProcess"]),
         // All parsers of what comes from outside, for ParserTests and for `make fuzz`.
-        .target(
-            name: "Parsers",
-            dependencies: [
+        module(
+            "Parsers",
+            [
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastChaos", "HoldfastCommands",
                 "HoldfastDocuments", "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJobs",
                 "HoldfastLocks", "HoldfastMCP", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
                 "HoldfastResources", "HoldfastRuntime", "HoldfastTraces", "HoldfastCrashTesting",
-            ], path: "Tests/Parsers", swiftSettings: strict),
+            ]),
+    ])
 
-        tests("TidyTests", []),
+add(
+    "Tests/Base",
+    [
         tests("HoldfastRuntimeTests", ["HoldfastRuntime"]),
         tests("HoldfastJSONTests", ["HoldfastJSON", "HoldfastRuntime"]),
         tests("HoldfastYAMLTests", ["HoldfastYAML"]),
         tests("HoldfastDigestTests", ["HoldfastDigest"]),
         tests("HoldfastProcessTests", ["HoldfastProcess", "HoldfastRuntime", "holdfast-fixture", "TestWorld"]),
+        tests("HoldfastMetricsTests", ["HoldfastMetrics", "HoldfastHTTP", metrics]),
+        tests(
+            "HoldfastTracesTests",
+            [
+                "HoldfastAgents", "HoldfastHTTP", "HoldfastRuntime", "HoldfastTraces", "LocalHTTPServer", tracing,
+                inMemoryTracing,
+            ]),
+        tests(
+            "HoldfastHTTPTests",
+            ["CCurl", "HoldfastHTTP", "HoldfastRuntime", "LocalHTTPServer", "TestWorld", nioCore, nioPosix]),
+    ])
+
+add(
+    "Tests/Redis",
+    [
         tests(
             "HoldfastRedisTests",
             [
@@ -367,12 +411,6 @@ let package = Package(
         tests(
             "HoldfastRedisTLSTests",
             ["HoldfastRedisTLS", "HoldfastRedis", "HoldfastProcess", "RedisFixture", "TestWorld"]),
-        tests(
-            "HoldfastMeasurementTests",
-            [
-                "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastMeasurement", "HoldfastRedis",
-                "HoldfastRuntime",
-            ]),
         tests(
             "HoldfastLocksTests",
             [
@@ -406,6 +444,49 @@ let package = Package(
                 "job-worker", log, metrics, metricsTestKit, tracing, inMemoryTracing,
             ]),
         tests(
+            "HoldfastProgramsTests",
+            [
+                "HoldfastPrograms", "HoldfastCluster", "HoldfastJobs", "HoldfastProcess", "HoldfastRedis",
+                "HoldfastRuntime", "TestWorld",
+            ]),
+        tests(
+            "HoldfastClusterTests",
+            [
+                "HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "holdfast-fixture", yams,
+                "TestWorld",
+            ]),
+        tests(
+            "HoldfastServicesTests",
+            [
+                "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis", "HoldfastServices",
+                "RedisFixture", serviceLifecycle,
+            ]),
+    ])
+
+add(
+    "Tests/Runs",
+    [
+        tests("HoldfastTests", ["Holdfast", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastTesting"]),
+        tests(
+            "HoldfastWorkflowsTests",
+            [
+                "AgentFaults", "HoldfastAgents", "HoldfastJobs", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime",
+                "HoldfastWorkflows", "RedisFixture", "TestWorld", "agent-worker",
+            ]),
+        tests(
+            "HoldfastAgentsTests",
+            [
+                "AgentFaults", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastMCP", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastWorkflows",
+                "LocalHTTPServer", "LockFaults",
+                "RedisFixture", "HoldfastTesting", "TestWorld", "agent-worker",
+            ]),
+    ])
+
+add(
+    "Tests/Hosts",
+    [
+        tests(
             "HoldfastGatewayTests",
             [
                 "HoldfastAgents", "HoldfastCluster", "HoldfastConformance", "HoldfastDocuments", "HoldfastGateway",
@@ -430,21 +511,6 @@ let package = Package(
                 "HoldfastMain", "HoldfastPostgres", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime",
                 "LocalHTTPServer", "TestWorld", "DocumentQuestions", "RedisFixture", "HoldfastTesting", sqlite,
             ]),
-        tests("DocumentQuestionsTests", ["DocumentQuestions", "HoldfastHTTP", "HoldfastProcess"]),
-        tests("HoldfastMetricsTests", ["HoldfastMetrics", "HoldfastHTTP", metrics]),
-        tests(
-            "HoldfastProgramsTests",
-            [
-                "HoldfastPrograms", "HoldfastCluster", "HoldfastJobs", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastRuntime", "TestWorld",
-            ]),
-        tests("HoldfastHistoryTests", ["HoldfastHistory", "HoldfastRuntime"]),
-        tests(
-            "HoldfastClusterTests",
-            [
-                "HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "holdfast-fixture", yams,
-                "TestWorld",
-            ]),
         tests(
             "HoldfastCommandsTests",
             [
@@ -452,6 +518,25 @@ let package = Package(
                 "HoldfastLocks", "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime",
                 "LocalHTTPServer", "HoldfastMain", arguments, "RedisFixture", "TestWorld",
             ]),
+        tests(
+            "HoldfastMCPTests",
+            [
+                "HoldfastMCP", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastMain", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LocalHTTPServer",
+                "HoldfastTesting", "TestWorld",
+            ]),
+    ])
+
+add(
+    "Tests/Proof",
+    [
+        tests(
+            "HoldfastMeasurementTests",
+            [
+                "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastMeasurement", "HoldfastRedis",
+                "HoldfastRuntime",
+            ]),
+        tests("HoldfastHistoryTests", ["HoldfastHistory", "HoldfastRuntime"]),
         tests(
             "HoldfastChaosTests",
             [
@@ -466,13 +551,13 @@ let package = Package(
                 "HoldfastAgents", "HoldfastChaos", "HoldfastCrashTesting", "HoldfastHistory", "HoldfastMain",
                 "HoldfastProcess", "HoldfastRuntime", "LocalHTTPServer", "TestWorld",
             ]),
-        tests("HoldfastTests", ["Holdfast", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastTesting"]),
-        tests(
-            "HoldfastServicesTests",
-            [
-                "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis", "HoldfastServices",
-                "RedisFixture", serviceLifecycle,
-            ]),
+    ])
+
+add(
+    "Tests/Project",
+    [
+        tests("TidyTests", []),
+        tests("DocumentQuestionsTests", ["DocumentQuestions", "HoldfastHTTP", "HoldfastProcess"]),
         tests("ParserTests", ["HoldfastProcess", "HoldfastRuntime", "Parsers"]),
         // What the releases promised, beside what is built now.
         tests(
@@ -483,39 +568,8 @@ let package = Package(
                 "HoldfastMain", "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime",
                 "HoldfastSQLite", "HoldfastWorkflows", "RedisFixture", "TestWorld",
             ]),
-        tests(
-            "HoldfastMCPTests",
-            [
-                "HoldfastMCP", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastMain", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LocalHTTPServer",
-                "HoldfastTesting", "TestWorld",
-            ]),
-        tests(
-            "HoldfastTracesTests",
-            [
-                "HoldfastAgents", "HoldfastHTTP", "HoldfastRuntime", "HoldfastTraces", "LocalHTTPServer", tracing,
-                inMemoryTracing,
-            ]),
-        tests(
-            "HoldfastHTTPTests",
-            ["CCurl", "HoldfastHTTP", "HoldfastRuntime", "LocalHTTPServer", "TestWorld", nioCore, nioPosix]),
         tests("InsuranceClaimTests", ["HoldfastCluster", "HoldfastProcess", "InsuranceClaim"]),
-        tests(
-            "HoldfastWorkflowsTests",
-            [
-                "AgentFaults", "HoldfastAgents", "HoldfastJobs", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime",
-                "HoldfastWorkflows", "RedisFixture", "TestWorld", "agent-worker",
-            ]),
-        tests(
-            "HoldfastAgentsTests",
-            [
-                "AgentFaults", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastMCP", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastWorkflows",
-                "LocalHTTPServer", "LockFaults",
-                "RedisFixture", "HoldfastTesting", "TestWorld", "agent-worker",
-            ]),
-    ]
-)
+    ])
 
 // scripts/build.sh turns the index off, but on Linux SwiftPM links no tests without an index of their own targets.
 if let store = Context.environment["HOLDFAST_TEST_INDEX"] {
@@ -529,7 +583,7 @@ if Context.environment["HOLDFAST_FUZZ"] != nil {
     package.targets.append(
         .executableTarget(
             name: "parser-fuzzer", dependencies: ["HoldfastProcess", "HoldfastRuntime", "Parsers"],
-            path: "Tests/ParserFuzzer",
+            path: "Tests/Support/ParserFuzzer",
             swiftSettings: strict, linkerSettings: [.unsafeFlags(["-sanitize=fuzzer"])]))
     // Only our code counts its branches, because libFuzzer reads all counters after each input. The build is optimised,
     // but keeps assertions and the bounds checks of unsafe buffers.

@@ -13,7 +13,7 @@ work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
 
 maps=()
-for map in "$built"/*.build/module.modulemap {Sources,.build/checkouts/*/Sources}/*/{,include/}module.modulemap; do
+for map in "$built"/*.build/module.modulemap {Sources/*,.build/checkouts/*/Sources}/*/{,include/}module.modulemap; do
     [[ ! -f "$map" ]] || maps+=(-Xcc "-fmodule-map-file=$map")
 done
 

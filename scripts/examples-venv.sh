@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs the frameworks that Tests/LockFile and Examples/shop use into .build/examples-venv, where the tests look for
+# Installs the frameworks that Tests/Support/LockFile and Examples/shop use into .build/examples-venv, where the tests look for
 # them.
 set -eu
 cd "$(dirname "$0")/.."

@@ -6,7 +6,7 @@
 #   make fuzz TARGET=agent-file INPUT=FILE            one input again
 #
 # A parser breaks if it crashes, takes 10 seconds or 2 GiB, or if what must hold for every input does not: see
-# Tests/Parsers. Add what you find to ParserTests, in its shortest form. The first build takes half an hour.
+# Tests/Support/Parsers. Add what you find to ParserTests, in its shortest form. The first build takes half an hour.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 target="${TARGET:-}" seconds="${SECONDS_EACH:-60}" input="${INPUT:-}"

@@ -36,7 +36,7 @@ origin() {
 }
 text="$(origin)"
 [[ "$text" != "commit " ]] || text="commit unknown"
-# As long as the place that Sources/CProcess/commit.c keeps for it.
+# As long as the place that Sources/Base/CProcess/commit.c keeps for it.
 printf '%s' "$text" | dd of="$work/commit" bs=64 count=1 conv=sync status=none
 objcopy --strip-unneeded --update-section "holdfast_commit=$work/commit" "$program" "$work/holdfast"
 

@@ -32,7 +32,7 @@ build_curl() {
     "${apt[@]}" update
     "${apt[@]}" source curl
     cd curl-*/
-    # Sources/HoldfastHTTP finds the certificates at run time.
+    # Sources/Base/HoldfastHTTP finds the certificates at run time.
     ./configure --disable-shared --with-pic --disable-dependency-tracking --with-openssl --with-nghttp2 --with-zlib \
         --without-{ca-bundle,ca-path,brotli,zstd,libidn2,libpsl,librtmp,libssh2,libgsasl} --with-ca-fallback \
         --disable-{dict,file,ftp,gopher,imap,ldap,ldaps,manual,mqtt,pop3,rtsp,smb,smtp,telnet,tftp}

@@ -9,7 +9,7 @@ if ((EUID != 0)) || ! command -v debootstrap >/dev/null; then
     exit 1
 fi
 (($# > 0)) || set -- bookworm trixie
-version="$(<Sources/HoldfastCommands/VERSION)"
+version="$(<Sources/Hosts/HoldfastCommands/VERSION)"
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
 umask 022
@@ -17,11 +17,11 @@ umask 022
 # The systems have no network, so they get all that they install as files.
 given="$work/given"
 mkdir -p "$given/wheels"
-cp dist/holdfast*"$version"* README.md docs/agent-files.md docs/other-locks.md Tests/Install/*.py "$given"
+cp dist/holdfast*"$version"* README.md docs/agent-files.md docs/other-locks.md Tests/Project/Install/*.py "$given"
 python3 -m pip --quiet --disable-pip-version-check download --dest "$given/wheels" pytest hatchling \
     redis psycopg async-timeout typing-extensions
 git init --quiet "$given/repository"
-git ls-files -z --cached --others --exclude-standard clients/python Sources/HoldfastCommands/VERSION |
+git ls-files -z --cached --others --exclude-standard clients/python Sources/Hosts/HoldfastCommands/VERSION |
     xargs -0 cp --parents --no-dereference --target-directory "$given/repository"
 git -C "$given/repository" add .
 git -C "$given/repository" -c user.name=Test -c user.email=test@example.com commit --quiet --no-gpg-sign --message Add

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Reads the list of all tests, and prints each tag with the filter that chooses its tests.
 
-Swift Testing cannot filter by tags, so this finds those of Tests/TestTags in the sources. It fails if a test has two
+Swift Testing cannot filter by tags, so this finds those of Tests/Support/TestTags in the sources. It fails if a test has two
 tags, or a tag marks no test.
 
     .build/debug/holdfastPackageTests.xctest --testing-library swift-testing --list-tests | scripts/test-lanes.py Tests
@@ -17,8 +17,8 @@ TAGGED: re.Pattern[str] = re.compile(r"[(\s]\.tags\(\.([^)]*)\).*?\b(struct|clas
 
 def tagged_lanes(folder: Path, tests: list[str]) -> dict[str, str]:
     patterns: dict[str, list[str]] = defaultdict(list)
-    for path in sorted(folder.glob("*/**/*.swift")):
-        module, source = path.relative_to(folder).parts[0], path.read_text(encoding="utf-8")
+    for path in sorted(folder.glob("*/*/**/*.swift")):
+        module, source = path.relative_to(folder).parts[1], path.read_text(encoding="utf-8")
         for found in TAGGED.finditer(source):
             tag, kind, name = found.groups()
             suites = re.findall(r"\b(?:struct|class|extension) (\w+Tests)\b", source[: found.start()])

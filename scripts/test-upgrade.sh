@@ -16,4 +16,4 @@ if [[ -z "${RELEASED_PROGRAM:-}" ]]; then
     RELEASED_PROGRAM="$release/.build/debug/holdfast"
 fi
 export RELEASED_PROGRAM RELEASED_PACKAGE="$release/clients/python/src"
-exec scripts/python-tests.sh "$PWD/Tests/Upgrade/test_upgrade.py" "$@"
+exec scripts/python-tests.sh "$PWD/Tests/Project/Upgrade/test_upgrade.py" "$@"

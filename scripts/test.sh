@@ -60,7 +60,7 @@ finish() {
 # runs what no other lane takes, so that no test is forgotten.
 lanes=('HoldfastCommandsTests|HoldfastDocumentsTests|HoldfastRedisTests|HoldfastChaosTests|HoldfastAgentFilesTests'
     'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|ReleasedTests')
-# The lanes of the tags in Tests/TestTags.
+# The lanes of the tags in Tests/Support/TestTags.
 sensitive=(slowLocks slowRuns slowJobs)
 busy=(slowLoads slowPeers)
 declare -A tagged

@@ -1,4 +1,4 @@
-"""Which exceptions are tried again. Tests/Cases/tool-rules.json has the rules that all front ends share."""
+"""Which exceptions are tried again. Tests/Support/Cases/tool-rules.json has the rules that all front ends share."""
 
 import socket
 import urllib.request

@@ -1,4 +1,4 @@
-"""The folders of Tests/Released, as Tests/ReleasedTests/Interface/Baseline.swift sees them."""
+"""The folders of Tests/Released, as Tests/Project/ReleasedTests/Interface/Baseline.swift sees them."""
 
 import json
 import os

@@ -15,7 +15,7 @@ import holdfast_agents as hf
 from holdfast_agents._blocking import finish
 from holdfast_agents._program import find_program
 
-CASES = json.loads((Path(__file__).parents[4] / "Tests/Cases/tool-rules.json").read_text())["cases"]
+CASES = json.loads((Path(__file__).parents[4] / "Tests/Support/Cases/tool-rules.json").read_text())["cases"]
 MODULE = '''
 import urllib.request
 import holdfast_agents as hf
