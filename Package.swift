@@ -124,6 +124,7 @@ add(
         .target(name: "CZlib", linkerSettings: [.linkedLibrary("z")]),
         module("HoldfastRuntime"),
         module("HoldfastJSON", ["HoldfastRuntime"]),
+        module("HoldfastValues", ["HoldfastRuntime"]),
         module("HoldfastDigest", ["COpenSSL"]),
         module("HoldfastYAML", [yams]),
         module("HoldfastProcess", ["CProcess", "HoldfastRuntime"]),
@@ -138,9 +139,10 @@ add(
     "Sources/Redis",
     [
         module(
-            "HoldfastRedis", ["CHiredis", "HoldfastProcess", "HoldfastRuntime", log, nioCore, nioPosix, nioTLS, deque]),
+            "HoldfastRedis",
+            ["CHiredis", "HoldfastProcess", "HoldfastRuntime", "HoldfastValues", log, nioCore, nioPosix, nioTLS, deque]),
         module("HoldfastRedisTLS", ["HoldfastRedis", "HoldfastRuntime", nioCore, nioSSL]),
-        module("HoldfastLocks", ["HoldfastRedis", "HoldfastRuntime", log, deque, metrics, tracing]),
+        module("HoldfastLocks", ["HoldfastRedis", "HoldfastRuntime", "HoldfastValues", log, deque, metrics, tracing]),
         module(
             "HoldfastResources",
             ["HoldfastDigest", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", nioPosix]),
@@ -157,8 +159,7 @@ add(
             "HoldfastJobs",
             [
                 "CZlib", "HoldfastDigest", "HoldfastHTTP", "HoldfastJSON", "HoldfastLocks", "HoldfastRedis",
-                "HoldfastRuntime", deque,
-                log, metrics, tracing,
+                "HoldfastRuntime", "HoldfastValues", deque, log, metrics, tracing,
             ]),
         module("HoldfastPrograms", ["HoldfastJSON", "HoldfastJobs", "HoldfastProcess", "HoldfastRuntime"]),
         module("HoldfastServices", ["HoldfastJobs", "HoldfastLocks", "HoldfastRedis", serviceLifecycle]),
@@ -168,13 +169,27 @@ add(
 add(
     "Sources/Runs",
     [
+        module("HoldfastRunCore", ["HoldfastDigest", "HoldfastJSON", "HoldfastRuntime", "HoldfastValues"]),
+        module("HoldfastModels", ["HoldfastHTTP", "HoldfastRunCore", "HoldfastRuntime", log, metrics, tracing]),
+        module(
+            "HoldfastRunStore",
+            [
+                "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis", "HoldfastRunCore",
+                "HoldfastRuntime", "HoldfastValues", tracing,
+            ]),
+        module(
+            "HoldfastRunArchive",
+            [
+                "HoldfastJobs", "HoldfastLocks", "HoldfastPostgres", "HoldfastRedis", "HoldfastRunStore",
+                "HoldfastRuntime",
+            ]),
         module(
             "HoldfastAgents",
             [
-                "HoldfastDigest", "HoldfastHTTP", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks", "HoldfastPostgres",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", log, metrics, tracing,
+                "HoldfastJobs", "HoldfastLocks", "HoldfastModels", "HoldfastRedis", "HoldfastResources",
+                "HoldfastRunArchive", "HoldfastRuntime", "HoldfastValues", log, metrics, tracing,
             ]),
-        module("HoldfastWorkflows", ["HoldfastAgents", "HoldfastJobs", "HoldfastRuntime"]),
+        module("HoldfastWorkflows", ["HoldfastAgents", "HoldfastJobs"]),
         module("HoldfastCompatibility", ["HoldfastAgents"]),
         module(
             "Holdfast",
@@ -198,7 +213,7 @@ add(
             "HoldfastBridge",
             [
                 "HoldfastAgents", "HoldfastDocuments", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess",
-                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
+                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastValues", "HoldfastWorkflows",
             ]),
         module(
             "HoldfastCelery",
@@ -224,15 +239,15 @@ add(
             "HoldfastMCP",
             [
                 "HoldfastAgents", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime",
+                "HoldfastResources", "HoldfastRunStore", "HoldfastRuntime",
             ]),
         module(
             "HoldfastGateway",
             [
                 "HoldfastAgents", "HoldfastDigest", "HoldfastDocuments", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP",
-                "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime", httpTypes, hummingbird, hummingbirdCore, log, metrics, nioCore,
-                nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1, nioWebSocket, serviceLifecycle,
+                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastValues", httpTypes, hummingbird,
+                hummingbirdCore, log, metrics, nioCore, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1, nioWebSocket,
+                serviceLifecycle,
             ],
             resources: [
                 .embedInCode("Dashboard/Assets/dashboard.css"), .embedInCode("Dashboard/Assets/dashboard.js"),
@@ -241,14 +256,12 @@ add(
         module(
             "HoldfastCommands",
             [
-                "HoldfastAgentFiles", "HoldfastAgents", "HoldfastBridge",
-                "HoldfastChaos", "HoldfastCluster", "HoldfastDocuments",
-                "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastMCP",
-                "HoldfastMeasurement", "HoldfastMetrics", "HoldfastPostgres", "HoldfastProcess", "HoldfastPrograms",
-                "HoldfastRedis", "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces",
-                arguments, log, metrics,
-                nioCore, nioPosix, tracing, "HoldfastCrashTesting", "HoldfastTerminal",
+                "HoldfastAgentFiles", "HoldfastAgents", "HoldfastBridge", "HoldfastChaos", "HoldfastCluster",
+                "HoldfastCrashTesting", "HoldfastDocuments", "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory",
+                "HoldfastJSON", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastMeasurement",
+                "HoldfastMetrics", "HoldfastPostgres", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
+                "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTerminal", "HoldfastTraces",
+                "HoldfastValues", arguments, log, metrics, nioCore, nioPosix, tracing,
             ], resources: [.embedInCode("VERSION")]),
         program("HoldfastMain", ["HoldfastCommands"]),
     ])
@@ -321,9 +334,7 @@ add(
         module("TestTags"),
         module("TestWorld", ["HoldfastProcess", "HoldfastRuntime"]),
         module("LocalHTTPServer", [nioCore, nioPosix, nioHTTP1]),
-        module(
-            "RedisFixture",
-            ["HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "TestWorld"]),
+        module("RedisFixture", ["HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "TestWorld"]),
         module("LockFaults", ["HoldfastRedis", "HoldfastRuntime", nioCore]),
         module(
             "LockSoak",
@@ -332,9 +343,7 @@ add(
                 "LockFaults",
             ]),
         // A process for the tests to kill while it writes to a fenced resource.
-        program(
-            "resource-writer",
-            ["HoldfastLocks", "HoldfastResources", "HoldfastRuntime", "HoldfastSQLite"]),
+        program("resource-writer", ["HoldfastLocks", "HoldfastResources", "HoldfastSQLite"]),
         // Jobs with effects, and blows at the moments that matter.
         module(
             "JobFaults",
@@ -367,15 +376,15 @@ add(
                 "HoldfastProcess", "HoldfastRedis", "JobFaults",
             ]),
         // A parent for the tests to kill: what it starts must die with it.
-        program("holdfast-fixture", ["HoldfastCluster", "HoldfastProcess"]),
+        program("holdfast-fixture", ["HoldfastCluster", "HoldfastProcess", "HoldfastRuntime"]),
         // All parsers of what comes from outside, for ParserTests and for `make fuzz`.
         module(
             "Parsers",
             [
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastChaos", "HoldfastCommands",
-                "HoldfastDocuments", "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJobs",
-                "HoldfastLocks", "HoldfastMCP", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime", "HoldfastTraces", "HoldfastCrashTesting",
+                "HoldfastCrashTesting", "HoldfastDocuments", "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory",
+                "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastModels", "HoldfastProcess", "HoldfastPrograms",
+                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces",
             ]),
     ])
 
@@ -391,8 +400,8 @@ add(
         tests(
             "HoldfastTracesTests",
             [
-                "HoldfastAgents", "HoldfastHTTP", "HoldfastRuntime", "HoldfastTraces", "LocalHTTPServer", tracing,
-                inMemoryTracing,
+                "HoldfastAgents", "HoldfastHTTP", "HoldfastModels", "HoldfastRunCore", "HoldfastRuntime",
+                "HoldfastTraces", "LocalHTTPServer", tracing, inMemoryTracing,
             ]),
         tests(
             "HoldfastHTTPTests",
@@ -408,9 +417,7 @@ add(
                 "HoldfastRedis", "HoldfastRuntime", "HoldfastProcess", "CHiredis", "RedisFixture", "TestWorld", nioCore,
                 nioPosix,
             ]),
-        tests(
-            "HoldfastRedisTLSTests",
-            ["HoldfastRedisTLS", "HoldfastRedis", "HoldfastProcess", "RedisFixture", "TestWorld"]),
+        tests("HoldfastRedisTLSTests", ["HoldfastRedis", "HoldfastRedisTLS", "RedisFixture", "TestWorld"]),
         tests(
             "HoldfastLocksTests",
             [
@@ -421,13 +428,13 @@ add(
             "HoldfastResourcesTests",
             [
                 "HoldfastCluster", "HoldfastConformance", "HoldfastLocks", "HoldfastRedis", "HoldfastResources",
-                "HoldfastRuntime", "TestWorld",
+                "TestWorld",
             ]),
         tests(
             "HoldfastSQLiteTests",
             [
-                "HoldfastConformance", "HoldfastLocks", "HoldfastProcess", "HoldfastResources", "HoldfastRuntime",
-                "HoldfastSQLite", "resource-writer", sqlite, "TestWorld",
+                "HoldfastConformance", "HoldfastLocks", "HoldfastProcess", "HoldfastResources", "HoldfastSQLite",
+                "TestWorld", "resource-writer", sqlite,
             ]),
         tests(
             "HoldfastHummingbirdTests",
@@ -439,7 +446,7 @@ add(
         tests(
             "HoldfastJobsTests",
             [
-                "HoldfastJobs", "HoldfastCluster", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
+                "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastRuntime", "JobFaults", "LocalHTTPServer", "LockFaults", "RedisFixture", "TestWorld",
                 "job-worker", log, metrics, metricsTestKit, tracing, inMemoryTracing,
             ]),
@@ -466,20 +473,21 @@ add(
 add(
     "Tests/Runs",
     [
+        tests("HoldfastRunCoreTests", ["HoldfastRunCore", "HoldfastRuntime", "HoldfastValues", "TestWorld"]),
         tests("HoldfastTests", ["Holdfast", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastTesting"]),
         tests(
             "HoldfastWorkflowsTests",
             [
-                "AgentFaults", "HoldfastAgents", "HoldfastJobs", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime",
-                "HoldfastWorkflows", "RedisFixture", "TestWorld", "agent-worker",
+                "AgentFaults", "HoldfastAgents", "HoldfastJobs", "HoldfastProcess", "HoldfastRedis", "HoldfastRunCore",
+                "HoldfastRuntime", "HoldfastWorkflows", "RedisFixture", "TestWorld", "agent-worker",
             ]),
         tests(
             "HoldfastAgentsTests",
             [
                 "AgentFaults", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastMCP", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastWorkflows",
-                "LocalHTTPServer", "LockFaults",
-                "RedisFixture", "HoldfastTesting", "TestWorld", "agent-worker",
+                "HoldfastMCP", "HoldfastModels", "HoldfastProcess", "HoldfastRedis", "HoldfastRunArchive",
+                "HoldfastRunCore", "HoldfastRunStore", "HoldfastRuntime", "HoldfastTesting", "HoldfastWorkflows",
+                "LocalHTTPServer", "LockFaults", "RedisFixture", "TestWorld", "agent-worker",
             ]),
     ])
 
@@ -490,19 +498,18 @@ add(
             "HoldfastGatewayTests",
             [
                 "HoldfastAgents", "HoldfastCluster", "HoldfastConformance", "HoldfastDocuments", "HoldfastGateway",
-                "HoldfastHTTP",
-                "HoldfastHTTPResource", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastMain",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
-                httpTypes,
-                "LocalHTTPServer", "HoldfastTesting", log, nioCore, nioHTTP1, nioPosix, nioWebSocket, "TestWorld",
+                "HoldfastHTTP", "HoldfastHTTPResource", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastMain",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRunCore", "HoldfastRuntime", "HoldfastTesting",
+                "HoldfastWorkflows", "LocalHTTPServer", "TestWorld", httpTypes, log, nioCore, nioHTTP1, nioPosix,
+                nioWebSocket,
             ]),
         tests(
             "HoldfastAgentFilesTests",
             [
-                "CRabbitMQ", "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastCluster",
-                "HoldfastDocuments", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess",
-                "HoldfastPrograms", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "LocalHTTPServer",
-                "RedisFixture", "HoldfastTesting", "TestWorld", "agent-file-worker",
+                "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastDocuments", "HoldfastHTTP",
+                "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
+                "HoldfastResources", "HoldfastRunCore", "HoldfastRuntime", "HoldfastTesting", "HoldfastYAML",
+                "LocalHTTPServer", "RedisFixture", "TestWorld", "agent-file-worker",
             ]),
         tests(
             "HoldfastDocumentsTests",
@@ -514,9 +521,9 @@ add(
         tests(
             "HoldfastCommandsTests",
             [
-                "HoldfastCommands", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs",
-                "HoldfastLocks", "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime",
-                "LocalHTTPServer", "HoldfastMain", arguments, "RedisFixture", "TestWorld",
+                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastCommands", "HoldfastHTTP",
+                "HoldfastJobs", "HoldfastLocks", "HoldfastMain", "HoldfastProcess", "HoldfastRedis", "HoldfastRedisTLS",
+                "HoldfastResources", "HoldfastRuntime", "LocalHTTPServer", "RedisFixture", "TestWorld", arguments,
             ]),
         tests(
             "HoldfastMCPTests",
@@ -540,16 +547,15 @@ add(
         tests(
             "HoldfastChaosTests",
             [
-                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs",
-                "HoldfastLocks",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastMain",
-                "HoldfastDemo", "RedisFixture", "TestWorld", log, nioCore, nioPosix,
+                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastDemo", "HoldfastHistory", "HoldfastJobs",
+                "HoldfastLocks", "HoldfastMain", "HoldfastProcess", "HoldfastRedis", "HoldfastResources",
+                "HoldfastRunCore", "HoldfastRuntime", "RedisFixture", "TestWorld", log, nioCore, nioPosix,
             ]),
         tests(
             "HoldfastCrashTestingTests",
             [
                 "HoldfastAgents", "HoldfastChaos", "HoldfastCrashTesting", "HoldfastHistory", "HoldfastMain",
-                "HoldfastProcess", "HoldfastRuntime", "LocalHTTPServer", "TestWorld",
+                "HoldfastProcess", "LocalHTTPServer", "TestWorld",
             ]),
     ])
 

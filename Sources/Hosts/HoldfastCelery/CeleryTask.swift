@@ -13,7 +13,7 @@ struct CeleryTask: Sendable {
     var options: CeleryOptions
     /// The id of the first task of the same call. Nil if this is the first.
     var root: String?
-    var witness: CallWitness?
+    var witness: (any CallWitness)?
 
     /// The positional arguments, the keyword arguments, and what follows the task. Equal calls have equal bodies.
     var body: [UInt8] {

@@ -1,2 +1,2 @@
 // Earlier releases declared this type here.
-@_exported public import struct HoldfastAgents.JobGuard
+@_exported public import struct HoldfastRunStore.JobGuard

@@ -31,8 +31,6 @@ public struct Agent: Sendable {
     let runtime: any Runtime
     private let logger: Logger
 
-    static let longestRunID = 200
-
     public init(
         model: any Model, tools: ToolSet = .empty, instructions: String? = nil, limits: AgentLimits = AgentLimits(),
         runtime: any Runtime = LiveRuntime(), logger: Logger = Logger(label: "holdfast.agents")
@@ -58,7 +56,7 @@ public struct Agent: Sendable {
         observe: @escaping @Sendable (AgentEvent) -> Void = { _ in }
     ) async throws(AgentError) -> AgentResult {
         let runID = runID ?? runtime.randomHex(bytes: 16)
-        guard (1...Self.longestRunID).contains(runID.utf8.count) else {
+        guard (1...RunNames.longestID).contains(runID.utf8.count) else {
             throw AgentError(kind: .badRunID(runID), steps: [])
         }
         let opening = (instructions.map { [Message.system($0)] } ?? []) + history + [.user(prompt)]

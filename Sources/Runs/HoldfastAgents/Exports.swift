@@ -1,2 +1,3 @@
-// Tools take and return JSON, so a program that imports this module needs no second import.
-@_exported public import HoldfastJSON
+// Users import this module alone. These bring the core, the store and JSON along.
+@_exported public import HoldfastModels
+@_exported public import HoldfastRunArchive

@@ -3,6 +3,8 @@ import Testing
 import Tracing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
+@testable import HoldfastRunCore
 
 /// The status Error is for operations that have failed.
 @Suite struct AgentSpanTests {

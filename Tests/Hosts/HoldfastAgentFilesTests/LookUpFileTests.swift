@@ -7,6 +7,7 @@ import Testing
 
 @testable import HoldfastAgentFiles
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
 
 @Suite("Agent files with look-ups", .timeLimit(.minutes(3))) struct LookUpFileTests {
     /// The tool of the first recipe in docs/look-ups.md, with a shorter wait.

@@ -4,6 +4,7 @@ import Testing
 
 @testable import HoldfastAgents
 @testable import HoldfastChaos
+@testable import HoldfastRunCore
 
 /// Scenarios for users' applications. clients/python/tests/frameworks/test_chaos_shop.py runs some.
 @Suite struct ApplicationTests {

@@ -3,6 +3,7 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
 
 /// A step of a workflow happens with what a person has approved, or not at all.
 @Suite("People decide about steps", .timeLimit(.minutes(1))) struct StepApprovalTests {

@@ -1,6 +1,7 @@
 @testable import HoldfastAgents
 @testable import HoldfastGateway
 @testable import HoldfastHTTP
+@testable import HoldfastTraces
 import HoldfastLocks
 import HoldfastResources
 import HoldfastRuntime

@@ -1,4 +1,5 @@
 @testable import HoldfastAgents
+@testable import HoldfastModels
 import HoldfastHTTP
 
 extension Parser {

@@ -1,6 +1,7 @@
 @testable import HoldfastAgents
 @testable import HoldfastCelery
 @testable import HoldfastGateway
+@testable import HoldfastMCP
 import HoldfastHTTP
 @testable import HoldfastMCP
 import HoldfastProcess

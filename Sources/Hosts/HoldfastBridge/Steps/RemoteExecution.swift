@@ -1,6 +1,7 @@
 import HoldfastAgents
 import HoldfastJobs
 import HoldfastRuntime
+import HoldfastValues
 import Synchronization
 
 /// One execution of a run's code by the client: from its beginning until the run is over, waits or is lost.

@@ -3,6 +3,7 @@ import HoldfastJobs
 import HoldfastLocks
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 import HoldfastWorkflows
 
 /// Makes the steps that a client describes.

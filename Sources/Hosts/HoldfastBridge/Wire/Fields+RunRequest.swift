@@ -1,5 +1,6 @@
 import HoldfastAgents
 import HoldfastJobs
+import HoldfastValues
 
 /// The fields that start a run.
 extension Fields {

@@ -2,6 +2,7 @@ import ArgumentParser
 import HoldfastAgents
 import HoldfastJobs
 import HoldfastRuntime
+import HoldfastValues
 
 /// `holdfast agent approvals`
 struct AgentApprovals: AsyncParsableCommand {

@@ -1,6 +1,7 @@
 import HoldfastAgents
 import HoldfastJobs
 import HoldfastRuntime
+import HoldfastValues
 
 extension JSONValue {
     /// An object without the members that have no value.

@@ -1,3 +1,5 @@
+import HoldfastValues
+
 /// The five fields of a crontab line: minute, hour, day of the month, month, day of the week.
 ///
 /// Also accepts `@yearly`, `@annually`, `@monthly`, `@weekly`, `@daily`, `@midnight` and `@hourly`. If both day fields

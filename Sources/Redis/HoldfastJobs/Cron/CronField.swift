@@ -1,3 +1,5 @@
+import HoldfastValues
+
 /// One of the five fields of a crontab line, as the set of numbers that it allows.
 struct CronField: Hashable, Sendable {
     enum Kind: String, Sendable {

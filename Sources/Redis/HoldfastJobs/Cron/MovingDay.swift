@@ -1,3 +1,5 @@
+import HoldfastValues
+
 /// A day of a crontab line whose date differs from month to month.
 enum MovingDay: Hashable, Sendable {
     /// `L`: the last day of the month.

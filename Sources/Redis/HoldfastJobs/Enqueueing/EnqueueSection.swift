@@ -1,4 +1,5 @@
 import HoldfastRedis
+import HoldfastValues
 
 /// Jobs that differ only in their ids, calls and descriptions. Everything else is sent once for all of them.
 struct EnqueueSection {

@@ -1,5 +1,6 @@
 public import Foundation
 public import HoldfastRuntime
+import HoldfastValues
 
 /// How a job is enqueued. The defaults are RQ's. Can be written as a list: `[.id(id), .front]`.
 public struct JobOptions: Sendable {

@@ -1,4 +1,5 @@
 package import HoldfastRedis
+import HoldfastValues
 
 extension Queue {
     /// How many jobs one ``enqueue(_:)-(_)`` call may have.

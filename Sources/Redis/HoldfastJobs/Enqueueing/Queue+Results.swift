@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 extension Queue {
     /// The newest result of a job; nil if there is none (yet, or any more).

@@ -1,4 +1,4 @@
-package import HoldfastRedis
+import HoldfastRedis
 
 /// Runs the functions of whole modules in another language, which finds them by their names.
 package struct Interpreter: Sendable {

@@ -1,5 +1,6 @@
 import HoldfastRedis
 public import HoldfastRuntime
+import HoldfastValues
 
 extension JobAdministration {
     /// A job in a list.

@@ -1,5 +1,6 @@
 import HoldfastRedis
 public import HoldfastRuntime
+import HoldfastValues
 
 extension JobAdministration {
     /// How many jobs one call of a script handles. Between the calls the server can serve other clients.

@@ -1,5 +1,6 @@
 public import HoldfastRedis
 public import HoldfastRuntime
+import HoldfastValues
 
 /// All queues and workers of a server, including Python's.
 public struct JobsOverview: Sendable, Hashable {

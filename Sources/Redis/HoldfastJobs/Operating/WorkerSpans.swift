@@ -1,4 +1,5 @@
 import HoldfastRuntime
+import HoldfastValues
 import Tracing
 
 /// A worker's spans; see ``JobTelemetry``.

@@ -1,5 +1,6 @@
 import Foundation
 public import HoldfastRuntime
+import HoldfastValues
 
 /// A job's record: RQ's hash `rq:job:<id>` with the fields that Holdfast adds.
 public struct JobRecord: Sendable, Hashable {

@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// One execution of a job by this worker, from the take until its outcome is recorded.
 final class Execution: Sendable {

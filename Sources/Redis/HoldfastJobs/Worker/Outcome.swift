@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// How an execution ended. For a new kind of ending add a case here, and a function of its kind to
 /// ``JobScripts/complete``.

@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// The answer of ``JobScripts/take``.
 struct TakeReply {

@@ -1,4 +1,4 @@
-package import HoldfastRedis
+import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
 

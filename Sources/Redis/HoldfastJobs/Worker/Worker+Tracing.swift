@@ -1,4 +1,5 @@
 import HoldfastRedis
+import HoldfastValues
 
 extension Worker {
     /// Runs a handler within a span whose parent is the producer's span. Reads the producer's context only if tracing

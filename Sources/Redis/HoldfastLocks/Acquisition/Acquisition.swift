@@ -1,4 +1,5 @@
 import HoldfastRedis
+import HoldfastValues
 
 /// The decisions of one attempt to acquire a lock, as a value: the nodes' answers go in, actions come out. ``Round``
 /// sends the requests and measures the time.
@@ -269,15 +270,5 @@ struct Acquisition: Sendable {
     private mutating func fail() -> Action {
         phase = .decided
         return .failed
-    }
-}
-
-extension NodeOutcome {
-    /// The node works, and holds or keeps the lock for another client.
-    var isByOthers: Bool {
-        switch self {
-        case .held, .heldByReaders, .writerWaits: true
-        case .granted, .confirmed, .lostHold, .notAdmitted, .noAnswer, .pending, .notAsked, .unreachable, .failed: false
-        }
     }
 }

@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 extension LockCluster {
     /// Makes one attempt to acquire a lock.

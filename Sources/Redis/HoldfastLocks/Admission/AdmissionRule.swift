@@ -1,4 +1,5 @@
 import HoldfastRuntime
+import HoldfastValues
 
 /// Decides whether a node may vote. The rule applies to one *incarnation* of a node: one run of its server, from a
 /// start to the next. It has no effects: the same facts give the same verdict.

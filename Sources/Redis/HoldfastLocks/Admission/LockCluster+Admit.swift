@@ -1,5 +1,6 @@
 public import HoldfastRedis
 public import HoldfastRuntime
+import HoldfastValues
 
 extension LockCluster {
     /// Admits a node because an operator says so. It is needed when so many nodes may have forgotten that no majority

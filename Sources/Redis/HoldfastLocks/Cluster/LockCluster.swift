@@ -1,5 +1,6 @@
 public import HoldfastRedis
 public import HoldfastRuntime
+import HoldfastValues
 public import Logging
 import Synchronization
 

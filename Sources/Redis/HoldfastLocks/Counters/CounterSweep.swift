@@ -1,4 +1,5 @@
 public import HoldfastRedis
+import HoldfastValues
 
 /// The result of ``LockCluster/forgetIdle(_:olderThan:dryRun:transport:runtime:progress:)``.
 public struct CounterSweep: Sendable, Hashable {

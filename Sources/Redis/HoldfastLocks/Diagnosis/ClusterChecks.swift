@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// Judges the cluster as a whole. The same facts give the same findings.
 struct ClusterChecks {

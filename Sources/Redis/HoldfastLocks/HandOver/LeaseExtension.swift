@@ -1,4 +1,5 @@
 import HoldfastRuntime
+import HoldfastValues
 import Synchronization
 
 /// Gives a provisional lease its whole TTL when a majority has extended it. It needs no task, so a holder that blocks

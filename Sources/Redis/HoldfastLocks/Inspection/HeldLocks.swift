@@ -1,4 +1,5 @@
 public import HoldfastRedis
+import HoldfastValues
 
 /// The locks that a cluster's nodes hold. The nodes are read at slightly different times, so this is no exact snapshot.
 public struct HeldLocks: Sendable {

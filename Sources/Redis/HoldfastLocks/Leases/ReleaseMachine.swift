@@ -1,3 +1,5 @@
+import HoldfastValues
+
 /// The decisions of a release. It is done when a majority is free for the next holder: nodes that have answered, and
 /// nodes that never had the lock. The verdict says whether it came to that.
 struct ReleaseMachine: RoundMachine {

@@ -1,3 +1,5 @@
+import HoldfastValues
+
 /// The decisions of one round that renews a lease, as a value. Only a node that held the lease all the time counts. A
 /// node that lost the lease and gets it back counts from the next round on, because another client may have had the
 /// lock there in between.

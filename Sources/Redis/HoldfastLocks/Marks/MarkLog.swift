@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// A list of short texts on the lock nodes, which outlives whatever the store forgets.
 ///
@@ -100,4 +101,8 @@ package struct MarkLog: Sendable {
         }
         return (Int(skipped), entries.compactMap(\.text))
     }
+}
+
+extension WorkMarks {
+    package func log(on nodes: LockCluster) -> MarkLog { MarkLog(name, on: nodes, lifetime: .seconds(seconds)) }
 }

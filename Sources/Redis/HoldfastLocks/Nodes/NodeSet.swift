@@ -1,3 +1,5 @@
+import HoldfastValues
+
 /// A set of a cluster's nodes, by their places in the configuration. It is stored as bits, because every step of a
 /// round uses such sets.
 struct NodeSet: Sendable, Hashable {
@@ -58,4 +60,9 @@ extension NodeSet: Sequence {
 
 extension NodeSet: CustomStringConvertible {
     var description: String { "\(Array(self))" }
+}
+
+extension Quorum {
+    /// All nodes of the cluster.
+    var all: NodeSet { NodeSet(first: nodes) }
 }

@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// Reads the versions of names, and opens and closes claims on them; see ``NameVersion``.
 extension LockCluster {

@@ -1,4 +1,5 @@
 import HoldfastRedis
+import HoldfastValues
 
 /// The answers of the nodes to a read of versions or to a claim, as a value.
 struct VersionRound: Sendable {

@@ -1,3 +1,5 @@
+import HoldfastValues
+
 /// The decisions of a round in which a waiter asks all nodes for a rank, or whether its turn has come.
 struct LineMachine: RoundMachine {
     enum Verdict: Sendable, Equatable {

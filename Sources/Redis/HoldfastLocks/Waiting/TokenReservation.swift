@@ -1,4 +1,5 @@
 import HoldfastRuntime
+import HoldfastValues
 
 /// Tokens that a holder reserves for the next holders in its process: those after its own, up to `last`.
 ///

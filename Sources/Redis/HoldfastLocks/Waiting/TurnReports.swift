@@ -1,3 +1,5 @@
+import HoldfastValues
+
 /// What the nodes have told one waiter since its last request, as a value.
 struct TurnReports: Sendable {
     /// A majority has granted the waiter's standing request with the same token.

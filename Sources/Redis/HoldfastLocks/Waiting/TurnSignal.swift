@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 import Synchronization
 
 /// Wakes one waiter when nodes report that its turn may have come, or that they have granted its standing request.

@@ -15,7 +15,7 @@ public struct AgentError: Error, Sendable, CustomStringConvertible {
         switch kind {
         case .model(let error): "\(error)"
         case .cancelled: "the run was cancelled"
-        case .badRunID(let id): "run id \(String(reflecting: id)) refused: give 1 to \(Agent.longestRunID) bytes"
+        case .badRunID(let id): "run id \(String(reflecting: id)) refused: give 1 to \(RunNames.longestID) bytes"
         }
     }
 }

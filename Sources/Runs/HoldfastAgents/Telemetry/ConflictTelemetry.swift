@@ -27,3 +27,18 @@ enum ConflictTelemetry {
         }
     }
 }
+
+extension ReportedTurn {
+    /// The request is over by now, so its span has the tokens but no duration.
+    func trace() {
+        let tracer: any Tracer = InstrumentationSystem.tracer
+        if tracer is NoOpTracer { return }
+        let span: any Span = tracer.startAnySpan("chat \(model)", context: .current ?? .topLevel, ofKind: .client)
+        span.attributes["gen_ai.operation.name"] = "chat"
+        span.attributes["gen_ai.request.model"] = model
+        span.attributes["gen_ai.usage.input_tokens"] = response.usage.input
+        span.attributes["gen_ai.usage.output_tokens"] = response.usage.output
+        span.attributes["gen_ai.usage.cache_read.input_tokens"] = response.usage.cacheRead
+        span.end()
+    }
+}

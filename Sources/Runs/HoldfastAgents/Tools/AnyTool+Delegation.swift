@@ -36,7 +36,7 @@ extension AnyTool {
             (options.generation, options.isAtMostOnce) = (context.generation, !effect.isRepeatable)
             options.marks = context.witness?.marks
             // In the run's own partition, the script that cancels the run cancels the job too.
-            let own: RunStore = try await PartitionedRunStore(queue.client, keys: queue.keys).holding(context.runID)
+            let own: RunStore = try await AgentRuns(queue.client, keys: queue.keys).store.holding(context.runID)
             do throws(JobsError) {
                 let payload = try JobPayload(function: function, argumentsJSON: [], keywordsJSON: call.text)
                 _ = try await queue.enqueueOnce(NewJob(payload, options: options), beside: own.client)

@@ -1,9 +1,14 @@
-import HoldfastLocks
+package import HoldfastLocks
+import HoldfastValues
 import Synchronization
 
 /// Holds a tool's locks around its body, and reads the versions of its names before it.
 extension AnyTool {
-    typealias Body = @Sendable (JSONValue, ToolContext) async throws -> JSONValue
+    /// The lock nodes for its names, if they are not left to the worker.
+    package var lockNodes: LockCluster? {
+        get { (locking as? CallAccess)?.nodes }
+        set { locking = newValue.map { CallAccess(tool: "", nodes: $0) } }
+    }
 
     static let missingNodes: String =
         "'reads', 'writes' and 'lock' need lock nodes, and this worker has none; name them with HOLDFAST_NODES"
@@ -20,7 +25,7 @@ extension AnyTool {
         let names: CallNames = try CallNames(rules, arguments, context.values)
         if names.locked.isEmpty, !access.isDurable { return try await body(arguments, context) }
         guard let cluster = lockNodes ?? access.nodes else {
-            throw ToolError.refused(access.isDurable ? Self.missingNodes : "the call's locks need a durable run")
+            throw access.isDurable ? ToolError.refused(Self.missingNodes) : Self.missingRun
         }
         if names.needsCheck, access.kept == nil {
             throw ToolError.refused("only a durable run can check that nobody else has written since its read")

@@ -1,8 +1,9 @@
 package import HoldfastLocks
+import HoldfastValues
 import Synchronization
 
 /// The locks and the findings of one attempt of a call. The run's executor and the tool both have this object.
-package final class CallAccess: Sendable, Hashable {
+package final class CallAccess: CallLocking {
     struct Findings: Sendable {
         /// The lease under which the tool's body runs.
         var lease: Lease?
@@ -64,34 +65,44 @@ package final class CallAccess: Sendable, Hashable {
     /// The result or the error has parts that differ in each call, and this value has not.
     package func report(compared value: JSONValue) { findings.withLock { $0.compared = value } }
 
-    package static func == (left: CallAccess, right: CallAccess) -> Bool { left === right }
+    package var token: FencingToken? { findings.withLock { $0.lease?.token } }
 
-    package func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
-}
-
-/// A server's `ETag` for a resource. The address is kept as digests, because it may hold secrets.
-package struct EntityTag: Sendable, Hashable {
-    package let origin: String
-    package let resource: String
-    /// Empty if the server sent none.
-    package let value: String
-
-    /// - Parameter resource: The URL without its query.
-    package init(_ value: String, origin: String, resource: String) {
-        self.init(
-            value, originDigest: String(RunNames.digest(origin).prefix(12)),
-            resourceDigest: String(RunNames.digest(resource).prefix(12)))
-    }
-
-    init(_ value: String, originDigest: String, resourceDigest: String) {
-        (self.value, origin, resource) = (value, originDigest, resourceDigest)
+    package func call(
+        _ tool: AnyTool, _ arguments: JSONValue, _ context: ToolContext, body: @escaping AnyTool.Body
+    ) async throws -> JSONValue {
+        try await tool.withLocks(arguments, context, body)
     }
 }
 
 extension ToolContext {
+    package var access: CallAccess? {
+        get { locking as? CallAccess }
+        set { locking = newValue }
+    }
+
     /// The locks that the call holds.
     package var lease: Lease? { access?.findings.withLock { $0.lease } }
 
     /// The locks of a durable call, for a body whose work may go on after it has returned.
     package var keptLease: KeptLease? { access?.kept ?? access?.findings.withLock { $0.taken } }
+}
+
+extension Sighting {
+    /// Nil after an outage or a refusal of Holdfast itself, from which the caller learns nothing.
+    init?(_ result: Result<JSONValue, any Error>, _ found: CallAccess.Findings, comparing recheck: Recheck?) {
+        switch result {
+        case .success(let value):
+            self.init(digest: (recheck ?? .wholeResult).digest(of: found.compared ?? value), tag: found.tag)
+        case .failure where found.isAbsent: self.init(digest: Self.absence, tag: found.tag)
+        case .failure(let error):
+            guard found.hasEntered, !found.isOutage, found.compared != nil || Self.isAnswer(error) else { return nil }
+            let compared: JSONValue = ["error": found.compared ?? .string("\(error)")]
+            self.init(digest: Recheck.wholeResult.digest(of: compared), isError: true)
+        }
+    }
+
+    private static func isAnswer(_ error: any Error) -> Bool {
+        if let error = error as? ToolError { return error.outcome == .notApplied }
+        return !(error is ToolWait || error is RetryRequest || error is CancellationError)
+    }
 }

@@ -73,24 +73,3 @@ struct ToolRunner: Sendable {
         }
     }
 }
-
-/// The outcome of an attempt, or of the job or run that it started.
-enum ToolOutcome: Sendable {
-    case succeeded(JSONValue)
-    /// There is proof that nothing happened.
-    case failed(String)
-    /// A run has failed after some of its calls took effect. The message names them.
-    case partial(String)
-    /// Nothing happened, because the other side found the write stale.
-    case conflict(String)
-    /// Everything else.
-    case unknown(String)
-    /// The outcome is unknown, and the tool has said whether another attempt can help.
-    case diagnosed(String, ToolError.Cause)
-    /// The result comes later. Only a durable run can wait for it.
-    case later(ToolWait)
-    /// The outcome is unknown, and the other side has asked for another attempt.
-    case retry(RetryRequest)
-
-    var cause: ToolError.Cause? { if case .diagnosed(_, let cause) = self { cause } else { nil } }
-}

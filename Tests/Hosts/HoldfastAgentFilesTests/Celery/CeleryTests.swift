@@ -9,6 +9,7 @@ import Testing
 @testable import HoldfastAgentFiles
 @testable import HoldfastAgents
 @testable import HoldfastCelery
+@testable import HoldfastRunCore
 
 /// Agent files beside a real Celery worker.
 enum CeleryChecks {

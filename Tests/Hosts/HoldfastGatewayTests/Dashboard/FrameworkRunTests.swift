@@ -3,6 +3,7 @@ import Testing
 
 @testable import HoldfastAgents
 @testable import HoldfastGateway
+@testable import HoldfastRunCore
 
 /// The values are those that the adapters of the release 963d7aab record. Python's tests have real runs of today.
 @Suite struct FrameworkRunTests {

@@ -3,6 +3,7 @@ import Testing
 
 @testable import HoldfastAgents
 @testable import HoldfastGateway
+@testable import HoldfastRunCore
 
 @Suite struct RunTimelineTests {
     private static let first = CallPlace(step: 1, index: 0)

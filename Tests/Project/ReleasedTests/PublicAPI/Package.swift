@@ -7,7 +7,7 @@ struct Package: Sendable {
     let exported: [String: Set<String>]
 
     /// All modules whose declarations users get with an import.
-    var modules: Set<String> { libraries.union(exported.values.joined()) }
+    let modules: Set<String>
 
     init() throws {
         let manifest = try String(contentsOf: Baseline.root.appending(path: "Package.swift"), encoding: .utf8)
@@ -22,11 +22,12 @@ struct Package: Sendable {
         }
         for library in libraries { _ = try exports(of: library) }
         exported = known
+        modules = Set(known.keys).union(try known.keys.flatMap(Self.exportedTypes).map(\.module))
     }
 
     /// The single types of other modules that come with a module's import.
     static func exportedTypes(of module: String) throws -> [(module: String, name: String)] {
-        try sources(of: module).flatMap { $0.matches(of: /@_exported public import struct (\w+)[.](\w+)/) }
+        try sources(of: module).flatMap { $0.matches(of: /@_exported public import (?:struct|enum) (\w+)[.](\w+)/) }
             .map { (String($0.output.1), String($0.output.2)) }
     }
 

@@ -1,9 +1,12 @@
 import HoldfastHTTP
 import HoldfastRuntime
 import LocalHTTPServer
+import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
+@testable import HoldfastRunCore
 
 @Suite(.timeLimit(.minutes(1))) struct AnthropicModelTests {
     private static let question: [Message] = [.system("Be brief."), .user("Move 5 credits.")]

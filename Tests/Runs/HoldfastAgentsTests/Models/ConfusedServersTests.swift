@@ -2,6 +2,8 @@ import HoldfastHTTP
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
+@testable import HoldfastRunCore
 
 /// Servers that begin an answer twice, or refuse what they have sent themselves.
 @Suite(.timeLimit(.minutes(1))) struct ConfusedServersTests {

@@ -2,6 +2,8 @@ import HoldfastHTTP
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
+@testable import HoldfastRunCore
 
 /// Answers in which a server leaves out members, sends them empty, or puts them in another place.
 @Suite struct MissingMembersTests {

@@ -3,6 +3,8 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
+@testable import HoldfastRunCore
 
 /// Models to fall back on, the price of cached tokens, and the names of arguments.
 @Suite(.timeLimit(.minutes(1))) struct ModelChoiceTests {

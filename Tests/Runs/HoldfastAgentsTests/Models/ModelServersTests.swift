@@ -1,7 +1,10 @@
 import HoldfastHTTP
+import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
+@testable import HoldfastRunCore
 
 /// Answers as the servers send them that speak OpenAI's API in their own way.
 @Suite struct ModelServersTests {

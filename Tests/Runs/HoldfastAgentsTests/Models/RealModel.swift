@@ -2,6 +2,7 @@ import Foundation
 import HoldfastHTTP
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
 
 /// The model that `make test-llm` names (scripts/test-llm.sh).
 enum RealModel {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
 
 /// Asks for a call first and for an answer then, whatever the model would like. What it answers goes through a run's
 /// journal.

@@ -3,6 +3,7 @@ import HoldfastTesting
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
 
 /// Offers the tools of `holdfast mcp` to a real model, and looks at its first call for each task.
 ///

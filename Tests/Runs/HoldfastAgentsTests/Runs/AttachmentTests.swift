@@ -3,6 +3,8 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
+@testable import HoldfastRunCore
 
 /// Pictures, PDFs and long results.
 @Suite(.timeLimit(.minutes(1))) struct AttachmentTests {

@@ -5,6 +5,7 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
 
 @Suite("Outcomes are data", .timeLimit(.minutes(1))) struct CallDetailsTests {
     private func read(_ kind: String, _ json: JSONValue) throws -> RunEntry {

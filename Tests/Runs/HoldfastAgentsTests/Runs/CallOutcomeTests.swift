@@ -6,6 +6,8 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
+@testable import HoldfastRunCore
 
 /// Which events count as done, not done and unknown, and the guards around a call.
 @Suite("The outcomes of calls", .timeLimit(.minutes(1))) struct CallOutcomeTests {

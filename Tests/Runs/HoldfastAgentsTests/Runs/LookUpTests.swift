@@ -6,6 +6,8 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
+@testable import HoldfastRunCore
 @testable import HoldfastWorkflows
 
 @Suite("Look-ups of unknown outcomes", .timeLimit(.minutes(3))) struct LookUpTests {

@@ -3,6 +3,7 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
 
 /// Runs that people answer late, cancel or resume, and calls whose outcome is in doubt.
 @Suite(.timeLimit(.minutes(1))) struct RunInterventionTests {

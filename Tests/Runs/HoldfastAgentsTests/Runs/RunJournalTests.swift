@@ -5,6 +5,8 @@ import Synchronization
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 @Suite("The journal of a run", .timeLimit(.minutes(1))) struct RunJournalTests {
     /// A result arrives after the worker has looked for it, and before the worker writes what it has found.

@@ -6,6 +6,8 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastRunArchive
+@testable import HoldfastRunStore
 
 /// Checks the text of the scripts of runs, which no compiler sees.
 @Suite(.timeLimit(.minutes(2))) struct RunLuaTests {

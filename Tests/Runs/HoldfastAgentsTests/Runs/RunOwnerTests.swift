@@ -6,6 +6,7 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
 
 @Suite("One owner", .timeLimit(.minutes(2))) struct RunOwnerTests {
     /// A worker is frozen while it asks for the second answer, another one finishes the run, and the first wakes up.

@@ -4,6 +4,7 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
 
 @Suite("The retention of an agent's runs", .timeLimit(.minutes(1))) struct RunRetentionTests {
     private func run(

@@ -5,6 +5,7 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
 
 @Suite("Runs go to workers that know them", .timeLimit(.minutes(2))) struct RunRoutingTests {
     private static func only(_ name: String, strangers: Counter = Counter()) -> AgentRuns.Directory {

@@ -7,6 +7,9 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
+@testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 @Suite(.timeLimit(.minutes(2))) struct RunStreamTests {
     private struct StreamingModel: Model {

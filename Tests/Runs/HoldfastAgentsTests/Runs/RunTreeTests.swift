@@ -6,6 +6,7 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
 
 /// The rules for a tree of runs in cases that the seeded search does not draw.
 @Suite("A run, its children and its jobs", .timeLimit(.minutes(1))) struct RunTreeTests {

@@ -10,6 +10,9 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastModels
+@testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 @Suite(.timeLimit(.minutes(3))) struct WitnessTests {
     /// Serves the run `r` until it ends or waits. Its model looks first, or refunds at once.

@@ -9,6 +9,8 @@ import TestWorld
 import Testing
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 /// Lets a run pay, and then cuts the store's log at a seeded place, as a power failure does. `HOLDFAST_SEEDS` says how
 /// many trials there are, in twenties.

@@ -4,6 +4,8 @@ import HoldfastRuntime
 
 @testable import HoldfastAgents
 @testable import HoldfastJobs
+@testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 /// Runs one race to its end: it replaces dead workers, and answers questions.
 struct RaceTrial: Sendable {

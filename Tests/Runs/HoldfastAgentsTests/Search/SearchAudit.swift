@@ -1,6 +1,7 @@
 import HoldfastRuntime
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
 
 /// Checks the journals of a tree that has come to its end.
 struct SearchAudit {

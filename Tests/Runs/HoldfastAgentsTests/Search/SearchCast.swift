@@ -2,6 +2,7 @@ import HoldfastJobs
 import HoldfastRuntime
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
 @testable import HoldfastWorkflows
 
 /// The agents, workflows and tools of a plan, as one machine executes them.

@@ -7,6 +7,8 @@ import TestWorld
 
 @testable import HoldfastAgents
 @testable import HoldfastJobs
+@testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 /// A worker of runs and jobs in the test's process, with a connection of its own that can die.
 final class SearchMachine: Sendable {

@@ -1,6 +1,8 @@
 import HoldfastRuntime
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 /// Requests that land after their attempt has ended, and the look-ups that ask about them.
 extension SearchWorld {

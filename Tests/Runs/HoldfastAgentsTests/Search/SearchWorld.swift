@@ -5,6 +5,8 @@ import Synchronization
 
 @testable import HoldfastAgents
 @testable import HoldfastJobs
+@testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 /// What is outside the product while one plan runs: the ledger of effects, the people, and the workers' machines.
 final class SearchWorld: Sendable {

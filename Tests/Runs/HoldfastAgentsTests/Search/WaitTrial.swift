@@ -5,6 +5,8 @@ import HoldfastTesting
 import TestWorld
 
 @testable import HoldfastAgents
+@testable import HoldfastRunCore
+@testable import HoldfastRunStore
 @testable import HoldfastWorkflows
 
 /// One seed of ``WaitSearchTests``. Workers die in steps, after their runs have begun to wait, and with lost replies.

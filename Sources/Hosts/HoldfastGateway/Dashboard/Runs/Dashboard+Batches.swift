@@ -2,6 +2,7 @@ import HTTPTypes
 import HoldfastAgents
 import HoldfastJobs
 import HoldfastRuntime
+import HoldfastValues
 
 /// How an operator changes many runs at once.
 ///

@@ -1,6 +1,7 @@
 import HoldfastAgents
 import HoldfastJobs
 import HoldfastRuntime
+import HoldfastValues
 
 /// The page that lists and finds runs.
 extension Dashboard {

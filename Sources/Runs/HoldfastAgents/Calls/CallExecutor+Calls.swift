@@ -1,0 +1,325 @@
+import HoldfastJobs
+import HoldfastRuntime
+
+/// An attempt that has ended.
+struct AttemptEnd: Sendable {
+    let attempt: AgentLoop.PlannedCall
+    let outcome: ToolOutcome
+    /// Those of the reads that were repeated after a write.
+    var digests: [String: String] = [:]
+}
+
+/// Chooses, announces and settles the attempts of calls.
+extension CallExecutor {
+    /// The work that may begin now.
+    struct Choice {
+        var attempts: [AgentLoop.PlannedCall] = []
+        var lookUps: [Int] = []
+        /// The next time at which a call or a look-up is repeated.
+        var retry: Instant?
+    }
+
+    /// A longer pause between two attempts does not occupy a worker.
+    private var longestPause: Duration { runtime.pauseOnWorker(usually: .seconds(5)) }
+
+    /// Divides the chosen attempts into those that have all they need, and those that must be checked first. Frees the
+    /// locks of calls that were prepared, and cannot begin after all.
+    mutating func prepare(
+        _ chosen: [AgentLoop.PlannedCall], _ orders: [CallOrder], _ passed: inout [Int: CallAccess]
+    ) async -> (attempts: [AgentLoop.PlannedCall], checks: [(index: Int, check: WriteCheck)]) {
+        for index in passed.keys where !chosen.contains(where: { $0.context.index == index }) {
+            passed[index] = nil
+            await host.locks.release(state.calls.place(index))
+        }
+        var (attempts, checks): ([AgentLoop.PlannedCall], [(index: Int, check: WriteCheck)]) = ([], [])
+        for var attempt in chosen {
+            let index: Int = attempt.context.index
+            if passed[index] == nil, let check = check(of: index, orders[index]) {
+                polled.markPolled(state.calls.place(index))
+                checks.append((index, check))
+                continue
+            }
+            if passed[index] == nil { passed[index] = await access(of: index, orders[index]) }
+            attempt.context.access = passed[index]
+            attempts.append(attempt)
+        }
+        return (attempts, checks)
+    }
+
+    func work(of attempt: AgentLoop.PlannedCall, _ order: CallOrder) -> @Sendable () async -> AttemptEnd {
+        let runner: ToolRunner = ToolRunner(
+            runtime: runtime, timeLimit: timeLimit, deadline: deadline, observe: host.observe)
+        let digests: (@Sendable () async -> [String: String])? = digestsAfterWrite(attempt, order)
+        let output: StreamPart = stream.begin(state.calls.place(attempt.context.index).streamPart)
+        return { [stop = host.stop, stream] in
+            var attempt: AgentLoop.PlannedCall = attempt
+            (attempt.context.output, attempt.context.stop) = (output, stop)
+            let outcome: ToolOutcome = await StreamPart.$ofStep.withValue(output) { await runner.attempt(attempt) }
+            switch outcome {
+            case .succeeded, .later: break
+            // A person who has stopped an answer keeps what they have read.
+            default: if !(Task.isCancelled && stop.isRequested) { output.void() }
+            }
+            output.close()
+            // A recorded call is never made again, so the store must have its output first.
+            await stream.flush()
+            var end: AttemptEnd = AttemptEnd(attempt: attempt, outcome: outcome)
+            if case .succeeded = end.outcome, let digests { end.digests = await digests() }
+            return end
+        }
+    }
+
+    /// Writes the attempts, and all that happened before, before any of them can take effect. The pure steps of a
+    /// workflow need not wait for that.
+    /// - Returns: false if the attempts must not begin, because the store had news that may forbid them.
+    mutating func announce(_ attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder]) async throws(RunError)
+        -> Bool
+    {
+        let events: [RunEvent] = attempts.flatMap { attempt -> [RunEvent] in
+            let called: RunEvent = .called(state.calls.place(attempt.context.index), attempt: attempt.context.attempt)
+            return senderEntry(of: attempt).map { [$0, called] } ?? [called]
+        }
+        let mustWait: Bool = attempts.contains { state.calls.caller == .model || $0.tool.effect != .pure }
+        guard mustWait || journal.hasPending && writeTime <= runtime.now else {
+            for event in events { record(event) }
+            return true
+        }
+        guard case .written = try await journal.commit(unlessWoken: events, summary: state.summary) else {
+            apply(try await journal.news())
+            return false
+        }
+        for event in events { state.apply(event, at: runtime.wallTime) }
+        // A write that was repeated after a lost reply may have been overtaken by a cancellation.
+        apply(try await journal.news())
+        guard Task.isCancelled || state.calls.cancellation != nil else {
+            return try await passWitness(attempts, orders)
+        }
+        for context in attempts.map(\.context) {
+            record(.deferred(state.calls.place(context.index), .until(runtime.wallTime), attempt: context.attempt))
+        }
+        return false
+    }
+
+    /// Advances the calls that are not running. Calls that must not run side by side keep their order.
+    /// - Parameter agenda: The calls to look at when no more attempts can begin, so that a person gets all questions
+    ///   at once.
+    mutating func choose(
+        from source: some CallSource<State>, _ running: Set<Int>, _ agenda: inout CallAgenda
+    ) async throws(RunError) -> Choice {
+        if mustStop { return Choice() }
+        let (orders, width): ([CallOrder], Int) = (source.orders, max(1, source.width))
+        if polled.wakes != journal.wakes { agenda.first = 0 }
+        if agenda.alarm.map({ $0 <= runtime.wallTime }) == true { (agenda.first, agenda.alarm) = (0, nil) }
+        defer { agenda.first = .max }
+        polled.begin(wakes: journal.wakes)
+        var attempts: [AgentLoop.PlannedCall] = []
+        var lookUps: [Int] = []
+        var pause: Duration?
+        var (isAnyOpen, isBarred): (Bool, Bool) = (false, false)
+        var openNames: OpenNames = OpenNames()
+        let answers: AnswerOrder? = source.hasAnswers ? try await askPermissions(orders, running) : nil
+        let open: Int = state.calls.open
+        var isAnyHeld: Bool = false
+        for index in state.calls.openIndexes where state.calls[index].outcome == nil {
+            let isFull: Bool = running.count + attempts.count >= width
+            if isFull, agenda.first == .max { break }
+            if isFull, index < agenda.first { continue }
+            let order: CallOrder = orders[index]
+            let isConcurrent: Bool = state.calls.caller == .program || order.tool.isConcurrent
+            let action: CallTable.Action = running.contains(index) ? .wait : try await advance(index, order)
+            if case .lookUp = action { lookUps.append(index) }
+            // A run that began to wait now would have only a part of the answer, and show only a part of its questions.
+            if case .asking = state.calls[index].stage, let answers { awaitsMissingCall(index, order, answers, &pause) }
+            if case .begin = action, let answers, try await isHeldBack(index, order, by: answers, &pause) {
+                isAnyHeld = true
+                if state.calls[index].outcome == nil { (isAnyOpen, isBarred) = (true, isBarred || !isConcurrent) }
+                continue
+            }
+            let names: CallNames? = names(of: index, order)
+            // A call that was blocked is checked again only after its run has been woken, or after its pause.
+            let isBlocked: Bool = state.calls[index].blockage.map { $0.until > runtime.wallTime } == true
+            let isHeldUp: Bool = running.contains(index) || isBlocked && polled.wasPolled(state.calls.place(index))
+            let mayBegin: Bool =
+                !isFull && !isBarred && (isConcurrent || !isAnyOpen) && !isHeldUp && names.map(openNames.allow) ?? true
+            if case .begin(let arguments) = action, mayBegin { attempts.append(attempt(index, order, arguments)) }
+            switch state.calls[index].stage {
+            case .ended: continue
+            case .retrying(let time) where attempts.last?.context.index != index:
+                let left: Duration = .microseconds(time.microseconds - runtime.wallTime.microseconds)
+                // A retry that is due but barred waits for the call before it.
+                if left <= longestPause, left > .zero || mayBegin {
+                    pause = min(pause ?? left, left)
+                }
+            case .lookingUp(let plan) where !running.contains(index) && lookUps.last != index:
+                let left: Duration = runtime.now.duration(to: runtime.instant(of: plan.due ?? runtime.wallTime))
+                if left <= longestPause { pause = min(pause ?? left, left) }
+            default: break
+            }
+            if let due = state.calls[index].due, due > runtime.wallTime { agenda.wake(at: due) }
+            (isAnyOpen, isBarred) = (true, isBarred || !isConcurrent)
+            if let names { openNames.add(names) }
+        }
+        if mustStop { return Choice() }
+        // A call that has ended just now may have held back an earlier one.
+        if isAnyHeld, state.calls.open < open { pause = .zero }
+        return Choice(attempts: attempts, lookUps: lookUps, retry: pause.map { runtime.now.advanced(by: $0) })
+    }
+
+    /// Asks all questions of the open answers, because their other calls depend on them.
+    private mutating func askPermissions(_ orders: [CallOrder], _ running: Set<Int>) async throws(RunError)
+        -> AnswerOrder
+    {
+        for index in state.calls.openIndexes where !running.contains(index) {
+            switch state.calls[index].stage {
+            case .ready where orders[index].tool.approval.isNeeded(for: orders[index].arguments), .decided:
+                _ = try await advance(index, orders[index])
+            default: break
+            }
+        }
+        return AnswerOrder(state.calls, orders)
+    }
+
+    /// Whether the framework may still ask for another call of this answer. If so, `pause` keeps the run on its worker.
+    @discardableResult
+    private mutating func awaitsMissingCall(
+        _ index: Int, _ order: CallOrder, _ answers: AnswerOrder, _ pause: inout Duration?
+    ) -> Bool {
+        guard let answer = answers.incompleteAnswer(of: index, order, in: state.calls) else { return false }
+        let end: Instant = answerDeadlines[answer] ?? runtime.now.advanced(by: AnswerOrder.patience)
+        answerDeadlines[answer] = end
+        guard runtime.now < end else { return false }
+        pause = min(pause ?? AnswerOrder.patience, runtime.now.duration(to: end))
+        return true
+    }
+
+    /// Whether the other calls of its answer keep a call from beginning. After a denial, this ends the call.
+    private mutating func isHeldBack(
+        _ index: Int, _ order: CallOrder, by answers: AnswerOrder, _ pause: inout Duration?
+    ) async throws(RunError) -> Bool {
+        if awaitsMissingCall(index, order, answers, &pause) { return true }
+        switch answers.verdict(for: index, order, in: state.calls) {
+        case .begins: return false
+        case .waits: return true
+        case .isLeftOut(let reason):
+            try await note(state.calls.end(index, order, .failed(reason)), index)
+            return true
+        }
+    }
+
+    /// Does what the table says, until the call waits or could begin an attempt or a look-up.
+    private mutating func advance(_ index: Int, _ order: CallOrder) async throws(RunError) -> CallTable.Action {
+        if state.calls[index].isWithdrawn, case .deferred(let wait) = state.calls[index].stage,
+            !polled.wasPolled(state.calls.place(index))
+        {
+            try await store.cancel(wait, of: run, at: state.calls.place(index), reason: "its step was cancelled")
+        }
+        while true {
+            let twin: RepeatGuard.Twin? = repeats.twin(of: index, order, in: state.calls)
+            switch state.calls.action(for: index, order, twin: twin, now: runtime.wallTime) {
+            case .wait: return .wait
+            case .begin(let arguments): return .begin(arguments)
+            case .lookUp: return .lookUp
+            case .record(let entry):
+                if case .asked(_, let question) = entry.event, question.reason == .permission,
+                    try await refuseEarly(index, order)
+                {
+                    continue
+                }
+                try await note(entry, index)
+                if state.calls[index].outcome != nil { try await closeClaims(of: [index], on: order.tool.lockNodes) }
+                if case .ended(_, .failed(let message), _) = entry.event, order.mistake != nil {
+                    let context: ToolContext = ToolContext(runID: run, step: state.calls.steps.count, index: index)
+                    host.observe(.toolFailed(state.calls[index].wanted, context, message: message))
+                }
+            case .poll(let wait):
+                guard polled.isDue(state.calls.place(index)), let result = try await result(of: wait, index, order.tool)
+                else { return .wait }
+                observe(result.reads, index, order)
+                try await settle(index, order, result.outcome, spent: result.spent)
+            }
+        }
+    }
+
+    /// The result of the job or run that a call waits for. Nil if there is none yet.
+    func result(
+        of wait: ToolWait, _ index: Int, _ tool: AnyTool
+    ) async throws(RunError) -> WaitResult? {
+        try await store.take(
+            wait, for: run, at: state.calls.place(index), effect: tool.effect,
+            mayHaveActed: state.calls.mayHaveActed(index, tool))
+    }
+
+    private func attempt(_ index: Int, _ order: CallOrder, _ arguments: JSONValue) -> AgentLoop.PlannedCall {
+        AgentLoop.PlannedCall(
+            call: state.calls[index].wanted, tool: mask.protect(order.tool), arguments: arguments,
+            context: context(of: index, order))
+    }
+
+    /// The context of a call's next attempt.
+    func context(of index: Int, _ order: CallOrder) -> ToolContext {
+        let call: CallTable.Call = state.calls[index]
+        var context: ToolContext = ToolContext(
+            runID: run, step: state.calls.steps.count, index: index, attempt: call.attempt + 1)
+        (context.values, context.thread) = (host.context, state.request?.thread)
+        context.inheritedThread = state.request?.inherited?.thread
+        context.generation = call.generation
+        context.mayHaveActed = state.calls.mayHaveActed(index, order.tool)
+        if state.calls.caller == .program { context.resultType = AttemptType() }
+        if order.tool.isDelegating { context.parent = state.request.map { RunParent($0, state.summary) } }
+        if order.tool.isDelegating, !order.tool.effect.isRepeatable {
+            context.witness = host.workWitness?.witness(for: context)
+        }
+        return context
+    }
+
+    mutating func ended(_ end: AttemptEnd, _ order: CallOrder) async throws(RunError) {
+        // An attempt that the worker has cut off stays recorded as begun. The next worker decides by its effect.
+        if case .unknown = end.outcome, Task.isCancelled { return }
+        observe(end, order)
+        let type: JSONValue? = end.attempt.context.resultType?.value.map(mask.masked)
+        let stop: WallTime? = hasStopped(end.attempt) ? runtime.wallTime : nil
+        try await settle(
+            end.attempt.context.index, order, end.outcome, spent: TokenUsage(), type: type, stoppedBy: stop)
+        // Without its outcome, an unprotected call would need a person, or happen again.
+        if case .unprotected = order.tool.effect { writeTime = runtime.now }
+        if state.calls.caller == .model { writeTime = runtime.now }
+    }
+
+    private mutating func settle(
+        _ index: Int, _ order: CallOrder, _ outcome: ToolOutcome, spent: TokenUsage, type: JSONValue? = nil,
+        stoppedBy stop: WallTime? = nil
+    ) async throws(RunError) {
+        var outcome: ToolOutcome = outcome
+        if state.calls.caller == .model, case .succeeded(let result) = outcome {
+            outcome = .succeeded(await store.keepAttachments(in: result, of: run))
+        }
+        if case .conflict = outcome {
+            let conflict: Conflict = serviceConflict(index, order)
+            record(.conflicted(state.calls.place(index), conflict))
+            outcome = .conflict(conflict.description)
+        }
+        var entry: JournalEvent = state.calls.event(after: outcome, spent: spent, index, order, stoppedBy: stop) {
+            order.retryTime(of: state.calls[index], after: outcome, by: state.calls.caller, runtime)
+        }
+        entry.details?.type = type
+        try await note(entry, index)
+        try await leave(index, order)
+    }
+
+    /// Records an event about a call, with the mark that ``RunScripts/append`` needs for it.
+    mutating func note(_ entry: JournalEvent, _ index: Int) async throws(RunError) {
+        let place: CallPlace = state.calls.place(index)
+        var mark: String = ""
+        switch (entry.event, state.calls[index].stage) {
+        case (.asked, _), (.ended, .asking): mark = "\(place)"
+        case (.deferred(_, let wait, _), _):
+            mark = try await store.follow(wait, for: run, at: place)
+            polled.reset(place)
+        default: break
+        }
+        if case .asked = entry.event { await flushOutput() }
+        record(entry, mark: mark)
+        // Nothing stays locked while a person thinks.
+        if case .asked = entry.event { await host.locks.endTurn() }
+    }
+}

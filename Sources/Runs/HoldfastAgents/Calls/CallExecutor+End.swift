@@ -1,0 +1,70 @@
+import HoldfastJobs
+import HoldfastRuntime
+
+extension CallExecutor {
+    /// Ends the run. Nothing that it waits for starts afterwards.
+    ///
+    /// - Parameters:
+    ///   - orders: Those of the table's last position, if they are known.
+    ///   - isPure: Whether the tool of this name is known to have no effect.
+    ///   - memory: What the thread remembers of the run, in JSON.
+    /// - Returns: nil if nothing was written, because a message or a cancellation has arrived.
+    mutating func finish(
+        _ wanted: RunEnd, _ orders: [CallOrder], isPure: (String) -> Bool,
+        memory: (State) async throws(RunError) -> String? = { _ in nil }
+    ) async throws(RunError) -> RunStatus? {
+        await flushOutput()
+        let news: [RunEntry] = try await journal.news()
+        apply(news)
+        guard news.isEmpty else { return nil }
+        var end: RunEnd = wanted
+        if let reason = state.calls.cancellation { end = RunEnd(cancelledBecause: reason, text: wanted.text) }
+        try await abandonWaits(orders, because: state.calls.cancellation ?? end.reason)
+        let successor: Successor? = end.next.flatMap { state.successor(of: run, $0) }
+        if let successor { (end.successor, end.reason) = (successor.id, "continued as \(successor.id)") }
+        end.unused = wanted.unused + (successor == nil ? state.unread : []) + state.calls.unusedApprovals
+        if end.status != .completed, state.request?.parent != nil { end.effects = state.calls.effects(isPure: isPure) }
+        // The parent must not take this end for a failure without any effect.
+        if state.request?.link != nil { end.effects?.done.insert("the steps of the runs that it continues", at: 0) }
+        let last: RunEvent = .finished(end)
+        var finished: State = state
+        finished.apply(last, at: runtime.wallTime)
+        let memory: String? = try await memory(finished)
+        let questions: String = state.calls.openQuestions.map(\.description).joined(separator: " ")
+        var events: [(event: RunEvent, mark: String)] = [(last, questions)]
+        if !state.calls.reads.isEmpty, state.request?.thread != nil || state.request?.parent != nil {
+            // The next run of the thread may not see the results of code that has failed, so older reads stay.
+            let isSeen: Bool = memory != nil || end.status == .completed
+            events.insert((.carried(try await carriedReads()), isSeen ? "HSET" : "HSETNX"), at: 0)
+        }
+        let answer: RunJournal.Answer = try await journal.finish(
+            events, as: end.status, memory: memory, successor: successor, summary: state.summary)
+        guard case .written = answer else {
+            apply(try await journal.news())
+            return nil
+        }
+        state = finished
+        try await closeClaims(of: Array(state.calls.current.indices))
+        return end.status
+    }
+
+    /// Cancels the runs and the waiting jobs that calls still wait for, and records the results that have arrived, so
+    /// that no later run repeats their calls.
+    private mutating func abandonWaits(_ orders: [CallOrder], because reason: String) async throws(RunError) {
+        for (index, call) in state.calls.current.enumerated() {
+            guard case .deferred(let wait) = call.stage else { continue }
+            let place: CallPlace = state.calls.place(index)
+            try await store.cancel(wait, of: run, at: place, reason: reason)
+            guard orders.indices.contains(index), let result = try await result(of: wait, index, orders[index].tool)
+            else { continue }
+            switch (result.outcome, wait) {
+            case (.succeeded(let value), _):
+                record(state.calls.end(index, orders[index], .returned(value), spent: result.spent))
+            case (.failed(let message), .job):
+                record(state.calls.end(index, orders[index], .failed(message), spent: result.spent))
+            // The call stays open, so that resuming the run resumes its child too.
+            default: break
+            }
+        }
+    }
+}

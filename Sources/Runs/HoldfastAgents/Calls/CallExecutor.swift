@@ -1,0 +1,155 @@
+import HoldfastLocks
+import HoldfastRuntime
+
+/// The worker that executes a run.
+struct RunHost: Sendable {
+    let name: String
+    let runtime: any Runtime
+    /// Called at every step as it happens.
+    let observe: @Sendable (AgentEvent) -> Void
+    /// Whether the worker has been asked to stop.
+    var isStopping: @Sendable () -> Bool
+    /// The run's marks on the lock nodes; nil without a witness.
+    var marks: MarkLog?
+    var workWitness: WorkWitness?
+    /// The lock nodes for the names of calls.
+    var nodes: LockCluster?
+    /// The worker must release them when it leaves the run.
+    let locks: RunLocks
+    /// The run's context, with its secrets.
+    var context: RunContext = RunContext()
+    var processes: ProcessWatch = .live
+    var stream: StreamWriter.Settings = StreamWriter.Settings()
+    /// The kind to record, if the journal has none yet.
+    var newKind: RunKind?
+    var stop: RunStop = RunStop()
+}
+
+/// Executes the calls of a run in a worker, and writes what happens to the journal. Nothing else starts an effect.
+///
+/// Every event is both applied and written, so the state depends on the journal alone. ``CallTable`` decides; agents
+/// and workflows only say which calls come next.
+struct CallExecutor<State: RunProjection>: Sendable {
+    /// Events are written together with later ones that come within this time.
+    static var writeDelay: Duration { .milliseconds(2) }
+
+    var host: RunHost
+    var state: State
+    var journal: RunJournal
+    /// How long the run may be executed in all.
+    let timeLimit: Duration?
+    /// When the time limit would pass if the store took no time.
+    private let end: Instant?
+    /// When the pending events are written at the latest while calls are running.
+    var writeTime: Instant = Instant(nanoseconds: .max)
+    var polled: PolledCalls = PolledCalls()
+    /// As of the last exchange with the ``CallSource``.
+    var code: CodeStatus = CodeStatus()
+    var repeats: RepeatGuard = RepeatGuard()
+    /// Until when the calls of each answer wait for those that the framework has not asked for yet.
+    var answerDeadlines: [String: Instant] = [:]
+    var witness: WitnessedRun?
+    /// For each key of a ``ReadSet``, its part of ``Rechecker/steps``.
+    var readingSteps: [String: [String: Rechecker.Step]] = [:]
+    /// Whether any read of a name replaces all others, as the code of a run that an earlier release began expects.
+    let keepsOneRead: Bool
+    let mask: SecretMask
+    let stream: StreamWriter
+    /// The output of a workflow's code between its steps.
+    let codeOutput: StreamPart
+
+    /// - Parameter entries: The journal so far, which is applied to `state`.
+    init(_ state: State, _ entries: [RunEntry], _ journal: RunJournal, on host: RunHost, timeLimit: Duration? = nil) {
+        (self.state, self.journal, self.host) = (state, journal, host)
+        mask = SecretMask(context: host.context)
+        keepsOneRead = entries.runKind.map { $0.isCode && $0.revision == 0 } ?? false
+        witness = host.marks.map { WitnessedRun($0, entries: entries, runtime: host.runtime) }
+        for entry in entries { self.state.apply(entry) }
+        stream = StreamWriter(journal, host.stream, mask, at: self.state.progress)
+        codeOutput = stream.codePart()
+        self.timeLimit = [timeLimit, self.state.request?.inherited?.timeLimit].compactMap(\.self).min()
+        end = self.timeLimit.map { host.runtime.now.advanced(by: $0 - RunClock.active(entries)) }
+        // A framework does not ask again for the calls that have ended, so a later execution must not wait for them.
+        for place in self.state.calls.current.compactMap(\.wanted.answerPlace) {
+            answerDeadlines[place.answer] = host.runtime.now
+        }
+    }
+
+    var run: String { journal.run }
+    var store: RunStore { journal.store }
+    var runtime: any Runtime { host.runtime }
+
+    /// When the run's time limit passes. The time that it waited, also for the store, does not count.
+    var deadline: Instant { end?.advanced(by: journal.waited) ?? Instant(nanoseconds: .max) }
+
+    var timeLimitReason: String { "\(StopReason.timeLimit(timeLimit ?? .zero))" }
+
+    /// Whether this worker must start nothing new, and hand the run on.
+    var isLeaving: Bool { Task.isCancelled || host.isStopping() }
+
+    /// - Parameter opening: The messages before the first answer, if the run is new.
+    mutating func begin(opening: [Message]? = nil) async throws(RunError) {
+        // A person or a look-up may settle a call that was cut off, and then no attempt voids its output.
+        for index in state.calls.openIndexes where state.calls[index].stage == .begun {
+            stream.void(state.calls.place(index).streamPart)
+        }
+        // Output that rests on lost results must be void before new results take their place.
+        await stream.flush()
+        record(JournalEvent(.begun(worker: host.name, opening: opening), runKind: host.newKind))
+        apply(try await journal.commit(.running, summary: state.summary))
+        // A person may have settled a call, or the last worker was lost before it closed the claims.
+        try await closeClaims(of: state.calls.current.indices.filter { state.calls[$0].outcome != nil })
+    }
+
+    /// Applies an event, and writes it with the next commit.
+    mutating func record(_ event: RunEvent, mark: String = "") { record(JournalEvent(event), mark: mark) }
+
+    mutating func record(_ entry: JournalEvent, mark: String = "") {
+        if !journal.hasPending { writeTime = runtime.now.advanced(by: Self.writeDelay) }
+        state.apply(entry.event, at: runtime.wallTime, details: entry.details)
+        journal.add(entry, mark: mark)
+        switch entry.event {
+        case .planned, .joined: codeOutput.release()
+        default: stream.advance(to: state.progress)
+        }
+        ConflictTelemetry.report(entry.event, of: run, state)
+    }
+
+    mutating func commit() async throws(RunError) {
+        guard journal.hasPending || Task.isCancelled else { return }
+        apply(try await journal.commit(summary: state.summary))
+    }
+
+    /// Readers must have the output before they learn that the run waits or ends.
+    func flushOutput() async {
+        codeOutput.release()
+        await stream.flush()
+    }
+
+    /// Applies what people and other runs have written.
+    mutating func apply(_ entries: [RunEntry]) {
+        for entry in entries { state.apply(entry) }
+    }
+
+    /// Lets the run wait without a worker.
+    /// - Parameter known: See ``RunJournal/suspend(_:until:after:summary:)``.
+    /// - Returns: false if the run was woken meanwhile, and goes on.
+    mutating func suspend(
+        _ event: RunEvent, until due: WallTime?, after known: Int? = nil
+    ) async throws(RunError) -> Bool {
+        await flushOutput()
+        if case .written = try await journal.suspend(event, until: due, after: known, summary: state.summary) {
+            return true
+        }
+        apply(try await journal.news())
+        return false
+    }
+
+    /// Lets an interrupted run wait until somebody resumes it.
+    mutating func pause() async throws(RunError) -> Bool {
+        try await commit()
+        // Nothing would wake the run again for a cancellation that it already knows.
+        if state.calls.cancellation != nil { return false }
+        return try await suspend(.waiting(RunEvent.pauseReason, isOutage: false), until: nil)
+    }
+}

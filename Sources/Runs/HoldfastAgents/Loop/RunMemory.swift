@@ -1,0 +1,116 @@
+import Foundation
+import HoldfastRedis
+
+/// Keeps the last messages of a thread for its next run, up to the limit of ``AgentMemory``.
+struct RunMemory: Sendable {
+    static let summaryPrefix: String = "Earlier in this conversation: "
+
+    let agent: Agent
+
+    /// The messages with which a new run of a thread begins.
+    static func recall(_ thread: String?, _ store: RunStore) async throws(RunError) -> [Message] {
+        guard let thread else { return [] }
+        let reply = try await store.send(RedisCommand("HGET", RedisArgument(store.key("thread", thread)), "memory"))
+        guard let bytes = reply.bytes else { return [] }
+        return try [Message](memory: bytes, of: thread)
+    }
+
+    /// The thread's memory after a run, as JSON. Nil if the run has no thread, or failed before it began.
+    func remember(_ run: RunState, _ store: RunStore) async throws(RunError) -> String? {
+        guard let request = run.request, request.thread != nil else { return nil }
+        if run.loop.messages.isEmpty {
+            // A worker that cannot serve the agent has ended the run. The next run must read its input all the same.
+            guard run.calls.cancellation != nil else { return nil }
+            let said: [Message] =
+                try await Self.recall(request.thread, store) + [.user(request.input)] + run.conversation
+            return JSONValue.array(said.map(\.json)).text
+        }
+        var run: RunState = run
+        run.closeTurn()
+        // The next run reads the messages that this one has not.
+        let messages = run.conversation
+        // A message that the model cannot read must not push the earlier runs out of the thread.
+        let said = messages.prefix(run.isUnread ? run.older : .max).filter {
+            if case .system(let text) = $0 { text != agent.instructions } else { true }
+        }
+        // A cancelled run does not ask the model for a summary. The next run makes up for that.
+        if run.isUnread || agent.memory.isSummarized && run.calls.cancellation != nil {
+            return JSONValue.array(said.map(\.json)).text
+        }
+        let (forgotten, kept) = Self.divide(said, tokens: agent.memory.tokens, keeping: messages.count - run.older)
+        var memory = kept
+        if !forgotten.isEmpty, agent.memory.isSummarized {
+            let notes = await summary(of: forgotten).map { [Message.system(Self.summaryPrefix + $0)] }
+            memory.insert(contentsOf: notes ?? forgotten.filter(\.isNote), at: 0)
+        }
+        return JSONValue.array(memory.map(\.json)).text
+    }
+
+    /// Divides a conversation before a message of the user, so that calls and results stay together.
+    /// - Parameter last: How many messages at the end stay in any case.
+    static func divide(_ messages: [Message], tokens: Int, keeping last: Int = 0) -> (
+        forgotten: [Message], kept: [Message]
+    ) {
+        var start = messages.count
+        var size = 0
+        for index in messages.indices.reversed() {
+            size += messages[index].estimatedTokens
+            guard index <= messages.count - last, case .user = messages[index] else { continue }
+            if size > tokens, start < messages.count { break }
+            start = index
+        }
+        // The summary of an earlier run precedes the first message of the user.
+        if messages[..<start].allSatisfy(\.isNote) { start = 0 }
+        return (Array(messages[..<start]), Array(messages[start...]))
+    }
+
+    /// What to forget when the model cannot read the whole conversation: the older half of the earlier runs.
+    ///
+    /// - Parameter earlier: The conversation before the run, with the instructions.
+    /// - Returns: nil if there is nothing to forget.
+    static func surplus(in earlier: ArraySlice<Message>, of agent: Agent) -> RunEvent? {
+        let first = agent.instructions == nil ? 0 : 1
+        let said = Array(earlier.dropFirst(first))
+        if said.isEmpty { return nil }
+        let forgotten = divide(said, tokens: said.reduce(0) { $0 + $1.estimatedTokens } / 2).forgotten
+        return .forgot(first: first, count: forgotten.isEmpty ? said.count : forgotten.count)
+    }
+
+    /// Nil if the model fails. Then only the earlier summary stays of these messages.
+    private func summary(of messages: [Message]) async -> String? {
+        let order = "Summarise this conversation in a few sentences. Keep names, numbers, decisions and open questions."
+        let text = messages.map(\.transcript).joined(separator: "\n")
+        let request = ModelRequest(messages: [.system(order), .user(text)])
+        let response: ModelResponse? = try? await agent.model.complete(request)
+        // The beginning of a summary is better than none, but a refusal is not, nor an answer that was cut in thoughts.
+        guard response?.finishReason != .contentFilter,
+            let summary = response?.text?.trimmingCharacters(in: .whitespacesAndNewlines)
+        else { return nil }
+        return summary.isEmpty || WrittenThoughts.areAll(of: summary) ? nil : summary
+    }
+}
+
+extension Message {
+    fileprivate var isNote: Bool { if case .system = self { true } else { false } }
+
+    /// Counts four bytes as a token, which is about right for English.
+    fileprivate var estimatedTokens: Int {
+        switch self {
+        case .system(let text), .user(let text), .tool(_, let text): text.utf8.count / 4 + 4
+        case .assistant(let text, let calls):
+            calls.reduce((text?.utf8.count ?? 0) / 4 + 4) {
+                $0 + ($1.tool.utf8.count + $1.arguments.utf8.count) / 4 + 8
+            }
+        }
+    }
+
+    fileprivate var transcript: String {
+        switch self {
+        case .system(let text): "Note: \(text)"
+        case .user(let text): "User: \(text)"
+        case .tool(_, let text): "Result: \(text)"
+        case .assistant(let text, let calls):
+            (["Assistant: \(text ?? "")"] + calls.map { "Call: \($0.tool) \($0.arguments)" }).joined(separator: "\n")
+        }
+    }
+}

@@ -1,0 +1,94 @@
+/// Undoes the finished steps of a run that has failed or was cancelled, from the last to the first.
+///
+/// Each undo is a step of its own behind those of the workflow, so the rules for calls hold for it too.
+extension StepRunner {
+    /// The end for which steps are undone. Nil if the run ends without that.
+    func causeOfUndo(_ wanted: RunEnd) -> RunEnd? {
+        if let undoing = executor.state.undoing { return undoing.end }
+        if let reason = executor.state.calls.cancellation { return RunEnd(cancelledBecause: reason) }
+        return wanted.status == .failed && !wanted.isChanged ? wanted : nil
+    }
+
+    /// Executes the undos that the journal does not have yet, and adds to `end` what became of them.
+    /// - Returns: how the worker leaves the run if it cannot end it now.
+    mutating func undo(_ end: inout RunEnd) async throws(RunError) -> RunExit? {
+        let finished: [(place: CallPlace, call: ToolCall, result: JSONValue)] = executor.state.undoable
+        guard !finished.isEmpty else { return nil }
+        let first: Int = executor.state.firstUndo
+        for (number, step) in finished.enumerated() {
+            let order: StepOrder = source.undos[step.place]?(step.result) ?? Self.missingUndo(of: step.call)
+            if first + number == executor.state.calls.steps.count {
+                var call: ToolCall = ToolCall(id: "", tool: order.tool.name, arguments: step.call.arguments)
+                call.undoneFor = number == 0 ? end : nil
+                closeQuestions()
+                executor.record(.planned([call]))
+            }
+            if executor.state.calls.steps[first + number][0].outcome == nil {
+                source.orders = [order.order(for: executor.state.calls[0].wanted)]
+                source.orders[0].undoneStep = step.place
+                var calls: FixedCalls<StepState> = FixedCalls(orders: source.orders, width: 1)
+                if case .left(let exit) = try await executor.execute(&calls) { return exit }
+            }
+            switch executor.state.calls.steps[first + number][0].outcome {
+            case .failed(let message)?, .unknown(let message)?:
+                let names: String = finished[number...].map(\.call.tool).joined(separator: ", ")
+                let failure: String = "Not undone: \(names). Resume the run to try again. The undo failed: \(message)"
+                end = RunEnd(.failed, reason: "\(end.reason)\n\(failure)")
+                end.notUndone = finished[number...].map(\.call.tool) + uncertain
+                return nil
+            case .succeeded?, nil: break
+            }
+        }
+        end.reason += "\nUndone: \(finished.map(\.call.tool).joined(separator: ", "))."
+        if !uncertain.isEmpty {
+            end.reason += " Not undone, although it may have taken effect: \(uncertain.joined(separator: ", "))."
+            end.notUndone = uncertain
+        }
+        for (number, step) in finished.enumerated() {
+            noteOverwriting(of: step.place, by: executor.state.calls.steps[first + number][0], &end)
+        }
+        return nil
+    }
+
+    /// An undo that restores what its step has read loses the later write. One that only reverses a change does not,
+    /// and nothing shows which of the two it was.
+    private func noteOverwriting(of place: CallPlace, by undo: CallTable.Call, _ end: inout RunEnd) {
+        guard let names = undo.observation?.write?.overwritten, !names.isEmpty else { return }
+        let step: CallTable.Call = executor.state.calls[place]
+        end.reason +=
+            " Somebody else had written \(names.map(\.excerpt).joined(separator: ", ")) between \(step.wanted.tool) "
+            + "and its undo."
+        guard step.observation?.write?.hasReads == true else { return }
+        end.overwriting.append(step.wanted.tool)
+        end.notUndone.append(step.wanted.tool)
+    }
+
+    /// An answer could no longer reach its step, because only the last position has open calls.
+    mutating func closeQuestions() {
+        for place in executor.state.calls.openQuestions {
+            let isInDoubt: Bool = executor.state.calls[place.index].hadUnknownOutcome
+            let outcome: CallOutcome =
+                isInDoubt
+                ? .unknown("the run ended before a person had found out") : .failed("the run ended without an answer")
+            let end: RunEvent = .ended(place, outcome, spent: TokenUsage())
+            executor.record(JournalEvent(end, details: CallDetails(mayHaveTakenEffect: isInDoubt)), mark: "\(place)")
+        }
+    }
+
+    /// The steps with an undo whose outcome nobody knows.
+    private var uncertain: [String] {
+        executor.state.forward.joined().filter { call in
+            if case .succeeded? = call.outcome { return false }
+            return call.wanted.isUndoable && call.mayHaveTakenEffect
+        }.map(\.wanted.tool)
+    }
+
+    /// Stands in if the code has not reached a recorded step this time, or no longer has its undo.
+    private static func missingUndo(of call: ToolCall) -> StepOrder {
+        let name: String = "undo \(call.tool)"
+        return StepOrder(
+            AnyTool(name: name, description: name, effect: .unprotected(onUnknown: .askHuman)) { _, _ in
+                throw ToolError.refused("this worker's code has not asked for the step \(call.tool) with its undo")
+            })
+    }
+}

@@ -1,0 +1,45 @@
+package import HoldfastRuntime
+
+/// A call that an agent or a workflow wants to be made, with the rules for it.
+package struct CallOrder: Sendable {
+    package var tool: AnyTool
+    /// The arguments with their defaults, unless a person gives others.
+    package var arguments: JSONValue
+    /// How often an attempt with an unknown outcome is repeated, if the effect allows that.
+    package var retry: RetryPolicy
+    /// Why the call cannot be made: its tool does not exist, or its arguments are wrong.
+    package var mistake: String?
+    /// Whether the order is a question to a person. Then its tool is not called.
+    var isQuestion: Bool = false
+    /// Set if the order is a pause. Then its tool is not called, and its ``CallSource`` ends it.
+    package var pauseEnd: WallTime?
+    /// Tells the model's answer that asked for the call, if its calls may have different positions.
+    package var answer: String?
+    /// The tools with `reads` of the model that asks for the call, by their names. Nil if code asks for it.
+    package var readers: [String: AnyTool]?
+    /// The step that the call undoes.
+    package var undoneStep: CallPlace?
+    /// Makes the outcome that is recorded.
+    var conclude: @Sendable (CallReport) -> CallOutcome
+
+    package init(
+        tool: AnyTool, arguments: JSONValue, retry: RetryPolicy, mistake: String? = nil,
+        readers: [String: AnyTool]? = nil, conclude: @escaping @Sendable (CallReport) -> CallOutcome
+    ) {
+        self.tool = tool
+        self.arguments = arguments
+        self.retry = retry
+        self.mistake = mistake
+        self.readers = readers
+        self.conclude = conclude
+    }
+}
+
+/// The result of a call that has ended, before its outcome is recorded.
+package enum CallReport: Sendable {
+    /// The tool returned this, or the job or run that the call waited for.
+    case returned(JSONValue)
+    case failed(String)
+    /// A person answered a question or denied the call. Nil if the question expired.
+    case decided(RunDecision?)
+}

@@ -1,0 +1,331 @@
+package import HoldfastRuntime
+
+/// The calls of a run, computed from the events of its journal: an agent's turns, or a workflow's steps.
+///
+/// The table does not depend on the tools, so a run can continue although its tools have changed. `CallTable+Actions`
+/// decides what happens to a call next, and ``CallExecutor`` does it.
+package struct CallTable: Sendable {
+    package enum Stage: Sendable, Hashable {
+        case ready
+        case asking(RunQuestion)
+        /// A person has answered, and nothing has followed from it yet.
+        case decided(RunDecision)
+        /// An attempt has begun, and no outcome is recorded.
+        case begun
+        case deferred(ToolWait)
+        /// An attempt had an unknown outcome, and the next one begins at this time.
+        case retrying(WallTime)
+        /// The outcome is unknown, and the other side is asked about it.
+        case lookingUp(LookUpPlan)
+        /// The run ended while the outcome was unknown, and somebody has resumed it. A person must decide.
+        case uncertain(String)
+        case ended(CallOutcome)
+    }
+
+    package struct Call: Sendable, Hashable {
+        package let wanted: ToolCall
+        package var stage: Stage = .ready
+        /// The arguments that a person gave instead, for all attempts.
+        package var edited: JSONValue?
+        var isApproved: Bool = false
+        /// The number of the last attempt, or 0.
+        package var attempt: Int = 0
+        /// How often the call was repeated on purpose, see ``ToolContext/generation``.
+        package var generation: Int = 0
+        /// The attempts with an unknown outcome since a person last decided.
+        var failures: Int = 0
+        /// When the first of them ended.
+        var firstFailure: WallTime?
+        /// When the other side may first have seen the key, since a person last decided.
+        var firstAttempt: WallTime?
+        var lastAttempt: WallTime?
+        /// Whether a worker died or stopped in the middle of an attempt.
+        var wasInterrupted: Bool = false
+        package var hadUnknownOutcome: Bool = false
+        /// Whether a person or a look-up has allowed another attempt after the last of these doubts.
+        var isCleared: Bool = false
+        /// Whether the run ended while the call waited, so that nothing follows its job or its run any more.
+        package var isAbandoned: Bool = false
+        package var observation: CallObservation?
+        /// Why the call waits before its next attempt, and how often it has waited.
+        package var blockage: Blockage?
+        package var blockages: Int = 0
+        /// The conflict that ended the call, or about which a person is asked.
+        var conflict: Conflict?
+        /// Whether a person has allowed another attempt in spite of a conflict.
+        package var isConflictAccepted: Bool = false
+        /// The index of the first call that was asked for together with this one.
+        var batch: Int = 0
+        /// Whether the workflow's code no longer waits for the call.
+        package var isWithdrawn: Bool = false
+        /// The run's reads when the call was asked for, if other branches may have read more since.
+        package var basis: ReadSet?
+        package var lookUp: LookUpFacts = LookUpFacts()
+        /// Valid once the call has ended.
+        package var details: CallDetails = CallDetails(mayHaveTakenEffect: true)
+
+        package var mayHaveTakenEffect: Bool { outcome == nil ? attempt > 0 : details.mayHaveTakenEffect }
+
+        /// When the call can go on without anybody's help.
+        package var due: WallTime? {
+            if let blockage { return blockage.until }
+            switch stage {
+            case .asking(let question): return question.expires
+            case .retrying(let time), .deferred(.until(let time, _)): return time
+            case .lookingUp(let plan): return plan.due
+            default: return nil
+            }
+        }
+
+        /// Whether the call has ended without an effect after the code had cancelled it.
+        var isDropped: Bool { isWithdrawn && outcome != nil && !mayHaveTakenEffect }
+
+        /// The conflict for which the call has ended without an effect.
+        package var refusal: Conflict? { outcome != nil && !mayHaveTakenEffect ? conflict : nil }
+
+        package var outcome: CallOutcome? { if case .ended(let outcome) = stage { outcome } else { nil } }
+    }
+
+    /// The caller that asks for the calls.
+    package enum Caller: Sendable {
+        /// A model reads failures and denials, and must never read an unknown outcome.
+        case model
+        /// A workflow's code gets each outcome. Resuming its run repeats the steps that failed.
+        case program
+    }
+
+    package let caller: Caller
+    /// The calls in their order. Calls that are asked for together have one position, which later calls join while it
+    /// is open. So only the last position can have open calls.
+    package private(set) var steps: [[Call]] = []
+    /// The calls of the last position that have not ended, in order.
+    package private(set) var openIndexes: [Int] = []
+    /// Whether calls have joined the last position.
+    private var hasGrown: Bool = false
+    /// The index of a call of the last position whose unknown outcome ends the run. No other call may begin then.
+    package private(set) var fatal: Int?
+    /// The tokens of the runs that calls have started.
+    package private(set) var delegated: TokenUsage = TokenUsage()
+    package private(set) var cancellation: String?
+    package private(set) var reads: ReadSet = ReadSet()
+    package private(set) var writes: OwnWrites = OwnWrites()
+    /// Whether the store has lost calls of this run. A key may then have been used for two different calls.
+    private(set) var hasLostCalls: Bool = false
+    /// Whether a failure in the journal proves that nothing happened. Otherwise a step that is repeated after it must
+    /// find its old job or task, and not start another.
+    private var areFailuresProven: Bool = true
+
+    package init(caller: Caller) { self.caller = caller }
+
+    /// The calls of any run, for a reader that does not execute it.
+    /// - Parameter positions: Later positions are left out.
+    package init(_ entries: [RunEntry], positions: Int = .max) {
+        caller = entries.runKind?.isCode == true ? .program : .model
+        for entry in entries {
+            apply(entry.event, at: entry.at, details: entry.details)
+            let wanted: [ToolCall]
+            switch entry.event {
+            case .created(let request):
+                for copied in request.steps ?? [] { append(copied) }
+                continue
+            case .answered(let response, _): wanted = response.calls
+            case .planned(let calls): wanted = calls
+            default: continue
+            }
+            if steps.count >= positions { return }
+            append(wanted.map { Call(wanted: $0) })
+        }
+    }
+
+    package var open: Int { openIndexes.count }
+
+    package var current: [Call] { steps.last ?? [] }
+
+    package func place(_ index: Int) -> CallPlace { CallPlace(step: steps.count, index: index) }
+
+    package subscript(index: Int) -> Call { steps[steps.count - 1][index] }
+
+    package subscript(place: CallPlace) -> Call { steps[place.step - 1][place.index] }
+
+    /// Is the same for the calls whose caller had seen the same results.
+    package func answer(of index: Int, _ given: String?) -> String {
+        given.map { "@\($0)" } ?? (self[index].batch == 0 ? "\(steps.count)" : "\(place(self[index].batch))")
+    }
+
+    /// Begins a position.
+    mutating func append(_ calls: [Call]) {
+        steps.append(calls)
+        (openIndexes, fatal) = (calls.indices.filter { calls[$0].outcome == nil }, nil)
+        hasGrown = calls.contains { $0.batch > 0 }
+    }
+
+    private mutating func join(_ wanted: [ToolCall]) {
+        guard let first = steps.last?.count else { return }
+        let last: Int = steps.count - 1
+        if !hasGrown { for index in openIndexes { steps[last][index].basis = reads } }
+        hasGrown = true
+        steps[last] += wanted.map { Call(wanted: $0, batch: first, basis: reads) }
+        openIndexes += first..<first + wanted.count
+    }
+
+    private mutating func changeBases(_ body: (inout ReadSet) -> Void) {
+        guard hasGrown else { return }
+        for index in openIndexes {
+            guard var basis = steps[steps.count - 1][index].basis.take() else { continue }
+            body(&basis)
+            steps[steps.count - 1][index].basis = basis
+        }
+    }
+
+    /// Lets calls begin although the run was cancelled: those that undo its steps.
+    mutating func forgetCancellation() { cancellation = nil }
+
+    mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails? = nil) {
+        switch event {
+        case .joined(let wanted, _): join(wanted)
+        case .withdrawn(let place): change(place) { $0.isWithdrawn = true }
+        case .called(let place, let attempt): change(place) { $0.begin(attempt, at: time) }
+        case .deferred(let place, let wait, let attempt):
+            change(place) { call in
+                // Earlier releases repeated a call after an unknown outcome without an entry.
+                if attempt > call.attempt { call.doubt() }
+                (call.stage, call.attempt, call.isAbandoned) = (.deferred(wait), attempt, false)
+            }
+        case .retrying(let place, let due, _, _):
+            change(place) { call in
+                call.doubt()
+                call.stage = .retrying(due)
+                if call.failures == 0 { call.firstFailure = time }
+                call.failures += 1
+                call.generation += 1
+            }
+        case .lookUp(let place, let event):
+            if case .found(lost: _?) = event.kind { hasLostCalls = true }
+            change(place) { $0.apply(event, at: time) }
+        case .asked(let place, let question):
+            if !question.lostActivations.isEmpty { hasLostCalls = true }
+            change(place) { call in
+                if case .unknownOutcome = question.reason { call.doubt() }
+                (call.stage, call.blockage) = (.asking(question), nil)
+            }
+        case .observed(let place, let observation):
+            let author: Author = isOpen(place) ? author(of: place.index) : .root
+            func learn(_ reads: inout ReadSet) {
+                reads.inherit(observation.inherited)
+                reads.confirm(observation.confirmed, for: author)
+            }
+            learn(&reads)
+            if !observation.inherited.isEmpty || !observation.confirmed.isEmpty { changeBases(learn) }
+            change(place) { ($0.observation, $0.blockage) = (observation, nil) }
+        case .blocked(let place, let blockage):
+            change(place) { ($0.blockage, $0.blockages) = (blockage, $0.blockages + 1) }
+        case .conflicted(let place, let conflict):
+            if isOpen(place) { reads.apply(conflict, by: author(of: place.index), in: answer(of: place.index, nil)) }
+            change(place) { $0.conflict = conflict }
+        case .decided(let place, let decision):
+            change(place) { [caller] call in call.apply(decision, endsCall: caller == .model) }
+        case .ended(let place, let outcome, let spent):
+            delegated += spent
+            change(place) { ($0.stage, $0.details) = (.ended(outcome), details ?? CallDetails(of: outcome)) }
+        case .cancelled(let reason, _): cancellation = reason
+        case .reopened: reopen(sparing: [])
+        case .created(let request): (areFailuresProven, reads) = (!request.isOfEarlierRelease, request.reads)
+        case .begun, .answered, .planned, .said, .waiting, .forgot, .shortened, .carried, .marked, .finished: break
+        case .reported, .sent: break
+        }
+    }
+
+    private func isOpen(_ place: CallPlace) -> Bool {
+        place.step == steps.count && current.indices.contains(place.index) && self[place.index].outcome == nil
+    }
+
+    /// Changes an open call. Entries about other calls are ignored.
+    private mutating func change(_ place: CallPlace, _ body: (inout Call) -> Void) {
+        let last: Int = steps.count - 1
+        guard isOpen(place) else { return }
+        body(&steps[last][place.index])
+        guard let outcome = self[place.index].outcome else { return }
+        openIndexes.firstIndex(of: place.index).map { _ = openIndexes.remove(at: $0) }
+        steps[last][place.index].basis = nil
+        if let observation = self[place.index].observation {
+            let hasSucceeded: Bool = if case .succeeded = outcome { true } else { false }
+            let author: Author = author(of: place.index)
+            reads.apply(observation, by: author, hasSucceeded: hasSucceeded)
+            if let write = observation.write, self[place.index].mayHaveTakenEffect {
+                if caller == .program { writes.add(write, at: place) }
+                if hasSucceeded { changeBases { $0.apply(write, by: author) } }
+            }
+        }
+        if case .unknown = outcome, caller == .model { fatal = fatal ?? place.index }
+    }
+
+    /// - Parameter spared: The calls that keep their failures and cancellations, because the code has gone on.
+    mutating func reopen(sparing spared: Set<CallPlace>) {
+        cancellation = nil
+        guard var calls = steps.popLast() else { return }
+        for index in calls.indices {
+            let isSpared: Bool = spared.contains(CallPlace(step: steps.count + 1, index: index))
+            if isSpared, calls[index].outcome != nil { continue }
+            calls[index].reopen(repeatsFailures: caller == .program, anew: areFailuresProven)
+            if !isSpared { calls[index].isWithdrawn = false }
+        }
+        append(calls)
+    }
+}
+
+extension CallTable.Call {
+    fileprivate mutating func begin(_ number: Int, at time: WallTime) {
+        if stage == .begun { (wasInterrupted, isCleared) = (true, false) }
+        lookUp.sender = lookUp.nextSender.take()
+        lookUp.hasEarlierDoubt = (hadUnknownOutcome || wasInterrupted) && !isCleared
+        (stage, attempt, isAbandoned, blockage) = (.begun, number, false, nil)
+        (firstAttempt, lastAttempt) = (firstAttempt ?? time, time)
+    }
+
+    fileprivate mutating func doubt() { (hadUnknownOutcome, isCleared) = (true, false) }
+
+    /// - Parameter endsCall: Whether a denial or a result is the end of the call, which no other entry records.
+    fileprivate mutating func apply(_ decision: RunDecision, endsCall: Bool) {
+        guard case .asking(let question) = stage else { return }
+        stage = .decided(decision)
+        switch decision.verdict {
+        case .approve(let arguments):
+            (edited, isApproved) = (arguments ?? edited, true)
+            (isConflictAccepted, conflict) = (conflict != nil, nil)
+            guard case .unknownOutcome = question.reason else { return }
+            (isCleared, failures, firstAttempt, lookUp.absences) = (true, 0, nil, 0)
+            generation += 1
+        case .deny(let reason) where endsCall:
+            let refusal: String = hadUnknownOutcome ? "to repeat the call, which may have taken effect" : "the call"
+            details = CallDetails(mayHaveTakenEffect: hadUnknownOutcome, isDenied: !hadUnknownOutcome)
+            stage = .ended(.failed("A person refused \(refusal): \(reason)"))
+        case .settle(let result) where endsCall: stage = .ended(.succeeded(result))
+        case .deny, .settle: break
+        }
+    }
+
+    fileprivate mutating func reopen(repeatsFailures: Bool, anew: Bool) {
+        switch stage {
+        // A child that has failed after some effects is resumed like any other. The copy of a call has no attempts.
+        case .ended(.failed(let message))
+        where repeatsFailures && mayHaveTakenEffect && (hadUnknownOutcome || attempt == 0):
+            stage = .uncertain(message)
+        case .ended(.failed) where repeatsFailures:
+            // A person is asked anew, and about the arguments of the workflow.
+            self = Self(wanted: wanted, attempt: attempt, generation: generation + (anew ? 1 : 0), batch: batch)
+        case .ended(.unknown(let message)): stage = .uncertain(message)
+        case .asking(let question):
+            if case .unknownOutcome(let message) = question.reason {
+                stage = .uncertain(message)
+            } else {
+                stage = .ready
+            }
+        case .deferred(.run):
+            // The end of the run has cancelled its child, which a new generation resumes.
+            isAbandoned = true
+            generation += 1
+        case .deferred(.job): isAbandoned = true
+        case .ready, .decided, .begun, .deferred(.until), .retrying, .lookingUp, .uncertain, .ended: break
+        }
+    }
+}

@@ -1,0 +1,44 @@
+/// Decides how a call goes on after a conflict.
+extension CallTable {
+    /// Code that is refused so often for the same read will not repeat it.
+    private static let mostRefusals: Int = 3
+
+    /// A model's server may put anything into the marks of a call.
+    package func author(of index: Int) -> Author { caller == .program ? self[index].wanted.author : .root }
+
+    /// The reads on which a call of the last position rests.
+    package func reads(of name: String, before index: Int, _ order: CallOrder) -> [NameRead] {
+        (self[index].basis ?? reads).reads(
+            of: name, by: author(of: index), before: answer(of: index, order.answer),
+            tools: Set((order.readers ?? [:]).keys))
+    }
+
+    /// The entry for a call whose check has found a conflict. An earlier attempt that may have acted cannot be called
+    /// "not done", and another one might overwrite what others wrote, so a person decides. So they do about an undo.
+    package func event(after conflict: Conflict, _ index: Int, _ order: CallOrder) -> JournalEvent {
+        if mayBeUnderWay(index, order.tool) {
+            return escalate(index, order, "an earlier try may have taken effect, and \(conflict.anonymous.summary)")
+        }
+        guard order.undoneStep != nil else { return end(index, order, .failed(conflict.description)) }
+        var question: RunQuestion = question(index, order, .permission)
+        let names: String = conflict.names.map(\.excerpt).joined(separator: ", ")
+        let verb: String = conflict.cause == .changed ? "has" : "may have"
+        question.note = "Somebody else \(verb) written \(names) since the step. This undo would overwrite that."
+        return JournalEvent(.asked(place(index), question))
+    }
+
+    /// The failure for code that catches its conflicts, and never repeats the stale read. It would loop for ever.
+    package func failure(ofRepeated conflict: Conflict, _ index: Int, _ order: CallOrder) -> String? {
+        guard order.readers == nil, order.undoneStep == nil, !mayBeUnderWay(index, order.tool) else { return nil }
+        for (name, sources) in conflict.sources.sorted(by: { $0.key < $1.key }) {
+            let read: NameRead? = reads(of: name, before: index, order).first {
+                sources.contains($0.source) && $0.refusals[name]?.count ?? 0 >= Self.mostRefusals
+            }
+            guard let read else { continue }
+            let source: String = read.tool.isEmpty ? "" : " with \(read.call)"
+            return "it was refused \(Self.mostRefusals) times because of a stale read of \(name.excerpt), and the code "
+                + "has not read that name again\(source). Repeat that read after a conflict"
+        }
+        return nil
+    }
+}

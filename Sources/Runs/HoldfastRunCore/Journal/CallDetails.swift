@@ -1,0 +1,67 @@
+/// The facts about the end of a call that its outcome does not hold. Rules read these, and never the message.
+public struct CallDetails: Sendable, Hashable {
+    /// False only for a failure that proves that nothing happened.
+    public var mayHaveTakenEffect: Bool
+    /// Whether the call failed because no person allowed it.
+    public var isDenied: Bool = false
+    /// The type of the result or of the error, as a client in another language has described it.
+    public var type: JSONValue?
+    /// Whether the code had cancelled the step. Only earlier releases record that with the step's end.
+    var wasCancelled: Bool = false
+    /// Whether the step has taken an event from the run's ``Mailbox``.
+    package var hasReceived: Bool = false
+
+    package init(mayHaveTakenEffect: Bool, isDenied: Bool = false) {
+        self.mayHaveTakenEffect = mayHaveTakenEffect
+        self.isDenied = isDenied
+    }
+
+    /// The members that the entry `ended` has beside those of the outcome.
+    func members(for outcome: CallOutcome) -> [String: JSONValue] {
+        var members: [String: JSONValue] = [:]
+        if case .failed = outcome { members["mayHaveTakenEffect"] = .bool(mayHaveTakenEffect) }
+        if isDenied { members["denied"] = true }
+        if hasReceived { members["received"] = true }
+        members["type"] = type
+        return members
+    }
+}
+
+extension CallDetails {
+    /// - Parameter json: The stored entry.
+    package init(of outcome: CallOutcome, stored json: JSONValue = .null) {
+        if let known = json["mayHaveTakenEffect"]?.bool {
+            self.init(mayHaveTakenEffect: known, isDenied: json["denied"]?.bool == true)
+        } else if case .failed(let message) = outcome {
+            self = EarlierWording.details(ofFailure: message)
+        } else {
+            self.init(mayHaveTakenEffect: true)
+        }
+        type = json["type"]
+        hasReceived = json["received"]?.bool == true
+    }
+}
+
+/// An event that a worker is about to record.
+package struct JournalEvent: Sendable {
+    package let event: RunEvent
+    /// Set for the end of a call.
+    package var details: CallDetails?
+    /// See ``RunEntry/runKind``.
+    let runKind: RunKind?
+
+    package init(_ event: RunEvent, details: CallDetails? = nil, runKind: RunKind? = nil) {
+        self.event = event
+        self.details = details
+        self.runKind = runKind
+    }
+
+    package var json: JSONValue {
+        let json: JSONValue = event.json
+        var further: [String: JSONValue] = [:]
+        if let details, case .ended(_, let outcome, _) = event { further = details.members(for: outcome) }
+        further["runKind"] = runKind?.json
+        guard !further.isEmpty, case .object(let members) = json else { return json }
+        return .object(members.merging(further) { own, _ in own })
+    }
+}

@@ -1,0 +1,67 @@
+public import HoldfastRuntime
+
+/// An open question, which waits for a person.
+public struct RunApproval: Sendable, Hashable {
+    /// `RUN:STEP:INDEX`, the idempotency key of the call.
+    public let id: String
+    public let run: String
+    public let place: CallPlace
+    public let asked: WallTime
+    public let question: RunQuestion
+}
+
+/// A question to a person about a call.
+public struct RunQuestion: Sendable, Hashable {
+    public enum Reason: Sendable, Hashable {
+        /// The call has not begun, because its tool requires a person's permission.
+        case permission
+        /// The call has begun, and may or may not have taken effect.
+        case unknownOutcome(String)
+    }
+
+    public var reason: Reason
+    public var tool: String
+    public var arguments: JSONValue
+    /// After this time an unanswered question counts as denied. Nil sets no limit.
+    public var expires: WallTime?
+    /// Why the call needs permission, if its tool alone does not say so: it repeats an earlier call.
+    public var note: String?
+    /// The tool's description, and the JSON Schema of its arguments. Nil for a question of a workflow.
+    public var description: String?
+    public var parameters: JSONValue?
+    /// See ``ToolApproval/approvers``.
+    public var approvers: Int = 1
+    /// See ``ToolApproval/excludesStarter``.
+    public var excludesStarter: Bool = false
+    /// The activations whose calls the store has lost, if the question is about those; see ``LostCalls``.
+    package var lostActivations: [WallTime] = []
+}
+
+/// A person's answer to a question.
+public struct RunDecision: Sendable, Hashable {
+    public enum Verdict: Sendable, Hashable {
+        /// Make the call. After an unknown outcome this repeats the call under the same idempotency key.
+        case approve(arguments: JSONValue?)
+        /// Do not make the call. The model gets the reason.
+        case deny(reason: String)
+        /// Do not make the call, because it has taken effect already. This is its result.
+        case settle(result: JSONValue)
+    }
+
+    public var verdict: Verdict
+    /// The name of the person who decided.
+    public var by: String
+
+    public init(_ verdict: Verdict, by: String) {
+        self.verdict = verdict
+        self.by = by
+    }
+}
+
+extension RunApproval {
+    /// The question in an entry. Nil for other entries.
+    package init?(_ entry: RunEntry, of run: String) {
+        guard case .asked(let place, let question) = entry.event else { return nil }
+        self.init(id: "\(run):\(place)", run: run, place: place, asked: entry.at, question: question)
+    }
+}

@@ -1,0 +1,77 @@
+import HoldfastRuntime
+
+/// The status of a run.
+public enum RunStatus: String, Sendable, Hashable, CaseIterable {
+    /// The run waits until another run of its thread has ended.
+    case pending
+    /// The run waits for a worker.
+    case queued
+    case running
+    /// The run waits without a worker: for a person, a job, another run, or a time.
+    case waiting
+    case completed
+    /// The run reached a limit.
+    case stopped
+    case failed
+    case cancelled
+
+    public var isOver: Bool {
+        switch self {
+        case .pending, .queued, .running, .waiting: false
+        case .completed, .stopped, .failed, .cancelled: true
+        }
+    }
+}
+
+/// The end of a run.
+public struct RunEnd: Sendable, Hashable {
+    public var status: RunStatus
+    /// One sentence that says why the run ended. `completed` for a completed run.
+    public var reason: String
+    /// The model's last text.
+    public var text: String?
+    /// What the run had accepted and did not use, in words: messages that no model has read, and approvals whose calls
+    /// were not made. Resuming the run uses them, and the next run of its thread reads the messages.
+    public var unused: [String] = []
+    /// The steps that should have been undone, but were not: an undo failed, or the step's outcome is unknown. It
+    /// also has those of ``overwriting``, because they too leave something for a person to check.
+    public var notUndone: [String] = []
+    /// The steps that rested on a read, and whose undo was made after somebody else had written the same name.
+    public var overwriting: [String] = []
+    /// Whether the run has failed because its code does not fit its journal. Nothing was undone, so it can be resumed.
+    public var isChanged: Bool = false
+    /// The id of the new run as which the workflow has continued. This one has then completed without a result.
+    public var successor: String?
+    /// Set if the code asks for a new run.
+    package var next: Successor.Order?
+    /// The exception with which a client's code has failed.
+    package var raised: RaisedError?
+    /// Set for a run with a parent that has not completed.
+    package var effects: RunEffects?
+
+    public init(_ status: RunStatus, reason: String, text: String? = nil) {
+        self.status = status
+        self.reason = reason
+        self.text = text
+    }
+}
+
+/// How a worker leaves a run.
+package enum RunExit: Sendable, Hashable {
+    case over(RunStatus)
+    /// The run waits without a worker.
+    case waiting
+    /// The worker stops or has lost the run.
+    case interrupted
+}
+
+extension RunEnd {
+    package init(cancelledBecause reason: String, text: String? = nil) {
+        self.init(.cancelled, reason: reason.isEmpty ? "cancelled" : "cancelled: \(reason)", text: text)
+    }
+
+    package init(changed reason: String) {
+        self.init(.failed, reason: reason)
+        isChanged = true
+    }
+}

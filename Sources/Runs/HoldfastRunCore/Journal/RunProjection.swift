@@ -1,0 +1,24 @@
+package import HoldfastRuntime
+
+/// The state of a run, computed from the events of its journal. A new run and a resumed run apply the same events.
+package protocol RunProjection: Sendable {
+    var request: RunRequest? { get }
+    var calls: CallTable { get }
+    /// The messages and events that nothing has read, in words.
+    var unread: [String] { get }
+    var progress: EmitLedger.Progress { get }
+    /// What lists show of the run, and what it has used of its limits.
+    var summary: RunSummary { get }
+
+    mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails?)
+    /// The run that would continue this one now. Only a workflow has one.
+    func successor(of run: String, _ order: Successor.Order) -> Successor?
+}
+
+extension RunProjection {
+    package func successor(of run: String, _ order: Successor.Order) -> Successor? { nil }
+
+    package mutating func apply(_ entry: RunEntry) { apply(entry.event, at: entry.at, details: entry.details) }
+
+    package mutating func apply(_ event: RunEvent, at time: WallTime) { apply(event, at: time, details: nil) }
+}

@@ -1,0 +1,81 @@
+/// The recorded steps that the code has not asked for yet in this execution. It finds the one that a request means.
+package struct RecordedSteps: Sendable {
+    /// The values that make two steps the same.
+    package enum Identity: Hashable {
+        case key(name: String, String)
+        case identity(name: String, String)
+        case arguments(name: String, String)
+        case name(String)
+
+        package init(_ call: ToolCall) {
+            if call.id == StepOrder.anyArguments {
+                self = .name(call.tool)
+            } else if !call.id.isEmpty {
+                self = .key(name: call.tool, call.id)
+            } else {
+                self =
+                    call.identity.map { .identity(name: call.tool, $0) } ?? .arguments(name: call.tool, call.arguments)
+            }
+        }
+
+        package var isKey: Bool { if case .key = self { true } else { false } }
+    }
+
+    package struct Step: Sendable {
+        let place: CallPlace
+        let call: CallTable.Call
+    }
+
+    /// Equal steps in the order in which they were asked for.
+    private var steps: [Identity: ArraySlice<Step>] = [:]
+    package private(set) var count: Int = 0
+
+    /// The step with the lowest place.
+    var first: Step? { steps.values.compactMap(\.first).min { $0.place < $1.place } }
+
+    mutating func add(_ call: CallTable.Call, at place: CallPlace) {
+        steps[Identity(call.wanted), default: []].append(Step(place: place, call: call))
+        count += 1
+    }
+
+    /// Takes a kept step of a fork. Its identity is a digest that covers the original's id, so the arguments decide.
+    mutating func take(copyOf wanted: ToolCall) -> Step? {
+        let isSame: (Step) -> Bool = { step in
+            let recorded: ToolCall = step.call.wanted
+            return recorded.tool == wanted.tool && recorded.id == wanted.id
+                && (Identity(wanted).isKey || recorded.arguments == wanted.arguments)
+        }
+        guard let step = steps.values.compactMap(\.first).filter(isSame).min(by: { $0.place < $1.place }) else {
+            return nil
+        }
+        count -= 1
+        return steps[Identity(step.call.wanted)]?.popFirst()
+    }
+
+    mutating func take(_ wanted: ToolCall) -> Step? {
+        var identity: Identity = Identity(wanted)
+        if case .identity = identity {
+            // An earlier release has recorded only the arguments.
+            let earlier: Identity = .arguments(name: wanted.tool, wanted.arguments)
+            if let old = steps[earlier]?.first, steps[identity]?.first.map({ old.place < $0.place }) ?? true {
+                identity = earlier
+            }
+        }
+        guard let first = steps[identity]?.first else { return nil }
+        count -= 1
+        // Branches that began together may ask in another order now. Their pauses differ only in their lengths.
+        if case .name = identity, first.call.wanted.identity != wanted.identity,
+            let index = steps[identity]?.prefix(while: { $0.isOfSameBatch(as: first) })
+                .firstIndex(where: { $0.call.wanted.identity == wanted.identity })
+        {
+            return steps[identity]?.remove(at: index)
+        }
+        return steps[identity]?.popFirst()
+    }
+}
+
+extension RecordedSteps.Step {
+    fileprivate func isOfSameBatch(as other: Self) -> Bool {
+        place.step == other.place.step && call.batch == other.call.batch
+    }
+}

@@ -1,0 +1,143 @@
+public import HoldfastRuntime
+
+/// A fact that a workflow's code relies on, and that belongs to no step.
+public enum RunMark: Sendable, Hashable {
+    /// The code has a time limit that ends then. It is recorded when the run begins to wait without a worker.
+    case timerSet(String, due: WallTime)
+    case timerFired(String)
+    /// The run takes the new branch of a change of its code.
+    case patched(String)
+}
+
+/// The order in which a workflow's code got its results and cancelled its steps. It follows from the journal.
+package struct StepHistory: Sendable, Hashable {
+    package enum Entry: Sendable, Hashable {
+        /// The code gets these results together.
+        case ended([CallPlace])
+        case withdrawn(CallPlace)
+        case timer(String)
+    }
+
+    package private(set) var entries: [Entry] = []
+    package private(set) var patches: Set<String> = []
+    /// See ``EmitLedger/Progress/revisions``.
+    private(set) var revisions: [Int] = []
+    /// The ends of the time limits that were set and have not fired.
+    package private(set) var timers: [String: WallTime] = [:]
+    /// The steps of the last position that end together, and how many of them are open, by their first index.
+    private var groups: [Int: Group] = [:]
+    /// The number of entries that the code had seen when it last asked for steps, and the number that existed then.
+    private var seen: Int = 0
+    private var existing: Int = 0
+
+    private struct Group: Hashable {
+        let indexes: Range<Int>
+        var open: Int
+    }
+
+    /// - Parameter known: The entries that the code had seen. Nil if the steps begin a position.
+    mutating func asked(_ calls: [ToolCall], from first: Int, seen known: Int?) {
+        if known == nil { groups = [:] }
+        (seen, existing) = (known ?? entries.count, entries.count)
+        guard calls.count > 1, calls.first?.isIndependent == false else { return }
+        groups[first] = Group(indexes: first..<first + calls.count, open: calls.count)
+    }
+
+    mutating func ended(_ call: CallTable.Call, at place: CallPlace) {
+        if call.details.wasCancelled { entries.append(.withdrawn(place)) }
+        groups[call.batch]?.open -= 1
+        guard let group = groups[call.batch] else { return entries.append(.ended([place])) }
+        if group.open == 0 { entries.append(.ended(group.indexes.map { CallPlace(step: place.step, index: $0) })) }
+    }
+
+    mutating func withdrew(_ place: CallPlace) { entries.append(.withdrawn(place)) }
+
+    mutating func apply(_ mark: RunMark) {
+        switch mark {
+        case .timerSet(let name, let due): timers[name] = due
+        case .timerFired(let name):
+            timers[name] = nil
+            entries.append(.timer(name))
+        case .patched(let name): patches.insert(name)
+        }
+    }
+
+    /// Continues a run that has ended. The failures and cancellations on which no later step rests are taken back.
+    mutating func reopen(_ table: inout CallTable) {
+        var spared: Set<CallPlace> = []
+        for (number, entry) in entries.enumerated() {
+            switch entry {
+            case .ended(let places) where number < seen: spared.formUnion(places)
+            case .withdrawn(let place) where number < existing: spared.insert(place)
+            default: break
+            }
+        }
+        table.reopen(sparing: spared)
+        let before: [Entry] = entries
+        entries = entries.enumerated().filter { number, entry in
+            switch entry {
+            case .ended(let places): places.allSatisfy { table[$0].outcome != nil }
+            case .withdrawn, .timer: number < existing
+            }
+        }.map(\.element)
+        revisions.append(zip(before, entries).prefix { $0 == $1 }.count)
+        (timers, existing) = ([:], min(existing, entries.count))
+        groups = groups.mapValues { Group(indexes: $0.indexes, open: $0.indexes.count { table[$0].outcome == nil }) }
+    }
+
+    /// The history of a copy of the run's first positions.
+    package func prefix(positions: Int) -> StepHistory {
+        let last: Int? = entries.lastIndex { entry in
+            if case .ended(let places) = entry { places[0].step <= positions } else { false }
+        }
+        return StepHistory(copying: Array(entries.prefix(last.map { $0 + 1 } ?? 0)), patches: patches)
+    }
+}
+
+extension CallTable.Call {
+    /// The ended step as a fork keeps it. Only the run that took a step may undo it.
+    package var copy: Self {
+        var wanted: ToolCall = wanted
+        wanted.isUndoable = false
+        return Self(wanted: wanted, stage: stage, conflict: refusal, details: details)
+    }
+}
+
+extension StepHistory {
+    private init(copying copied: [Entry], patches: Set<String>) {
+        (entries, self.patches) = (copied, patches)
+        let isLast: (Entry) -> Bool = { if case .ended = $0 { true } else { false } }
+        // Resuming the copy repeats its last step if that has failed.
+        seen = copied.lastIndex(where: isLast) ?? 0
+        existing = copied.count
+    }
+
+    /// That of a copy from an earlier release, in which the steps of a position ended together.
+    init(positions: [[CallTable.Call]]) {
+        let ends: [Entry] = positions.enumerated().filter { !$0.element.isEmpty }.map { step, calls in
+            .ended(calls.indices.map { CallPlace(step: step + 1, index: $0) })
+        }
+        self.init(copying: ends, patches: [])
+    }
+
+    init(_ json: JSONValue) {
+        let copied: [Entry] = (json["entries"]?.array ?? []).compactMap { entry in
+            if let name = entry["timer"]?.string { return .timer(name) }
+            if let place = entry["withdrawn"]?.string { return CallPlace(place).map(Entry.withdrawn) }
+            let places: [CallPlace] = entry.texts("ended").compactMap { CallPlace($0) }
+            return places.isEmpty ? nil : .ended(places)
+        }
+        self.init(copying: copied, patches: Set(json.texts("patches")))
+    }
+
+    var json: JSONValue {
+        let list: [JSONValue] = entries.map { entry in
+            switch entry {
+            case .ended(let places): ["ended": .texts(places.map(\.description))]
+            case .withdrawn(let place): ["withdrawn": .string(place.description)]
+            case .timer(let name): ["timer": .string(name)]
+            }
+        }
+        return ["entries": .array(list), "patches": .texts(patches.sorted())]
+    }
+}

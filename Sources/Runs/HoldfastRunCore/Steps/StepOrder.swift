@@ -1,0 +1,142 @@
+package import HoldfastRuntime
+import HoldfastValues
+
+/// The end of a step.
+package struct StepResult: Sendable {
+    package let outcome: CallOutcome
+    package let details: CallDetails
+    /// Set if the step was not made because it would have rested on a stale read.
+    package let conflict: Conflict?
+
+    /// Nil if the call has not ended.
+    package init?(_ call: CallTable.Call) {
+        guard let outcome = call.outcome else { return nil }
+        (self.outcome, details, conflict) = (outcome, call.details, call.refusal)
+    }
+}
+
+/// A step that a workflow asks for.
+package struct StepOrder: Sendable {
+    /// Makes the result that is recorded. If it throws, the step has failed.
+    package typealias Conclusion = @Sendable (CallReport) throws -> JSONValue
+
+    /// Stands in the place of the key of a step that is known by its name alone, because its arguments change.
+    package static let anyArguments: String = "*"
+
+    private static let largestResult: Int = 64 << 20
+
+    package var tool: AnyTool
+    package var arguments: JSONValue
+    package var retry: RetryPolicy
+    /// Whether the step is a question to a person. Then its tool is not called.
+    package var isQuestion = false
+    /// Set if the step only waits for so long. Then its tool is not called, and its argument is the end of the wait.
+    package var pause: Duration?
+    /// Set if the step waits for an event with this name. Then ``pause`` is its timeout.
+    package var awaitedEvent: String?
+    /// Whether an earlier execution decides the arguments. Otherwise other arguments are a change of the workflow.
+    package var keepsFirstArguments = false
+    package var conclude: Conclusion
+    /// Tells the step from others of its name, for code that asks for its steps in any order.
+    package var key: String?
+    /// Stands for the arguments when a later execution looks for this step, if the client has something better.
+    package var identity: String?
+    /// See ``CallOrder/answer``.
+    package var answer: String?
+    package var answerPlace: AnswerPlace?
+    /// Nil stands for the run's own code.
+    package var author: Author?
+    /// See ``CallOrder/readers``.
+    package var readers: [String: AnyTool]?
+    /// Makes the step that undoes this one, from its result.
+    package var undo: (@Sendable (JSONValue) -> StepOrder)?
+    package var role: StepRole?
+    /// The names of the locks that the code holds while it asks for the step.
+    package var heldLocks: Set<String> = []
+    /// Whether the step starts a run, and its attempts execute that run.
+    package var executesChild: Bool = false
+
+    package init(
+        _ tool: AnyTool, _ arguments: JSONValue = .object([:]), retry: RetryPolicy = .steps,
+        conclude: @escaping Conclusion = { try $0.value }
+    ) {
+        self.tool = tool
+        self.arguments = arguments
+        self.retry = retry
+        self.conclude = conclude
+    }
+
+    /// The step as the journal will have it.
+    package func call(at now: WallTime, isIndependent: Bool = false) -> ToolCall {
+        let given: JSONValue = pause.map { ["until": .integer(now.advanced(by: $0).microseconds)] } ?? arguments
+        var call: ToolCall = ToolCall(id: key ?? "", tool: tool.name, arguments: given.text)
+        (call.isUndoable, call.identity, call.isIndependent) = (undo != nil, identity, isIndependent)
+        if let awaitedEvent { call.awaitedEvent = awaitedEvent }
+        if let role { call.role = role }
+        if let answerPlace { call.answerPlace = answerPlace }
+        if let author { call.author = author }
+        return call
+    }
+
+    /// - Parameter recorded: The step as the journal has it.
+    package func order(for recorded: ToolCall) -> CallOrder {
+        let first: JSONValue? = keepsFirstArguments ? try? JSONValue(text: recorded.arguments) : nil
+        let until: Int64? =
+            awaitedEvent != nil ? first?["until"]?.integer : pause.map { _ in first?["until"]?.integer ?? 0 }
+        var order: CallOrder = CallOrder(tool: tool, arguments: first ?? arguments, retry: retry, readers: readers) {
+            report in
+            let value: JSONValue
+            do { value = try conclude(report) } catch {
+                // Resuming the run repeats a step that has failed, but this one has had its effect.
+                if case .returned = report, tool.effect != .pure { return .unknown("\(error)") }
+                return .failed("\(error)")
+            }
+            if value.bytes.count <= Self.largestResult { return .succeeded(value) }
+            return .unknown(
+                "its result has more than \(Self.largestResult >> 20) MiB and is not recorded: store it "
+                    + "elsewhere, and return its name")
+        }
+        order.isQuestion = isQuestion
+        order.pauseEnd = until.map { WallTime(microseconds: $0) }
+        order.answer = answer
+        return order
+    }
+
+    /// The refusal for a step that would wait for a lock of its own code.
+    package func deadlock(_ context: RunContext) -> String? {
+        guard !heldLocks.isEmpty, let names = try? CallNames(tool.rules, arguments, context),
+            let name = names.locked.map(\.text).filter(heldLocks.contains).min()
+        else { return nil }
+        return "it takes the lock \(name) itself, which the code around it holds: remove that lock from the code"
+    }
+
+    /// Whether the journal's step is this one.
+    package func matches(_ recorded: ToolCall, _ copies: CopyNames) -> Bool {
+        let wanted: ToolCall = ToolCall(id: key ?? "", tool: tool.name, arguments: arguments.text)
+        return ([wanted] + copies.earlierForms(of: wanted)).contains {
+            recorded.tool == $0.tool && recorded.id == $0.id
+                && (keepsFirstArguments || recorded.arguments == $0.arguments)
+        }
+    }
+}
+
+extension CallReport {
+    package struct Failure: Error, CustomStringConvertible {
+        package let description: String
+    }
+
+    /// The result of a step whose result is recorded as it is.
+    package var value: JSONValue {
+        get throws {
+            switch self {
+            case .returned(let value): return value
+            case .failed(let message): throw Failure(description: message)
+            case .decided(let decision):
+                guard case .deny(let reason)? = decision?.verdict else {
+                    throw Failure(description: "nobody allowed the step in time")
+                }
+                throw Failure(description: "a person refused the step: \(reason)")
+            }
+        }
+    }
+}

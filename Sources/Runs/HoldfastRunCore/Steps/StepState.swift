@@ -1,0 +1,130 @@
+package import HoldfastRuntime
+
+/// The steps of a workflow's run, computed from the events of its journal.
+package struct StepState: RunProjection {
+    package private(set) var request: RunRequest?
+    private var created: WallTime = WallTime(microseconds: 0)
+    package private(set) var calls: CallTable = CallTable(caller: .program)
+    package private(set) var history: StepHistory = StepHistory()
+    package private(set) var account: BudgetAccount
+    /// The keys of the turns that the code has reported.
+    package private(set) var turns: Set<String> = []
+    private var usage: TokenUsage = TokenUsage()
+    /// Nil while no turn had a price.
+    private var cost: Double?
+    private let framework: String?
+    package private(set) var mailbox: Mailbox = Mailbox()
+    /// Set from the first step on that undoes another one. The run never goes forward again.
+    package private(set) var undoing: (firstPosition: Int, end: RunEnd)?
+
+    package init(budget: RunBudget = RunBudget(), framework: String? = nil) {
+        account = BudgetAccount(limits: budget)
+        self.framework = framework
+    }
+
+    /// The positions that the workflow's code has asked for.
+    package var forward: ArraySlice<[CallTable.Call]> { calls.steps.prefix(undoing?.firstPosition ?? .max) }
+
+    package var unread: [String] { mailbox.descriptions }
+    package var progress: EmitLedger.Progress { .init(results: history.entries.count, revisions: history.revisions) }
+
+    package var summary: RunSummary {
+        RunSummary(
+            turns: turns.isEmpty ? calls.steps.count : turns.count, own: usage, delegated: calls.delegated, cost: cost,
+            left: account.left, framework: framework)
+    }
+
+    package mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails?) {
+        account.apply(event, price: request?.inherited?.price)
+        if case .reopened = event, undoing == nil { return history.reopen(&calls) }
+        let open: Int = calls.open
+        calls.apply(event, at: time, details: details)
+        switch event {
+        case .created(let request):
+            (self.request, created) = (request, time)
+            for copied in request.steps ?? [] { calls.append(copied) }
+            history = request.history ?? StepHistory(positions: request.steps ?? [])
+        case .planned(let wanted):
+            if undoing == nil, let end = wanted.first?.undoneFor { undoing = (calls.steps.count, end) }
+            calls.append(wanted.map { CallTable.Call(wanted: $0) })
+            if undoing == nil { history.asked(wanted, from: 0, seen: nil) }
+        case .joined(let wanted, let seen): history.asked(wanted, from: calls.current.count - wanted.count, seen: seen)
+        case .ended(let place, _, _) where calls.open < open && undoing == nil:
+            history.ended(calls[place], at: place)
+            if let name = calls[place].wanted.awaitedEvent, calls[place].details.hasReceived {
+                mailbox.removeFirst(named: name)
+            }
+        case .reported(let turn): if turns.insert(turn.key).inserted { count(turn) }
+        case .withdrawn(let place): history.withdrew(place)
+        case .marked(let mark): history.apply(mark)
+        case .said(let text, let by): mailbox.add(EventRules.message, .string(text), at: time, by: by)
+        case .sent(let name, let data, let by): mailbox.add(name, data, at: time, by: by)
+        default: break
+        }
+        if undoing != nil { calls.forgetCancellation() }
+    }
+
+    package func successor(of run: String, _ order: Successor.Order) -> Successor? {
+        request.map { Successor(of: run, created: created, $0, order, self) }
+    }
+
+    /// Removes the events of the names that the code has waited for. A next run would never receive the others either.
+    package mutating func takeAwaitedEvents() -> [Mailbox.Event] {
+        mailbox.take(named: Set(forward.joined().compactMap(\.wanted.awaitedEvent)))
+    }
+
+    private mutating func count(_ turn: ReportedTurn) {
+        let charged: Double? = turn.cost ?? request?.inherited?.price?.cost(of: turn.response.usage)
+        usage += turn.response.usage
+        account.charge(turn.response.usage, cost: charged)
+        guard let charged else { return account.noteMissingPrice(of: "the model \(turn.model)") }
+        cost = (cost ?? 0) + charged
+    }
+}
+
+extension StepState {
+    /// The position of the first undo. The steps that clean up come before it.
+    package var firstUndo: Int { forward.count + calls.steps[forward.count...].prefix { $0[0].wanted.isCleanup }.count }
+
+    /// The steps that have succeeded and can be undone, the last one first.
+    package var undoable: [(place: CallPlace, call: ToolCall, result: JSONValue)] {
+        var found: [(place: CallPlace, call: ToolCall, result: JSONValue)] = []
+        for (position, calls) in forward.enumerated() {
+            for (index, call) in calls.enumerated() where call.wanted.isUndoable {
+                guard case .succeeded(let result)? = call.outcome else { continue }
+                found.append((CallPlace(step: position + 1, index: index), call.wanted, result))
+            }
+        }
+        return found.reversed()
+    }
+}
+
+/// How far the steps of a run were undone. After the first undo, the run never goes forward again.
+package enum UndoProgress: Sendable {
+    case notBegun, unfinished, finished
+}
+
+extension [RunEntry] {
+    /// These must be all entries of a journal.
+    package var undoProgress: UndoProgress {
+        guard haveSteps(where: { $0.isUndoable || $0.isCleanup }) else { return .notBegun }
+        var state: StepState = StepState()
+        for entry in self { state.apply(entry) }
+        guard state.undoing != nil else { return .notBegun }
+        let undone: Int = state.calls.steps[state.firstUndo...].joined().count { call in
+            if case .succeeded? = call.outcome { true } else { false }
+        }
+        return undone < state.undoable.count ? .unfinished : .finished
+    }
+
+    package var haveUndoableSteps: Bool { haveSteps(where: \.isUndoable) }
+
+    private func haveSteps(where matches: (ToolCall) -> Bool) -> Bool {
+        contains { entry in
+            switch entry.event {
+            case .planned(let calls), .joined(let calls, _): calls.contains(where: matches)
+            default: false
+            }
+        }
+    }
+}

@@ -1,0 +1,71 @@
+/// A step has no use for the field that a model's server gets back, so the journal keeps these marks there.
+extension ToolCall {
+    package var isUndoable: Bool {
+        get { echo?["undoable"]?.bool == true }
+        set { mark("undoable", newValue ? .bool(true) : .none) }
+    }
+
+    /// Whether the code gets this step's result without waiting for the steps that it has asked for together with it.
+    var isIndependent: Bool {
+        get { echo?["independent"]?.bool == true }
+        set { mark("independent", newValue ? .bool(true) : .none) }
+    }
+
+    /// See ``StepOrder/identity``.
+    var identity: String? {
+        get { echo?["identity"]?.string }
+        set { mark("identity", newValue.map(JSONValue.string)) }
+    }
+
+    var role: StepRole? {
+        get { echo?["role"]?.string.flatMap(StepRole.init(rawValue:)) }
+        set { mark("role", newValue.map { .string($0.rawValue) }) }
+    }
+
+    /// Whether the code has asked for the step while a cancellation unwound it.
+    package var isCleanup: Bool {
+        get { echo?["cleanup"]?.bool == true }
+        set { mark("cleanup", newValue ? .bool(true) : .none) }
+    }
+
+    package var answerPlace: AnswerPlace? {
+        get {
+            guard let parts = echo?["answer"], let answer = parts[0]?.string, let index = parts[1]?.integer,
+                let size = parts[2]?.integer
+            else { return nil }
+            return AnswerPlace(answer: answer, index: Int(index), size: Int(size))
+        }
+        set {
+            mark("answer", newValue.map { [.string($0.answer), .integer(Int64($0.index)), .integer(Int64($0.size))] })
+        }
+    }
+
+    var author: Author {
+        get { Author(echo?["author"]?.string ?? "") }
+        set { mark("author", newValue == .root ? .none : .string(newValue.path)) }
+    }
+
+    /// The name of the event that the step waits for.
+    package var awaitedEvent: String? {
+        get { echo?["receives"]?.string }
+        set { mark("receives", newValue.map(JSONValue.string)) }
+    }
+
+    /// For the first step that undoes another one: why the run ends.
+    package var undoneFor: RunEnd? {
+        get {
+            guard let status = echo?["status"]?.string.flatMap(RunStatus.init(rawValue:)) else { return nil }
+            return RunEnd(status, reason: echo?["reason"]?.string ?? "")
+        }
+        set {
+            mark("status", newValue.map { .string($0.status.rawValue) })
+            mark("reason", newValue.map { .string($0.reason) })
+        }
+    }
+
+    private mutating func mark(_ name: String, _ value: JSONValue?) {
+        var members: [String: JSONValue] = echo?.object ?? [:]
+        members[name] = value
+        echo = members.isEmpty ? .none : .object(members)
+    }
+}

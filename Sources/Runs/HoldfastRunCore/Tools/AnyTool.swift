@@ -1,0 +1,118 @@
+import HoldfastValues
+
+/// A tool that takes its arguments as JSON. It wraps another tool, or a closure.
+public struct AnyTool: Tool {
+    package typealias Body = @Sendable (JSONValue, ToolContext) async throws -> JSONValue
+
+    public let name: String
+    public let description: String
+    public let parameters: JSONSchema
+    public let timeLimit: Duration
+    public var rules: ToolRules
+    /// The lock nodes for its names, if they are not left to the worker.
+    package var locking: (any CallLocking)?
+    /// Whether the result of the tool is the answer of the whole run.
+    package var endsRun = false
+    /// See ``delegating(name:description:parameters:effect:body:)``.
+    package var isDelegating: Bool = false
+    private let body: Body
+
+    public var effect: ToolEffect { rules.effect }
+
+    public var approval: ToolApproval {
+        get { rules.approval }
+        set { rules.approval = newValue }
+    }
+
+    public var keyLifetime: Duration {
+        get { rules.keyLifetime }
+        set { rules.keyLifetime = newValue }
+    }
+
+    public var retry: RetryPolicy? {
+        get { rules.retry }
+        set { rules.retry = newValue }
+    }
+
+    public var onRepeat: RepeatPolicy {
+        get { rules.onRepeat }
+        set { rules.onRepeat = newValue }
+    }
+
+    public var sharedNames: SharedNames {
+        get { rules.names }
+        set { rules.names = newValue }
+    }
+
+    public var lookUp: LookUp? {
+        get { rules.lookUp }
+        set { rules.lookUp = newValue }
+    }
+
+    package static let missingRun: ToolError = .refused("the call's locks need a durable run")
+    /// Stripe and others keep a key for 24 hours.
+    static let usualKeyLifetime: Duration = .seconds(23 * 3600)
+
+    public init(
+        name: String, description: String, parameters: JSONSchema = .object(), effect: ToolEffect,
+        timeLimit: Duration = .seconds(60),
+        body: @escaping @Sendable (JSONValue, ToolContext) async throws -> JSONValue
+    ) {
+        self.name = name
+        self.description = description
+        self.parameters = parameters
+        rules = ToolRules(effect: effect)
+        self.timeLimit = timeLimit
+        self.body = body
+    }
+
+    public init(_ tool: some Tool) {
+        if let same = tool as? AnyTool {
+            self = same
+            return
+        }
+        self = AnyTool(
+            name: tool.name, description: tool.description, parameters: tool.parameters, effect: tool.effect,
+            timeLimit: tool.timeLimit
+        ) { json, context in
+            try await tool.call(try Self.decode(json, for: tool), context: context)
+        }
+        (approval, keyLifetime, onRepeat) = (tool.approval, tool.keyLifetime, tool.onRepeat)
+        (sharedNames, retry, lookUp) = (tool.sharedNames, tool.retry, tool.lookUp)
+    }
+
+    /// Whether a call may run at the same time as its neighbours. Jobs and other runs are started to work side by side.
+    package var isConcurrent: Bool {
+        if case .unprotected = effect { isDelegating } else { effect == .pure || effect == .idempotent }
+    }
+
+    /// The same tool with some parts replaced.
+    package func with(
+        name: String? = nil, parameters: JSONSchema? = nil, rules: ToolRules? = nil,
+        body: (@Sendable (JSONValue, ToolContext) async throws -> JSONValue)? = nil
+    ) -> AnyTool {
+        var tool: AnyTool = AnyTool(
+            name: name ?? self.name, description: description, parameters: parameters ?? self.parameters,
+            effect: effect, timeLimit: timeLimit, body: body ?? self.body)
+        (tool.rules, tool.locking) = (rules ?? self.rules, locking)
+        (tool.endsRun, tool.isDelegating) = (endsRun, isDelegating)
+        return tool
+    }
+
+    public func call(_ arguments: JSONValue, context: ToolContext) async throws -> JSONValue {
+        if rules.names.isEmpty { return try await body(arguments, context) }
+        if let locking = context.locking ?? locking {
+            return try await locking.call(self, arguments, context, body: body)
+        }
+        guard try CallNames(rules, arguments, context.values).locked.isEmpty else { throw Self.missingRun }
+        return try await body(arguments, context)
+    }
+
+    private static func decode<T: Tool>(_ json: JSONValue, for tool: T) throws(ToolError) -> T.Arguments {
+        do {
+            return try json.decoded()
+        } catch {
+            throw .refused("the arguments do not fit \(tool.name): \(error)")
+        }
+    }
+}

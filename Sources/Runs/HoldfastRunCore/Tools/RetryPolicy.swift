@@ -1,0 +1,54 @@
+package import HoldfastRuntime
+
+/// How often something that failed is tried again, and how long to wait between the tries.
+public struct RetryPolicy: Sendable, Hashable {
+    /// How many tries there are in all, the first included.
+    public var attempts: Int { didSet { followsEffect = false } }
+    /// The longest wait after the first failure. It grows by ``factor`` with every failure, and each wait is random
+    /// between zero and it ("full jitter").
+    public var base: Duration { didSet { followsEffect = false } }
+    public var factor: Double = 2 { didSet { followsEffect = false } }
+    /// The limit of that growth.
+    public var longest: Duration { didSet { followsEffect = false } }
+    /// No try follows one that fails so long after the first failure. Nil leaves only the limit of ``attempts``.
+    public var totalTime: Duration? { didSet { followsEffect = false } }
+    /// The longest wait that a server can demand with `Retry-After`.
+    public var longestRetryAfter: Duration
+    /// Whether this is ``steps``, unchanged.
+    var followsEffect: Bool = false
+
+    public init(
+        attempts: Int = 5, base: Duration = .milliseconds(500), longest: Duration = .seconds(30),
+        longestRetryAfter: Duration = .seconds(60)
+    ) {
+        self.attempts = max(1, attempts)
+        self.base = base
+        self.longest = longest
+        self.longestRetryAfter = longestRetryAfter
+    }
+
+    /// Tries again until `totalTime` has passed, 10,000 times at most.
+    public static func within(
+        _ totalTime: Duration, base: Duration = .milliseconds(100), factor: Double = 2, longest: Duration = .seconds(20)
+    ) -> RetryPolicy {
+        var policy: RetryPolicy = RetryPolicy(attempts: 10_000, base: base, longest: longest)
+        (policy.totalTime, policy.factor) = (totalTime, factor)
+        return policy
+    }
+
+    /// The wait after a failure. The first one has the number 1.
+    package func pause(after failure: Int, runtime: any Runtime) -> Duration {
+        var limit = base
+        for _ in 1..<max(1, min(failure, 10_000)) where limit < longest { limit = limit * min(max(1, factor), 1000) }
+        return runtime.jitter(upTo: min(limit, longest))
+    }
+
+    /// The wait before the next try, which begins at the end of ``totalTime`` at the latest. Nil if none follows.
+    /// - Parameter elapsed: The time since the first failure.
+    package func pause(after failure: Int, elapsed: Duration, runtime: any Runtime) -> Duration? {
+        guard failure < attempts else { return nil }
+        let wait: Duration = pause(after: failure, runtime: runtime)
+        guard let totalTime else { return wait }
+        return elapsed < totalTime ? min(wait, totalTime - elapsed) : nil
+    }
+}

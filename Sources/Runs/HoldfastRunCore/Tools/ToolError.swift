@@ -1,0 +1,101 @@
+import HoldfastValues
+
+/// Tells why a call failed, and whether it took effect.
+///
+/// A tool can throw other errors, but they do not tell whether the call took effect. Then the outcome counts as
+/// unknown, unless the tool is pure.
+public struct ToolError: Error, Sendable, Hashable, CustomStringConvertible {
+    public enum Outcome: Sendable, Hashable {
+        /// The call had no effect. The model gets the message, and may try something else.
+        case notApplied
+        /// The call may have taken effect. The tool's ``ToolEffect`` decides what follows.
+        case unknown
+    }
+
+    /// What the cause of an unknown outcome means for another attempt.
+    package enum Cause: Sendable, Hashable {
+        /// A service cannot be reached, and may come back.
+        case outage
+        /// Another attempt would end in the same way.
+        case permanent
+    }
+
+    public var message: String
+    /// The answer of a remote server, for the model.
+    public var body: String?
+    public var outcome: Outcome
+    /// Whether a refusal also holds for the earlier attempts of the call.
+    package var coversAllAttempts: Bool = false
+    /// Whether the other side has refused the write as stale.
+    package var isConflict: Bool = false
+    package var cause: Cause?
+
+    public init(_ message: String, body: String? = nil, outcome: Outcome) {
+        self.message = message
+        self.body = body
+        self.outcome = outcome
+    }
+
+    /// The call was refused and had no effect: wrong arguments, no such account, not enough money.
+    ///
+    /// This speaks of one attempt. If an earlier one may have taken effect, the outcome of the call stays unknown.
+    public static func refused(_ message: String, body: String? = nil) -> ToolError {
+        ToolError(message, body: body, outcome: .notApplied)
+    }
+
+    /// The call was refused, and no earlier attempt had an effect either: the other side has looked its key up.
+    public static func neverApplied(_ message: String, body: String? = nil) -> ToolError {
+        var error: ToolError = .refused(message, body: body)
+        error.coversAllAttempts = true
+        return error
+    }
+
+    /// The other side refused the call, because the data had changed since it was read. The caller gets a ``Conflict``.
+    public static func conflict(_ message: String) -> ToolError {
+        var error: ToolError = .refused(message)
+        error.isConflict = true
+        return error
+    }
+
+    public static func outcomeUnknown(_ message: String, body: String? = nil) -> ToolError {
+        ToolError(message, body: body, outcome: .unknown)
+    }
+
+    /// The call may have taken effect, and another attempt would not help. The ``RetryPolicy`` makes none.
+    public static func permanent(_ message: String, body: String? = nil) -> ToolError {
+        var error: ToolError = .outcomeUnknown(message, body: body)
+        error.cause = .permanent
+        return error
+    }
+
+    /// The call may have taken effect, and has failed because a service is away. With ``RetryPolicy/steps``, a pure
+    /// step then waits for the service as an idempotent one does.
+    public static func outage(_ message: String, body: String? = nil) -> ToolError {
+        var error: ToolError = .outcomeUnknown(message, body: body)
+        error.cause = .outage
+        return error
+    }
+
+    public var description: String { body.map { "\(message): \($0)" } ?? message }
+}
+
+/// The outcome of an attempt, or of the job or run that it started.
+package enum ToolOutcome: Sendable {
+    case succeeded(JSONValue)
+    /// There is proof that nothing happened.
+    case failed(String)
+    /// A run has failed after some of its calls took effect. The message names them.
+    case partial(String)
+    /// Nothing happened, because the other side found the write stale.
+    case conflict(String)
+    /// Everything else.
+    case unknown(String)
+    /// The outcome is unknown, and the tool has said whether another attempt can help.
+    case diagnosed(String, ToolError.Cause)
+    /// The result comes later. Only a durable run can wait for it.
+    case later(ToolWait)
+    /// The outcome is unknown, and the other side has asked for another attempt.
+    case retry(RetryRequest)
+
+    package var cause: ToolError.Cause? { if case .diagnosed(_, let cause) = self { cause } else { nil } }
+}

@@ -1,0 +1,41 @@
+import HoldfastLocks
+import HoldfastRedis
+
+extension AgentRuns {
+    /// A repeated attempt writes a few entries behind the one that says why the last attempt had to wait.
+    private static let entriesOfAttempt: Int = 8
+
+    /// Says why a run that is not over gets no further: its store is full, or a call waits for a server, a lock or a
+    /// service. Nil if nothing like that is known.
+    package func obstacle(of run: String) async throws(RunError) -> String? {
+        // A full store cannot record that it is full.
+        if await (try store.holding(run)).client.memory()?.isFull == true {
+            return "the store's memory is full: delete data, or raise its maxmemory"
+        }
+        return try await recordedObstacle(of: run)
+    }
+
+    /// - Throws: `store` if the run waits for a lock, and the store refuses the lock nodes of this process.
+    package func checkLockNodes(for run: String) async throws(RunError) {
+        guard let refusal = locks?.refusal, try await recordedObstacle(of: run) != nil else { return }
+        throw .store(RedisError(.handshakeRefused, .notSent, refusal, server: client.server))
+    }
+
+    private func recordedObstacle(of run: String) async throws(RunError) -> String? {
+        var isRetrying: Bool = false
+        for entry in try await newest(of: run, limit: Self.entriesOfAttempt).reversed() {
+            let reason: String
+            switch entry.event {
+            case .blocked(_, let blockage): reason = blockage.reason
+            case .deferred(_, .until(_, let because?), _): reason = because
+            case .called:
+                isRetrying = true
+                continue
+            case .begun, .waiting, .sent, .said: continue
+            default: return nil
+            }
+            return (isRetrying ? "a call tries again after it had to wait: " : "a call waits: ") + reason
+        }
+        return nil
+    }
+}

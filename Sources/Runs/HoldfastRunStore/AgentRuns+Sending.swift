@@ -1,0 +1,151 @@
+import HoldfastJobs
+import HoldfastRedis
+
+extension AgentRuns {
+    /// Sends an event to a run. A workflow keeps it until its code receives it. An agent's model gets it with the next
+    /// request. If the workflow has continued as a new run, the newest one gets it.
+    ///
+    /// - Parameters:
+    ///   - name: 1 to 100 bytes.
+    ///   - data: At most 1 MiB of JSON.
+    ///   - key: An idempotency key. Only the first event with this name and key counts, as long as the run is stored.
+    /// - Returns: false if the run already has the event with this key, also after the run's end.
+    /// - Throws: ``RunError``: `notFound`, `wrongState` when the run is over, `store`; `invalid` also for a
+    ///   framework's agent that does not wait for this event.
+    @discardableResult
+    public func send(
+        _ name: String, _ data: JSONValue = .null, to run: String, key: String? = nil, by: String = ""
+    ) async throws(RunError) -> Bool {
+        if key?.isEmpty == true { throw .invalid("the key of an event is empty: give it a value, or leave it out") }
+        let event: RunEvent = RunEvent(sending: name, data, by: by)
+        if case .sent = event { try EventRules.check(name, data, limit: RunJournal.largestResult) }
+        let digest: String = key.map { String(RunNames.digest(JSONValue.texts([name, $0]).text).prefix(32)) } ?? ""
+        let store: RunStore = try await store.holding(run)
+        func attempt(isChecked: Bool) async throws(RunError) -> RedisReply {
+            let arguments: [String] = [run, event.kind, event.json.text, digest, isChecked ? "1" : ""]
+            return try await store.callGated(
+                Self.sendScript, arguments.map { RedisArgument($0) }, isIdempotent: key != nil)
+        }
+        var reply: RedisReply = try await attempt(isChecked: false)
+        if reply.text == "new" || reply.text == "framework" {
+            // The request of a run that has not begun says all, however many events follow it.
+            let entries: [RunEntry] = try await store.entries(of: run, limit: reply.text == "new" ? 1 : nil)
+            try Self.check(thatRun: run, receives: name, entries)
+            reply = try await attempt(isChecked: true)
+        }
+        switch reply.text {
+        case "none": throw Self.notFound(run)
+        case "over": throw .wrongState("the run \(run) is over: start another one in its thread")
+        case "full": throw .wrongState("the run \(run) takes no more events: \(RunJournal.fullReason)")
+        default: return reply.text == "ok"
+        }
+    }
+
+    /// Sends an event to the active run of a thread, and starts `request` first if there is none.
+    ///
+    /// If a workflow that was started in this way completes with events of a name that it has waited for, a new run
+    /// gets them. So its code can end when it is idle, and loses no event.
+    /// - Returns: the id of the run.
+    /// - Throws: ``RunError``: `invalid` without a thread, `threadBusy` if the active run has another name, `store`.
+    @discardableResult
+    public func send(
+        _ name: String, _ data: JSONValue = .null, orStart request: RunRequest, by: String = ""
+    ) async throws(RunError) -> String {
+        guard request.thread != nil else { throw .invalid("the event needs a thread, by which it finds its run") }
+        try EventRules.check(name, data, limit: RunJournal.largestResult)
+        var request: RunRequest = request
+        request.forwardsEvents = true
+        while true {
+            let run: String
+            do { run = try await start(request, by: by).id } catch {
+                guard case .threadBusy(_, let active) = error else { throw error }
+                if let other = try await info(active), other.agent != request.agent { throw error }
+                run = active
+            }
+            do {
+                try await send(name, data, to: run, by: by)
+                return run
+            } catch {
+                guard case .wrongState = error, try await info(latest(of: run))?.status.isOver != false else {
+                    throw error
+                }
+            }
+        }
+    }
+
+    /// The next run waits in the thread's line until this one has ended, so all senders' events keep their order.
+    package func forward(_ events: [Mailbox.Event], of run: String, _ request: RunRequest) async throws(RunError) {
+        var request: RunRequest = request
+        // The input of a successor is a state that this run has outgrown.
+        if let first = request.link?.first,
+            case .created(let original)? = try await store.holding(run).entries(of: first, limit: 1).first?.event
+        {
+            request.input = original.input
+        }
+        (request.delay, request.link, request.reads) = (nil, nil, ReadSet())
+        let next: String = String(RunNames.digest("after \(run)").prefix(16))
+        try await start(request, id: next, policy: .queue)
+        for event in events {
+            do { try await send(event.name, event.data, to: next, key: "\(event.number)") } catch {
+                // Somebody has cancelled the next run.
+                guard case .wrongState = error else { throw error }
+            }
+        }
+    }
+
+    /// Sends a message to a run. The model gets it with the next request, and a workflow as the event `message`.
+    ///
+    /// - Throws: ``RunError``: `notFound`, `wrongState` when the run is over, `store`.
+    public func say(_ text: String, to run: String, by: String = "") async throws(RunError) {
+        try await send(EventRules.message, .string(text), to: run, by: by)
+    }
+
+    /// No adapter passes events to its model. Only a tool or a node that waits for one can receive it.
+    private static func check(thatRun run: String, receives name: String, _ entries: [RunEntry]) throws(RunError) {
+        guard let framework = JournalKind(entries).stated?.framework else { return }
+        if CallTable(entries).current.contains(where: { $0.wanted.awaitedEvent == name && $0.outcome == nil }) {
+            return
+        }
+        throw .invalid(
+            "the run \(run) is an agent of \(framework), which would never read \(name.excerpt): start another run in "
+                + "its thread, with the policy queue or interrupt")
+    }
+
+    /// Adds an event or a message to a run that has not ended.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id; kind and data of the entry; the digest of its name and key, or ''; 1 if the caller knows
+    ///   that the run can receive it, or ''.
+    /// - Returns: `ok`; `known` the run has this key; `none` the run does not exist; `over` it has ended; `full`;
+    ///   `framework` it is an agent of a framework; `new` it has not begun, and may be one.
+    /// Atomic: either the run gets the event once, or the caller learns that it was too late.
+    static let sendScript: RedisScript = RedisScript(
+        name: "agent.send",
+        ArchiveGate.lua + RunLua.prelude + """
+            local question = missingChain(ARGV[2])
+            if question then return question end
+            local key, id, first = 'sent:' .. ARGV[5], current(ARGV[2])
+            local known = record(run(id), 'status', 'entries', key, 'summary', 'keep')
+            local isShared = ARGV[5] ~= '' and first ~= id
+            if not known.status then return 'none' end
+            if known[key] then return 'known' end
+            if isShared and (field(run(first), key) ~= '' or call('ZSCORE', sentKeys(first), key)) then
+              return 'known'
+            end
+            if over[known.status] then return 'over' end
+            if tonumber(known.entries) >= \(RunJournal.longest) then return 'full' end
+            if ARGV[6] == '' and not known.summary and first == id then return 'new' end
+            if ARGV[6] == '' and decode(known.summary).framework then return 'framework' end
+            if isShared then
+              -- A chain has no end, so it forgets a key when an ended run would be gone, but not within a day.
+              local age = tonumber(known.keep) < 0 and SEC or math.max(tonumber(known.keep), 86400)
+              call('ZREMRANGEBYSCORE', sentKeys(first), '-inf', int(SEC - age))
+              call('ZADD', sentKeys(first), int(SEC), key)
+            elseif ARGV[5] ~= '' then
+              call('HSET', run(id), key, '1')
+            end
+            write(id, ARGV[3], ARGV[4])
+            wake(id, '')
+            return 'ok'
+            """)
+}

@@ -1,0 +1,229 @@
+public import HoldfastJobs
+public import HoldfastLocks
+public import HoldfastRedis
+import HoldfastRuntime
+import HoldfastValues
+import Tracing
+
+/// Durable runs of agents.
+///
+/// A run survives its process. Every answer of the model and every call is recorded in a journal on the store, and any
+/// worker that serves ``queue`` can continue where another one ended. Start runs here and execute them with
+/// ``serve(in:observe:agent:)``. Every process that reaches the store can watch, answer, cancel and resume them.
+///
+///     let runs = AgentRuns(client)
+///     var handlers = HandlerRegistry()
+///     runs.serve(in: &handlers) { request in request.agent == "clerk" ? clerk : nil }
+///     let run = try await runs.start("clerk", "Refund order 7.", id: "refund-7")
+///     // … a Worker with these handlers, here or elsewhere …
+///     let ended = try await runs.wait(for: run.id, patience: .seconds(60))
+///
+/// This is a value and owns nothing. Create the client with `JobScripts.all` and ``scripts``.
+public struct AgentRuns: Sendable {
+    /// The Lua scripts of runs. A client that was created with them sends only a short command for each call.
+    public static var scripts: [RedisScript] { RunScripts.all }
+
+    /// The queue whose workers execute runs.
+    public var queue = QueueName.agents
+    /// How long an ended run is kept. If the store has an archive, that one's age replaces the default of 30 days.
+    public var retention = AgentRuns.usualRetention
+    package static let usualRetention: Retention = .span(.seconds(30 * 86_400))
+    /// The most ended runs of each status that are kept. The oldest are deleted first. Nil sets no limit beside
+    /// ``retention``. On a cluster each partition keeps so many.
+    public var mostKept: Int?
+    /// The limits that workers apply to the runs of each agent or workflow that sets none of its own.
+    package var workerRetention: RunRetention = RunRetention()
+    /// Guards against effects that the store has forgotten, where workers have lock nodes. Nil switches it off.
+    public var witness: EffectWitness? = EffectWitness()
+    /// The lock nodes for the ``SharedNames`` of tools and steps. Nil means those of the witness, or else those of the
+    /// worker's `HandlerRegistry`.
+    public var locks: LockCluster?
+    package var processes: ProcessWatch = .live
+    package var store: PartitionedRunStore
+
+    package var keys: RQKeys { store.keys }
+    public var client: RedisClient { store.client }
+
+    package init(store: PartitionedRunStore) { self.store = store }
+
+    /// What happens when a run starts in a thread that has an active run.
+    public enum ThreadPolicy: String, Sendable, Hashable, CaseIterable {
+        /// The new run is refused.
+        case reject
+        /// The new run begins after the active run and those that already wait.
+        case queue
+        /// The active run and those that wait are cancelled, and the new run continues their conversation.
+        case interrupt
+        /// The active run and those that wait are cancelled, and the thread does not remember them.
+        case replace
+    }
+
+    public struct Started: Sendable, Hashable {
+        public let id: String
+        /// False when the same request had already started this run, which may have ended since.
+        public let isNew: Bool
+    }
+
+    /// Starts a run. The same request under the same id starts it only once, even after its end.
+    ///
+    /// - Parameters:
+    ///   - agent: The name under which the workers know the agent.
+    ///   - id: 1 to 200 bytes. Nil chooses a random id.
+    ///   - thread: The conversation that the run continues, 1 to 200 bytes.
+    ///   - policy: What happens if the thread has an active run.
+    ///   - settings: What the workers need to create the agent, beside its name.
+    /// - Throws: ``RunError``: `otherRequest`, `threadBusy`, `invalid`, `store`.
+    @discardableResult
+    public func start(
+        _ agent: String, _ input: String, id: String? = nil, thread: String? = nil, policy: ThreadPolicy = .reject,
+        settings: JSONValue = .null, by: String = ""
+    ) async throws(RunError) -> Started {
+        let request = RunRequest(agent: agent, input: input, settings: settings, thread: thread)
+        return try await start(request, id: id, policy: policy, by: by)
+    }
+
+    /// Starts a run, like ``start(_:_:id:thread:policy:settings:by:)``.
+    ///
+    /// - Parameter webhook: A URL that is told when the run ends, and when it or a run that it has started needs a
+    ///   person. Workers with a `WebhookDelivery` send these requests.
+    @discardableResult
+    public func start(
+        _ request: RunRequest, id: String? = nil, policy: ThreadPolicy = .reject, by: String = "",
+        webhook: String? = nil
+    ) async throws(RunError) -> Started {
+        if let webhook {
+            do { try Webhook(webhook, on: .finished).validate() } catch { throw .invalid(error.message) }
+        }
+        let begun: Begun = try await start(request, id: id, policy, by: by, as: "", webhook: webhook)
+        return Started(id: begun.id, isNew: begun.isNew)
+    }
+
+    /// - Parameter execution: That of an ``Attachment`` which takes the run at once. Empty leaves it to the workers.
+    package func start(
+        _ request: RunRequest, id: String?, _ policy: ThreadPolicy, by: String, as execution: String,
+        webhook: String? = nil
+    ) async throws(RunError) -> Begun {
+        try Self.check(request, id: id ?? "-")
+        do { try await client.recordLayout() } catch { throw .store(error) }
+        let required: RedisClient? = try await store.requiredPartition(for: request)
+        let isDrawn: Bool = id == nil
+        func create(_ id: String, in partition: RedisClient, _ token: String) async throws(RunError) -> Begun {
+            try await self.create(
+                request, in: store.part(in: partition), id: id, policy, by: by, as: execution, webhook: webhook,
+                reservation: token, isDrawn: isDrawn)
+        }
+        guard let id else {
+            let partition: RedisClient = if let required { required } else { await client.availablePartition() }
+            return try await create(client.id(in: partition) { client.runtime.randomHex(bytes: 8) }, in: partition, "")
+        }
+        let partition: RedisClient = required ?? client.partition(hashing: id)
+        // The id of a call's run derives from that of its parent, which is unique. So the parent needs no other shard.
+        guard client.isPartitioned, request.inherited == nil else { return try await create(id, in: partition, "") }
+        var holder: RedisClient?
+        do throws(RunError) {
+            let outcome: IDReservation.Outcome<Begun> = try await IDReservation(
+                .run, ids: [id], keys: store.keys, store: client
+            ).create(in: partition, wrap: RunError.store, redis: { $0.redis?.outcome == .notSent ? nil : $0.redis }) {
+                token throws(RunError) in
+                // No partition has the run now, so if there is one, its row is written.
+                holder = try await store.archiving(id)?.client
+                guard holder == nil else { throw .otherRequest(run: id) }
+                return try await create(id, in: partition, token)
+            }
+            switch outcome {
+            case .created(let started): return started
+            case .taken(let records): holder = records[0].partition
+            }
+        } catch { if holder == nil { throw error } }
+        // That partition says whether it is the same request. Without a reservation it cannot create a run.
+        return try await create(id, in: holder ?? partition, "none")
+    }
+
+    /// Starts a run in one partition.
+    /// - Parameter reservation: The token of an `IDReservation`, or empty if the id needs none.
+    private func create(
+        _ request: RunRequest, in store: RunStore, id: String, _ policy: ThreadPolicy, by: String, as execution: String,
+        webhook: String?, reservation: String, isDrawn: Bool
+    ) async throws(RunError) -> Begun {
+        // A run that has begun needs its children to end.
+        do { if request.parent == nil { try await store.client.checkEviction() } } catch { throw .store(error) }
+        let secrets: String = request.context.secrets.isEmpty ? "" : JSONValue(texts: request.context.secrets).text
+        var request: RunRequest = request
+        if request.startedBy == nil, !by.isEmpty { request.startedBy = by }
+        let cancellation = RunEvent.cancelled(reason: "the run \(id) replaces it", by: by)
+        let sent: Instant = client.runtime.now
+        let digest: String = RunNames.digest(request.identity.text)
+        let reply = try await store.callGated(
+            RunScripts.create,
+            [
+                RedisArgument(id), RedisArgument(digest),
+                RedisArgument(RunNames.stem(of: id)), RedisArgument(execution), RedisArgument(queue.text),
+                RedisArgument(retention.wholeSeconds), RedisArgument(request.thread ?? ""),
+                RedisArgument(policy.rawValue), RedisArgument(request.parent ?? ""), RedisArgument(request.agent),
+                RedisArgument(RunEvent.created(request).json.text), RedisArgument(cancellation.json.text),
+                RedisArgument(request.startTrace(of: id)), RedisArgument(webhook ?? ""),
+                request.inherited == nil ? 0 : 1, RedisArgument(secrets), RedisArgument(reservation), isDrawn ? 1 : 0,
+            ] + request.attachments.arguments
+        ) { kind, archived in
+            guard kind == .run, archived.name == id else { return nil }
+            if archived.fields[RunField.digest.rawValue]?.text != digest { return .array([.status("other")]) }
+            // New secrets must be stored.
+            return secrets.isEmpty ? .array([.status("exists")]) : nil
+        }
+        switch (reply.array?.first?.text, reply.array?.last?.text) {
+        case ("taken", _):
+            var begun: Begun = Begun(id: id, isNew: true, execution: execution)
+            begun.attachment = try Attachment(reply.array ?? [], run: id, execution: execution, sent: sent, in: store)
+            return begun
+        case ("created", _): return Begun(id: id, isNew: true, execution: execution)
+        case ("exists", _): return Begun(id: id, isNew: false, execution: execution)
+        case ("busy", let active?): throw .threadBusy(thread: request.thread ?? "", run: active)
+        case ("orphan", _): throw .wrongState("the run \(request.parent ?? "") is ending, and starts no other run")
+        case ("limit", _): throw .wrongState("the limit of runs that this task may start is reached")
+        case ("other", _): throw .otherRequest(run: id)
+        default: throw .damaged("the store gave an unknown reply")
+        }
+    }
+
+    static func check(_ request: RunRequest, id: String) throws(RunError) {
+        for (name, text) in [
+            ("run's id", id), ("thread's name", request.thread ?? "-"), ("agent's name", request.agent),
+        ]
+        where !(1...RunNames.longestID).contains(text.utf8.count) {
+            throw .invalid("the \(name) must have 1 to \(RunNames.longestID) bytes, not \(text.utf8.count)")
+        }
+        try request.context.check()
+        try request.limits.check()
+        if let delay = request.delay, !(.zero...RunLimits.longestSpan).contains(delay) {
+            throw .invalid("the delay of a run must be 0 to \(RunLimits.longestSpan), not \(delay)")
+        }
+        guard request.attachments.reduce(0, { $0 + $1.bytes.count }) <= [ModelAttachment].requestBytes else {
+            throw .invalid(
+                "the attachments of an input have at most \([ModelAttachment].requestBytes >> 20) MiB together")
+        }
+    }
+}
+
+extension Retention {
+    package var wholeSeconds: Int64 {
+        switch self {
+        case .forever: -1
+        case .span(let span): max(0, (span.nanoseconds + 999_999_999) / 1_000_000_000)
+        }
+    }
+}
+
+extension RunRequest {
+    /// Begins the trace of a run, or continues the trace of the caller.
+    /// - Returns: the trace context that the run's jobs store. Empty if neither this process nor the caller traces.
+    fileprivate func startTrace(of run: String) -> [UInt8] {
+        let tracer: any Tracer = InstrumentationSystem.tracer
+        if tracer is NoOpTracer { return trace?.encoded ?? [] }
+        let span: any Span = tracer.startAnySpan(
+            "start_agent \(agent)", context: trace?.context(tracer) ?? .current ?? .topLevel, ofKind: .producer)
+        defer { span.end() }
+        span.attributes["gen_ai.agent.name"] = agent
+        span.attributes["holdfast.run.id"] = run
+        return ServiceContext.withValue(span.context) { TraceCarrier.current(tracer)?.encoded } ?? []
+    }
+}

@@ -1,0 +1,99 @@
+import HoldfastJobs
+import HoldfastRedis
+public import HoldfastRuntime
+
+extension AgentRuns {
+    /// The open questions, which wait for a person. The oldest come first.
+    ///
+    /// - Parameter run: Limits the list to the questions of this run and of the runs below it.
+    /// - Throws: ``RunError``
+    public func approvals(of run: String? = nil, limit: Int = 100) async throws(RunError) -> [RunApproval] {
+        if let run { return try await store.holding(run).approvals(of: latest(of: run), limit: limit) }
+        let parts: [[RunApproval]] = try await store.partitions.gather { part throws(RunError) in
+            try await part.approvals(of: nil, limit: limit)
+        }
+        return Array(parts.joined().sorted { $0.asked < $1.asked }.prefix(max(0, limit)))
+    }
+
+    /// Answers a question. Only the first answer counts; a repeat of the same answer is no error.
+    ///
+    /// If the question needs several ``RunQuestion/approvers``, it stays open until so many people have given the same
+    /// answer. One denial is enough.
+    ///
+    /// - Parameter approval: ``RunApproval/id``.
+    /// - Throws: ``RunError``: `notFound`; `wrongState` when somebody has given another answer, the question has
+    ///   expired, or the run is over, and for a starter who may not approve; `invalid` for arguments that do not fit
+    ///   the tool; `store`.
+    public func decide(_ approval: String, _ decision: RunDecision) async throws(RunError) {
+        try await decide(approval, asked: nil, decision)
+    }
+
+    /// Answers a question that a person has read, and no later one about the same call.
+    ///
+    /// A run asks again about a call that was approved and may or may not have taken effect. An answer that is sent
+    /// twice must not repeat such a call.
+    ///
+    /// - Parameters:
+    ///   - approval: ``RunApproval/id``.
+    ///   - time: ``RunApproval/asked``. Nil answers the newest question about the call.
+    /// - Throws: the same as ``decide(_:_:)``, and `wrongState` when there is a later question.
+    public func decide(
+        _ approval: String, asked time: WallTime?, _ decision: RunDecision
+    ) async throws(RunError) {
+        _ = try await answer(approval, asked: time, decision)
+    }
+
+    /// Splits the id of a question into run and place. The id of the run may contain colons.
+    static func parts(_ id: String) -> (run: String, place: CallPlace)? {
+        let parts = id.split(separator: ":", omittingEmptySubsequences: false)
+        guard parts.count >= 3, let place = CallPlace(parts.suffix(2).joined(separator: ":")) else { return nil }
+        return (parts.dropLast(2).joined(separator: ":"), place)
+    }
+}
+
+extension RunStore {
+    fileprivate func approvals(of run: String?, limit: Int) async throws(RunError) -> [RunApproval] {
+        var approvals: [RunApproval] = []
+        var pages: OverlappingPages = OverlappingPages()
+        while let range = pages.range {
+            let reply = try await send(
+                RedisCommand(
+                    "ZRANGE", RedisArgument("\(keys.prefix):hf:approvals"), RedisArgument(range.lowerBound),
+                    RedisArgument(range.upperBound)))
+            let ids: [String] = pages.unseen(in: (reply.array ?? []).compactMap(\.text), id: \.self)
+            var tree: Set<String>?
+            if let run { tree = try await members(ofTree: run, among: Set(ids.compactMap(AgentRuns.run(ofCall:)))) }
+            for id in ids {
+                guard approvals.count < limit else { return approvals }
+                guard let owner = AgentRuns.run(ofCall: id), tree?.contains(owner) != false else { continue }
+                approvals += try await questions([id])
+            }
+        }
+        return approvals
+    }
+
+    /// Stores an answer that has passed the question's rules.
+    package func record(_ decision: RunDecision, about approval: String, asked time: WallTime) async throws(RunError) {
+        guard let (run, place) = AgentRuns.parts(approval) else {
+            throw .invalid("\(approval) is not the id of a question, which has the form RUN:STEP:INDEX")
+        }
+        let data = RunEvent.decided(place, decision).json.text
+        let digest = RunNames.digest(decision.identity)
+        let reply = try await callGated(
+            RunScripts.decide,
+            [
+                RedisArgument(run), RedisArgument("\(place)"), RedisArgument(digest), RedisArgument(data),
+                RedisArgument(time.microseconds),
+            ])
+        switch reply.text {
+        case "decided": return
+        case "none": throw .notFound("there is no question \(approval): see 'holdfast agent approvals'")
+        case "anew":
+            throw .wrongState("the run asks again about \(approval): read the new question, and answer that one")
+        case "closed": throw .wrongState("the question \(approval) is closed: it has expired, or the run ended")
+        case "over": throw .wrongState("the run \(run) is over and does not wait for an answer to \(approval)")
+        case "other": throw .wrongState("somebody has already given another answer to \(approval)")
+        default: throw .damaged("the store gave an unknown reply")
+        }
+    }
+}

@@ -1,0 +1,51 @@
+/// A conversation or a customer, whose data can be erased.
+public enum RunOwner: Sendable, Hashable {
+    case thread(String)
+    /// The runs with this value in their context.
+    case context(name: String, value: String)
+
+    /// The owners of a call's run.
+    package static func all(of call: ToolContext) -> [RunOwner] {
+        [call.thread, call.inheritedThread].compactMap { $0.map(RunOwner.thread) }
+            + call.values.values.map { .context(name: $0.key, value: $0.value) }
+    }
+
+    /// A digest, under which other stores record what belongs to the owner.
+    package var key: String {
+        switch self {
+        case .thread(let name): RunNames.digest("thread:\(name)")
+        case .context(let name, let value): RunNames.digest("context:\(name)=\(value)")
+        }
+    }
+
+    package var filter: RunFilter {
+        var filter: RunFilter = RunFilter()
+        switch self {
+        case .thread(let name): filter.thread = name
+        case .context(let name, let value): filter.context = [name: value]
+        }
+        return filter
+    }
+
+    package func owns(_ request: RunRequest) -> Bool {
+        switch self {
+        case .thread(let name): request.thread == name
+        case .context(let name, let value): request.context.values[name] == value
+        }
+    }
+}
+
+/// The result of erasing an owner's data.
+public struct Erasure: Sendable, Hashable, Encodable {
+    public var runs: Int = 0
+    public var threads: Int = 0
+    public var jobs: Int = 0
+    public var schedules: Int = 0
+    public var facts: Int = 0
+    /// The runs that were cancelled and have not ended in time. Erase again when they have.
+    public var active: [String] = []
+    /// The libraries in which workers have facts of an earlier release, and which are not on this machine.
+    public var missingLibraries: [String] = []
+
+    public init() {}
+}

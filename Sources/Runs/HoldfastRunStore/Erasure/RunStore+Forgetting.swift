@@ -1,0 +1,80 @@
+import HoldfastJobs
+import HoldfastRedis
+
+/// Takes runs out of the memory of threads.
+extension RunStore {
+    /// Replaces the memory of a thread, or deletes the thread.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; thread; then its memory as the caller has read it and the new one, or nothing to delete it.
+    /// - Returns: 0 if the memory has changed meanwhile, or if there is no such thread; else 1.
+    /// Atomic: the end of another run is not overwritten, and an active run does not bring a deleted memory back.
+    static let forgetScript: RedisScript = RedisScript(
+        name: "agent.forget",
+        ArchiveGate.lua + RunLua.prelude + """
+            local key, question = thread(ARGV[2]), missing('thread', ARGV[2])
+            if question then return question end
+            if ARGV[3] then
+              if field(key, 'memory') ~= ARGV[3] then return 0 end
+              call('HSET', key, 'memory', ARGV[4])
+              bury('thread', ARGV[2])
+              return 1
+            end
+            local active = live(field(key, 'active'))
+            local existed = call('DEL', key)
+            bury('thread', ARGV[2])
+            if active then
+              call('HSET', key, 'active', active)
+              call('HSET', run(active), 'forget', '1')
+            end
+            return existed
+            """)
+
+    /// - Returns: whether there was such a thread.
+    package func delete(thread: String) async throws(RunError) -> Bool {
+        try await callGated(Self.forgetScript, [RedisArgument(thread)]).integer == 1
+    }
+
+    /// Removes the messages of an ended run from the memory of its thread.
+    package func forget(_ run: String, in thread: String) async throws(RunError) {
+        let events: [RunEvent]
+        do { events = try await entries(of: run).map(\.event) } catch {
+            // A damaged run can still be deleted.
+            guard case .damaged = error else { throw error }
+            return
+        }
+        while true {
+            guard let bytes = try await field("memory", ofThread: thread),
+                var messages = try? [Message](memory: bytes, of: thread),
+                let range = Self.range(of: events, in: messages)
+            else { return }
+            messages.removeSubrange(range)
+            let rest: RedisArgument = RedisArgument(JSONValue.array(messages.map(\.json)).text)
+            let reply: RedisReply = try await callGated(
+                Self.forgetScript, [RedisArgument(thread), RedisArgument(bytes), rest])
+            if reply.integer == 1 { return }
+        }
+    }
+
+    /// A memory does not say which run a message is from. A run's part begins with its input, and has its answers.
+    private static func range(of events: [RunEvent], in messages: [Message]) -> Range<Int>? {
+        guard case .created(let request)? = events.first else { return nil }
+        var (answers, said): ([Message], Set<String>) = ([], [])
+        for event in events {
+            if case .answered(let answer, _) = event {
+                answers.append(.assistant(text: answer.text, calls: answer.calls))
+            }
+            if let text = event.message { said.insert(text) }
+        }
+        search: for start in messages.indices.reversed() where messages[start] == .user(request.input) {
+            var (end, expected): (Int, ArraySlice<Message>) = (start + 1, answers[...])
+            while end < messages.count {
+                if messages[end].isAssistant, messages[end] != expected.popFirst() { continue search }
+                if case .user(let text) = messages[end], expected.isEmpty, !said.contains(text) { break }
+                end += 1
+            }
+            if expected.isEmpty { return start..<end }
+        }
+        return nil
+    }
+}

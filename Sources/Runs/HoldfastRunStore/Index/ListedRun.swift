@@ -1,0 +1,60 @@
+import HoldfastRuntime
+
+/// A run with what people find it by.
+public struct ListedRun: Sendable, Hashable {
+    public let info: RunInfo
+    /// The beginning of the input.
+    public let task: String
+    public let labels: [String: String]
+    /// The person or token that started the run, or its first parent. Nil if that was not recorded.
+    public let startedBy: String?
+    /// The cost of the run and of the runs below it. Nil if the agent has no price.
+    public let cost: Double?
+    /// The beginning of the reason, for a run that failed or reached a limit.
+    public let reason: String?
+    /// Where the exception was raised with which the run failed.
+    let raisedAt: String?
+    /// See ``RunFilter/failure``.
+    package let failure: String?
+    /// See ``RunFilter/terms``.
+    package let terms: Set<String>
+
+    /// - Parameters:
+    ///   - entry: See ``RunIndexScript``.
+    ///   - below: What the runs below it have used.
+    init(_ record: RunRecord, entry: JSONValue, below: RunBudget?) {
+        info = RunInfo(record)
+        task = entry["task"]?.string ?? ""
+        labels = (entry["labels"]?.object ?? [:]).compactMapValues(\.string)
+        startedBy = entry["by"]?.string
+        reason = entry["reason"]?.string
+        raisedAt = entry["place"]?.string
+        let price: ModelPrice? = entry["price"].map {
+            ModelPrice(input: $0["input"]?.double ?? 0, output: $0["output"]?.double ?? 0)
+        }
+        let costs: [Double] = [record.summary["used"]?["cost"]?.double, below?.cost].compactMap(\.self)
+        cost = costs.isEmpty ? price?.cost(of: record.usage) : costs.reduce(0, +)
+        let listed: [String] = (entry["terms"]?.array ?? []).compactMap(\.string)
+        failure = entry["failure"]?.string
+        terms = Set(listed + ["id:\(record.run)"] + (failure.map { ["failure:\($0)"] } ?? []))
+    }
+
+    /// Compares bytes, as the index does. Swift takes different spellings of a letter as equal.
+    func has(_ term: String) -> Bool {
+        terms.firstIndex(of: term).map { terms[$0].utf8.elementsEqual(term.utf8) } ?? false
+    }
+
+    package var place: IndexPlace { IndexPlace(score: info.updated.microseconds / 1000, id: info.id) }
+}
+
+/// A part of a list of runs.
+public struct RunPage: Sendable, Hashable {
+    /// Those that changed last come first.
+    public var runs: [ListedRun]
+    /// Where the next page begins. Nil on the last page. A page before it may be short, or even empty.
+    public var next: String?
+    /// The matches on all pages. Nil for a filter with several conditions, which no index counts.
+    public var count: Int?
+
+    package static let empty: RunPage = RunPage(runs: [], next: nil, count: 0)
+}

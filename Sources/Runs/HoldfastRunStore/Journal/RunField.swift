@@ -1,0 +1,108 @@
+package import HoldfastRedis
+
+/// The fields of a run's record, which is the hash `P:hf:run:ID`. Scripts and ``RunRecord`` read them by these names.
+///
+/// Fields may be added. None may be renamed, because stored runs and the workers of earlier releases have them.
+package enum RunField: String, Sendable, CaseIterable {
+    // Set at the start.
+
+    /// The name of the agent or workflow.
+    case agent
+    /// The digest of the request, which tells a repeated request from another one.
+    case digest
+    /// In microseconds.
+    case created
+    /// The beginning of the ids of the run's jobs.
+    case stem
+    /// The queue of the workers that can continue the run.
+    case home
+    /// The seconds for which the run is kept after its end, or -1.
+    case keep
+    /// Empty if the run has none.
+    case thread, parent, trace, webhook
+    /// Those of the context, as JSON. A completed run has none.
+    case secrets
+    /// Earlier releases do not write it; see `EarlierRelease`.
+    case release = "hf_choice"
+
+    // The progress.
+
+    /// A ``RunStatus``.
+    case status
+    /// When the status last changed, in milliseconds.
+    case updated
+    /// The number of the journal's entries, and how many of them the run's workers have written.
+    case entries, owned
+    /// A ``RunSummary``, as JSON.
+    case summary
+    /// What the runs below have used, as JSON of ``RunBudget``.
+    case below
+    /// The bytes of the attachments. It is set if the key `P:hf:files:ID` may exist.
+    case files
+    /// See ``StreamScripts``.
+    case streams, streamed
+    /// Set if the run was asked to end.
+    case stop
+    /// Set if the thread must not remember the run.
+    case forget
+    /// Set if the run has gone on after an end. Its children may then be in the archive.
+    case reopened
+    /// The generation of the parent's call that last resumed the run.
+    case generation
+    /// Set if children have left their retention rules in the fields `retain:CHILD`.
+    case retains
+    /// See ``RunChain``.
+    case first, latest
+
+    // The activation.
+
+    /// How many jobs the run has had.
+    case activations
+    /// The current job, and its queue.
+    case job, queue
+    /// The execution of the ``Attachment`` that has taken the job, or empty.
+    case taker
+    /// Until when workers leave the run to the process that waits for its turn in a thread, in seconds.
+    case awaited
+    /// The lane and the name of the process with a ``KeptExecution``, and the activation that let the run wait.
+    case keeper, kept
+
+    // The waits.
+
+    /// How often the run was woken.
+    case wakes
+    /// The job that wakes the run at a time.
+    case alarm
+    /// The jobs of the open calls, which are cancelled with the run.
+    case jobs
+    /// The runs that wait for its end, and those that wait for one of its claims, as JSON.
+    case waiters, blocked
+    /// See ``RunConcurrency/lua`` and ``SharedGates``.
+    case slots, gate, member
+
+    /// The beginnings of the fields of which a run may have many.
+    enum Family: String, Sendable, CaseIterable {
+        /// For the place of a call: the state of its question, the number of that entry, and the votes on it.
+        case ask, asked, votes
+        /// The digest of an event's name and key.
+        case sent
+        /// See ``WakeCauses``.
+        case woke
+        /// See ``RunRetention/lua``.
+        case retain
+        /// See ``StreamScripts``.
+        case part
+    }
+
+    package var argument: RedisArgument { RedisArgument(rawValue) }
+
+    /// `record(key, name, …)` returns a table with these fields by their names. One that is not set is false.
+    package static let lua: String = """
+        local function record(key, ...)
+          local names, known = { ... }, {}
+          for at, value in ipairs(redis.call('HMGET', key, ...)) do known[names[at]] = value end
+          return known
+        end
+
+        """
+}

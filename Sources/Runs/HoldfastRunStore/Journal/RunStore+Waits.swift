@@ -1,0 +1,140 @@
+package import HoldfastJobs
+import HoldfastRedis
+import HoldfastRuntime
+
+/// The results that runs wait for, beside decisions of people.
+extension RunStore {
+    /// The queue of the workers that can continue a run.
+    func home(of run: String) async throws(RunError) -> QueueName? {
+        let reply = try await send(RedisCommand("HGET", RedisArgument(key("run", run)), RunField.home.argument))
+        return reply.text.flatMap { try? QueueName($0) }
+    }
+
+    /// - Returns: the status that the run had; nil if there is no such run.
+    package func cancel(_ run: String, reason: String, by: String) async throws(RunError) -> RunStatus? {
+        let end = RunEnd(cancelledBecause: reason)
+        let reply = try await callGated(
+            RunScripts.cancel,
+            [
+                RedisArgument(run), RedisArgument(RunEvent.cancelled(reason: reason, by: by).json.text),
+                RedisArgument(RunEvent.finished(end).json.text),
+            ])
+        return reply.text.flatMap(RunStatus.init(rawValue:))
+    }
+
+    package func isCancelled(_ run: String) async throws(RunError) -> Bool {
+        !(try await send(RedisCommand("HGET", RedisArgument(key("run", run)), RunField.stop.argument)).isNull)
+    }
+
+    /// Cancels the run that a call waits for, or the job that the call has enqueued, if that has not begun.
+    package func cancel(_ wait: ToolWait, of run: String, at place: CallPlace, reason: String) async throws(RunError) {
+        if case .run(let child) = wait {
+            _ = try await locate(child).cancel(child, reason: reason, by: "the run \(run)")
+        }
+        guard case .job(let job, _) = wait, Self.isOwn(job, run, place) else { return }
+        do { try await JobAdministration(whole, keys: keys).cancel(job) } catch {
+            if error.code != .noSuchJob, error.code != .wrongState { throw RunError(error) }
+        }
+    }
+
+    /// A tool may also wait for a job that others need.
+    private static func isOwn(_ job: JobID, _ run: String, _ place: CallPlace) -> Bool {
+        job.text == ToolContext(runID: run, step: place.step, index: place.index).workName
+    }
+
+    /// Lets the end of a job wake the run. A time is passed to the store when the run begins to wait.
+    /// - Returns: the mark of the entry `deferred`, by which the store follows a run and cancels a job.
+    package func follow(_ wait: ToolWait, for run: String, at place: CallPlace) async throws(RunError) -> String {
+        if case .run(let other) = wait { return try await follow(run: other, for: run) }
+        guard case .job(let job, _) = wait, let home = try await home(of: run) else { return "" }
+        do {
+            let (alarm, watch) = try Self.followers(of: run, at: place)
+            var alarming = JobOptions(id: alarm, resultTTL: .span(.zero), description: "wakes agent run \(run)")
+            alarming.dependencies = [job]
+            alarming.toleratesFailedDependencies = true
+            var watching: JobOptions = [.id(watch), .resultTTL(.span(.zero)), .delay(JobWatch.firstPause)]
+            watching.repetition = JobWatch.repetition
+            let followers: [NewJob] = [
+                try NewJob(RunScripts.alarmFunction, keywords: ["run": run, "alarm": ""], options: alarming),
+                try NewJob(
+                    RunScripts.watchFunction, keywords: ["run": run, "job": job.text, "alarm": alarm.text],
+                    options: watching),
+            ]
+            // A job can only wait for one of its own partition.
+            let beside: RunStore = try await locate(job)
+            for follower in followers { try await beside.enqueueUnlessLive(follower, in: home.callbacks) }
+        } catch {
+            throw RunError(error)
+        }
+        return Self.isOwn(job, run, place) ? "job:\(job)" : ""
+    }
+
+    private func follow(run id: String, for run: String) async throws(RunError) -> String {
+        let holder: RunStore = try await locate(id)
+        // A script cannot follow a chain from a run that is in the archive.
+        let other: String = hasArchiveURL ? try await holder.latest(of: id) : id
+        guard holder.client !== client, let home = try await home(of: run) else { return "run:\(other)" }
+        let arguments: [RedisArgument] = [RedisArgument(other), RedisArgument(run), RedisArgument(home.text)]
+        if try await holder.call(Self.awaitScript, arguments).integer == 0 {
+            _ = try await call(RunScripts.wake, [RedisArgument(run), ""])
+        }
+        return ""
+    }
+
+    private static func followers(of run: String, at place: CallPlace) throws(JobsError) -> (alarm: JobID, watch: JobID)
+    {
+        let stem: String = "\(RunNames.stem(of: run))-j\(place.step)-\(place.index)"
+        return (try JobID(stem), try JobID(stem + "w"))
+    }
+
+    /// A previous worker may have enqueued it.
+    private func enqueueUnlessLive(_ job: NewJob, in queue: QueueName) async throws(JobsError) {
+        do { try await Queue(queue, client: client, keys: keys).enqueue([job]) } catch {
+            if error.code != .alreadyLive { throw error }
+        }
+    }
+
+    /// Deletes a job of ``follow(_:for:at:)``, unless it is gone or is just running.
+    package func discard(_ id: JobID, evenIfRunning: Bool = false) async throws(JobsError) {
+        do { try await JobAdministration(client, keys: keys).delete(id, evenIfRunning: evenIfRunning) } catch {
+            if error.code != .noSuchJob, error.code != .wrongState { throw error }
+        }
+    }
+
+    /// The result that a call waits for, with the tokens that it cost. Nil if there is no result yet. With the result,
+    /// the job is followed no longer.
+    /// - Parameter mayHaveActed: Whether an earlier attempt of the call may have taken effect.
+    package func take(
+        _ wait: ToolWait, for run: String, at place: CallPlace, effect: ToolEffect, mayHaveActed: Bool
+    ) async throws(RunError) -> WaitResult? {
+        switch wait {
+        case .until: return nil
+        case .run(let child): return try await locate(child).result(ofRun: child)
+        case .job(let id, let queue):
+            do throws(JobsError) {
+                let holder: RunStore = try await locate(id)
+                guard
+                    let outcome = try await holder.result(
+                        ofJob: id, in: queue, effect: effect, mayHaveActed: mayHaveActed)
+                else { return nil }
+                let (alarm, watch) = try Self.followers(of: run, at: place)
+                // Side by side, they share one sync of the store.
+                async let other: JobsError? = {
+                    do throws(JobsError) { try await holder.discard(alarm) } catch { return error }
+                    return nil
+                }()
+                try await holder.discard(watch, evenIfRunning: true)
+                if let error = await other { throw error }
+                return WaitResult(outcome: outcome)
+            } catch {
+                throw RunError(error)
+            }
+        }
+    }
+}
+
+extension RunError {
+    init(_ error: JobsError) {
+        if let redis = error.redis { self = .store(redis) } else { self = .invalid(error.message) }
+    }
+}

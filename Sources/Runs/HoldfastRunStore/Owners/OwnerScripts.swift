@@ -1,0 +1,189 @@
+import HoldfastJobs
+package import HoldfastRedis
+import HoldfastRuntime
+
+/// The scripts that pass a run between the workers and a process that executes it itself; see ``Attachment``.
+package enum OwnerScripts {
+    /// `recall(home, job, mark)` offers a run's new job to the process that keeps its execution.
+    /// `isKept(home, mark)` says whether that process may still be there. The mark is that of the entry `waiting`.
+    static let keeperLua: String = """
+        local function isKept(home, mark)
+          local lane, worker = string.match(mark, '^(%x*) (.*)$')
+          return lane == '' or call('SISMEMBER', P .. ':workers:' .. home, P .. ':worker:' .. worker) == 1
+        end
+        local function recall(home, job, mark)
+          local lane = string.match(mark, '^%x+')
+          if not lane then return end
+          lane = home .. '\(QueueName.laneMark)' .. lane
+          if call('RPUSH', P .. ':queue:' .. lane, job) == 1 then
+            call('EXPIRE', P .. ':queue:' .. lane, 60)
+            ring(lane)
+          end
+        end
+        """
+
+    /// Lua: until when workers leave a run to the process that waits for its turn in a thread.
+    static let awaitedUntil: String = "int(SEC + 5)"
+
+    /// - `owner(queue, job)`: the job's execution, or nil, and the seconds that are left of its lease.
+    /// - `dismiss(id, queue, job)`: deletes a run's job, and with it the right of its execution to write.
+    /// - `isAbandoned(id)`: whether a run has been ready for some seconds, and has neither a process nor a worker.
+    package static let lua: String =
+        RunLua.prelude + Lua.release + RouteScripts.lua + """
+            local function owner(queue, job)
+              local execution = job and string.match(field(P .. ':job:' .. job, 'hf_execution'), ':(%w+)$')
+              local ends = execution and call('ZSCORE', P .. ':lease:' .. queue, job .. ':' .. execution)
+              return execution, ends and tonumber(ends) - NOW or 0
+            end
+            local function isAbandoned(id)
+              local known = record(run(id), 'status', 'updated', 'queue', 'job', 'home', 'agent')
+              return (known.status == 'queued' or known.status == 'running') and MS - known.updated > 5000
+                and select(2, owner(known.queue, known.job)) <= 0 and not isServed(known.home, known.agent)
+            end
+            local function dismiss(id, queue, job)
+              local hash, execution = P .. ':job:' .. job, owner(queue, job)
+              if execution then release(queue, job, execution, field(hash, 'worker_name')) end
+              call('LREM', P .. ':queue:' .. queue, 1, job)
+              call('ZREM', P .. ':scheduled:' .. queue, job)
+              call('DEL', hash)
+              if call('ZREM', P .. ':hf:attached', id) == 1 and string.find(queue, '^agents%-%x+$') then
+                call('SREM', P .. ':queues', P .. ':queue:' .. queue)
+                call('DEL', P .. ':workers:' .. queue)
+              end
+            end
+
+            """
+
+    /// Gives a run to an execution of the caller, unless another one has its lease.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id; execution.
+    /// - Returns: `{'taken', queue, job}`; `{'none'}`; `{'over'}`; `{'pending'}` the thread has another active run;
+    ///   `{'busy', worker, ms}` this worker executes the run, and its lease ends after this time if it is not renewed.
+    /// Atomic: the new job replaces the old one, so two executions never have the run.
+    static let attach: RedisScript = RedisScript(
+        name: "agent.attach",
+        lua + """
+            local id = ARGV[2]
+            local known = record(run(id), 'status', 'queue', 'job')
+            local status, queue, job = known.status, known.queue, known.job
+            if not status then return { 'none' } end
+            if over[status] then return { 'over' } end
+            if status == 'pending' then
+              call('HSET', run(id), 'awaited', \(awaitedUntil))
+              return { 'pending' }
+            end
+            if status ~= 'waiting' then
+              local execution, left = owner(queue, job)
+              -- The caller has the run already if a reply was lost.
+              if left > 0 and execution ~= ARGV[3] then
+                return { 'busy', field(P .. ':job:' .. job, 'worker_name'), math.ceil(left * 1000) }
+              end
+              dismiss(id, queue, job)
+            end
+            return { 'taken', activate(id, ARGV[3]) }
+            """)
+
+    /// Gives a run back to the workers. It loses its slots, because there may be no worker.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id; queue, job and execution of the activation.
+    /// - Returns: `{'ok'}`; `{'lost'}` the execution no longer has the run.
+    /// Atomic: for the same reason as ``attach``.
+    static let handBack: RedisScript = RedisScript(
+        name: "agent.handBack",
+        lua + """
+            local id, queue, job, execution = unpack(ARGV, 2, 5)
+            local known = record(run(id), 'job')
+            \(RunScripts.ownerGuard)
+            dismiss(id, queue, job)
+            vacate(id)
+            if live(id) then activate(id) end
+            return { 'ok' }
+            """)
+
+    /// Takes a run whose caller has gone out of the line for a slot. A worker that serves it puts it back in its place.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id.
+    /// - Returns: nothing.
+    package static let leaveLine: RedisScript = RedisScript(
+        name: "agent.leaveLine",
+        RunLua.prelude + """
+            local known = record(run(ARGV[2]), 'status', 'gate')
+            if known.status ~= 'waiting' or not known.gate then return end
+            vacate(ARGV[2])
+            wake(ARGV[2])
+            """)
+
+    /// Frees the slots of a run if it is abandoned.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id.
+    /// - Returns: the member that the run now is at ``SharedGates``, or ''.
+    /// Atomic: a run that somebody has just taken keeps its slots.
+    static let evict: RedisScript = RedisScript(
+        name: "agent.evict",
+        lua + """
+            if isAbandoned(ARGV[2]) then vacate(ARGV[2]) end
+            return field(run(ARGV[2]), 'member')
+            """)
+
+    /// Gives a new job to runs whose job somebody has canceled, stopped or deleted, and to runs that a process of an
+    /// earlier release has left on its private queue. A job that has failed stays, so that people see why.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; how many runs to check; for how many ms a run may wait for its process.
+    /// - Returns: the ids of the runs that have left a private queue.
+    /// Atomic: for the same reason as ``attach``.
+    package static let adopt: RedisScript = RedisScript(
+        name: "agent.adopt",
+        lua + """
+            local adopted = {}
+            for _, id in ipairs(call('ZRANGE', P .. ':hf:attached', 0, tonumber(ARGV[2]) - 1)) do
+              local known = record(run(id), 'status', 'updated', 'queue', 'job')
+              local status, queue, job = known.status, known.queue, known.job
+              -- Move the run to the end of the set, so that all runs are checked in turn.
+              call('ZADD', P .. ':hf:attached', int(MS), id)
+              if not status or over[status] or status == 'waiting' then
+                call('ZREM', P .. ':hf:attached', id)
+              elseif status == 'running' or status == 'queued' and MS - known.updated > tonumber(ARGV[3]) then
+                if select(2, owner(queue, job)) <= 0 then
+                  dismiss(id, queue, job)
+                  activate(id)
+                  adopted[#adopted + 1] = id
+                end
+              end
+            end
+            for _, status in ipairs({ 'queued', 'running' }) do
+              for _, id in ipairs(call('ZRANDMEMBER', P .. ':hf:runs:' .. status, ARGV[2]) or {}) do
+                local state = field(run(id), 'status') == status and jobState(id)
+                if state == '' or state == 'canceled' or state == 'stopped' then restart(id) end
+              end
+            end
+            return adopted
+            """)
+
+    /// Tells who takes care of a run.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id.
+    /// - Returns: 1 or 0 for each member of `Attendance`; nothing if the run has ended, or does not exist.
+    static let attendance: RedisScript = RedisScript(
+        name: "agent.attendance",
+        lua + """
+            local known = record(run(ARGV[2]), 'status', 'queue', 'job', 'home', 'stop', 'agent')
+            if not known.status or over[known.status] then return {} end
+            local isExecuted = select(2, owner(known.queue, known.job)) > 0
+            local isReady = known.status == 'queued' or known.status == 'running'
+            local isUnattended = isReady and not isExecuted and not isServed(known.home, known.agent)
+            return { known.stop and 1 or 0, isExecuted and 1 or 0, isUnattended and 1 or 0 }
+            """)
+}
+
+extension RunStore {
+    /// Lets the workers have a run as soon as it is woken, because its caller no longer waits for it.
+    package func forgetKeeper(of run: String) async throws(RunError) {
+        _ = try await send(RedisCommand("HDEL", RedisArgument(key("run", run)), "keeper"))
+    }
+}
