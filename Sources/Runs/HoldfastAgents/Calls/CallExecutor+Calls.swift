@@ -16,11 +16,10 @@ extension CallExecutor {
         var attempts: [AgentLoop.PlannedCall] = []
         var lookUps: [Int] = []
         /// The next time at which a call or a look-up is repeated.
-        var retry: Instant?
-    }
+        private(set) var retry: Instant?
 
-    /// A longer pause between two attempts does not occupy a worker.
-    private var longestPause: Duration { runtime.pauseOnWorker(usually: .seconds(5)) }
+        mutating func retry(at time: Instant?) { if let time { retry = min(retry ?? time, time) } }
+    }
 
     /// Divides the chosen attempts into those that have all they need, and those that must be checked first. Frees the
     /// locks of calls that were prepared, and cannot begin after all.
@@ -100,7 +99,7 @@ extension CallExecutor {
         return false
     }
 
-    /// Advances the calls that are not running. Calls that must not run side by side keep their order.
+    /// Advances the calls that are not running, and chooses those that the `CallSchedule` lets begin.
     /// - Parameter agenda: The calls to look at when no more attempts can begin, so that a person gets all questions
     ///   at once.
     mutating func choose(
@@ -112,97 +111,56 @@ extension CallExecutor {
         if agenda.alarm.map({ $0 <= runtime.wallTime }) == true { (agenda.first, agenda.alarm) = (0, nil) }
         defer { agenda.first = .max }
         polled.begin(wakes: journal.wakes)
-        var attempts: [AgentLoop.PlannedCall] = []
-        var lookUps: [Int] = []
-        var pause: Duration?
-        var (isAnyOpen, isBarred): (Bool, Bool) = (false, false)
-        var openNames: OpenNames = OpenNames()
-        let answers: AnswerOrder? = source.hasAnswers ? try await askPermissions(orders, running) : nil
-        let open: Int = state.calls.open
-        var isAnyHeld: Bool = false
+        if source.hasAnswers { try await askPermissions(orders, running) }
+        schedule.beginPass(state.calls, orders, free: width - running.count, hasAnswers: source.hasAnswers)
+        var choice: Choice = Choice()
         for index in state.calls.openIndexes where state.calls[index].outcome == nil {
-            let isFull: Bool = running.count + attempts.count >= width
-            if isFull, agenda.first == .max { break }
-            if isFull, index < agenda.first { continue }
+            if schedule.isFull, agenda.first == .max { break }
+            if schedule.isFull, index < agenda.first { continue }
             let order: CallOrder = orders[index]
-            let isConcurrent: Bool = state.calls.caller == .program || order.tool.isConcurrent
-            let action: CallTable.Action = running.contains(index) ? .wait : try await advance(index, order)
-            if case .lookUp = action { lookUps.append(index) }
-            // A run that began to wait now would have only a part of the answer, and show only a part of its questions.
-            if case .asking = state.calls[index].stage, let answers { awaitsMissingCall(index, order, answers, &pause) }
-            if case .begin = action, let answers, try await isHeldBack(index, order, by: answers, &pause) {
-                isAnyHeld = true
-                if state.calls[index].outcome == nil { (isAnyOpen, isBarred) = (true, isBarred || !isConcurrent) }
-                continue
-            }
-            let names: CallNames? = names(of: index, order)
-            // A call that was blocked is checked again only after its run has been woken, or after its pause.
-            let isBlocked: Bool = state.calls[index].blockage.map { $0.until > runtime.wallTime } == true
-            let isHeldUp: Bool = running.contains(index) || isBlocked && polled.wasPolled(state.calls.place(index))
-            let mayBegin: Bool =
-                !isFull && !isBarred && (isConcurrent || !isAnyOpen) && !isHeldUp && names.map(openNames.allow) ?? true
-            if case .begin(let arguments) = action, mayBegin { attempts.append(attempt(index, order, arguments)) }
-            switch state.calls[index].stage {
-            case .ended: continue
-            case .retrying(let time) where attempts.last?.context.index != index:
-                let left: Duration = .microseconds(time.microseconds - runtime.wallTime.microseconds)
-                // A retry that is due but barred waits for the call before it.
-                if left <= longestPause, left > .zero || mayBegin {
-                    pause = min(pause ?? left, left)
-                }
-            case .lookingUp(let plan) where !running.contains(index) && lookUps.last != index:
-                let left: Duration = runtime.now.duration(to: runtime.instant(of: plan.due ?? runtime.wallTime))
-                if left <= longestPause { pause = min(pause ?? left, left) }
+            let action: CallTable.Action? = running.contains(index) ? nil : try await advance(index, order)
+            let stage: CallSchedule.Stage = schedule.stage(
+                of: index, order, readiness(of: index, for: action), names: names(of: index, order), in: state.calls,
+                now: runtime.now)
+            switch (stage, action) {
+            case (.begins, .begin(let arguments)): choice.attempts.append(attempt(index, order, arguments))
+            case (.leftOut(let reason), _): try await note(state.calls.end(index, order, .failed(reason)), index)
+            case (_, .lookUp): choice.lookUps.append(index)
+            case (_, .wait): choice.retry(at: endOfShortPause(of: index))
             default: break
             }
             if let due = state.calls[index].due, due > runtime.wallTime { agenda.wake(at: due) }
-            (isAnyOpen, isBarred) = (true, isBarred || !isConcurrent)
-            if let names { openNames.add(names) }
         }
-        if mustStop { return Choice() }
-        // A call that has ended just now may have held back an earlier one.
-        if isAnyHeld, state.calls.open < open { pause = .zero }
-        return Choice(attempts: attempts, lookUps: lookUps, retry: pause.map { runtime.now.advanced(by: $0) })
+        choice.retry(at: schedule.nextPass(state.calls, now: runtime.now))
+        return mustStop ? Choice() : choice
+    }
+
+    private func readiness(of index: Int, for action: CallTable.Action?) -> CallSchedule.Readiness {
+        guard case .begin = action else { return .notReady }
+        // A call that was blocked is checked again only after its run has been woken, or after its pause.
+        let isBlocked: Bool = state.calls[index].blockage.map { $0.until > runtime.wallTime } == true
+        return isBlocked && polled.wasPolled(state.calls.place(index)) ? .blockedByOtherRun : .ready
+    }
+
+    /// When a call or its look-up is repeated, if the run stays on its worker until then.
+    private func endOfShortPause(of index: Int) -> Instant? {
+        let end: Instant
+        switch state.calls[index].stage {
+        case .retrying(let time): end = runtime.instant(of: time)
+        case .lookingUp(let plan): end = runtime.instant(of: plan.due ?? runtime.wallTime)
+        default: return nil
+        }
+        return runtime.now.duration(to: end) <= runtime.pauseOnWorker(usually: .seconds(5)) ? end : nil
     }
 
     /// Asks all questions of the open answers, because their other calls depend on them.
-    private mutating func askPermissions(_ orders: [CallOrder], _ running: Set<Int>) async throws(RunError)
-        -> AnswerOrder
-    {
+    private mutating func askPermissions(_ orders: [CallOrder], _ running: Set<Int>) async throws(RunError) {
         for index in state.calls.openIndexes where !running.contains(index) {
             switch state.calls[index].stage {
             case .ready where orders[index].tool.approval.isNeeded(for: orders[index].arguments), .decided:
                 _ = try await advance(index, orders[index])
             default: break
             }
-        }
-        return AnswerOrder(state.calls, orders)
-    }
-
-    /// Whether the framework may still ask for another call of this answer. If so, `pause` keeps the run on its worker.
-    @discardableResult
-    private mutating func awaitsMissingCall(
-        _ index: Int, _ order: CallOrder, _ answers: AnswerOrder, _ pause: inout Duration?
-    ) -> Bool {
-        guard let answer = answers.incompleteAnswer(of: index, order, in: state.calls) else { return false }
-        let end: Instant = answerDeadlines[answer] ?? runtime.now.advanced(by: AnswerOrder.patience)
-        answerDeadlines[answer] = end
-        guard runtime.now < end else { return false }
-        pause = min(pause ?? AnswerOrder.patience, runtime.now.duration(to: end))
-        return true
-    }
-
-    /// Whether the other calls of its answer keep a call from beginning. After a denial, this ends the call.
-    private mutating func isHeldBack(
-        _ index: Int, _ order: CallOrder, by answers: AnswerOrder, _ pause: inout Duration?
-    ) async throws(RunError) -> Bool {
-        if awaitsMissingCall(index, order, answers, &pause) { return true }
-        switch answers.verdict(for: index, order, in: state.calls) {
-        case .begins: return false
-        case .waits: return true
-        case .isLeftOut(let reason):
-            try await note(state.calls.end(index, order, .failed(reason)), index)
-            return true
         }
     }
 

@@ -46,8 +46,7 @@ struct CallExecutor<State: RunProjection>: Sendable {
     /// As of the last exchange with the ``CallSource``.
     var code: CodeStatus = CodeStatus()
     var repeats: RepeatGuard = RepeatGuard()
-    /// Until when the calls of each answer wait for those that the framework has not asked for yet.
-    var answerDeadlines: [String: Instant] = [:]
+    var schedule: CallSchedule
     var witness: WitnessedRun?
     /// For each key of a ``ReadSet``, its part of ``Rechecker/steps``.
     var readingSteps: [String: [String: Rechecker.Step]] = [:]
@@ -69,10 +68,7 @@ struct CallExecutor<State: RunProjection>: Sendable {
         codeOutput = stream.codePart()
         self.timeLimit = [timeLimit, self.state.request?.inherited?.timeLimit].compactMap(\.self).min()
         end = self.timeLimit.map { host.runtime.now.advanced(by: $0 - RunClock.active(entries)) }
-        // A framework does not ask again for the calls that have ended, so a later execution must not wait for them.
-        for place in self.state.calls.current.compactMap(\.wanted.answerPlace) {
-            answerDeadlines[place.answer] = host.runtime.now
-        }
+        schedule = CallSchedule(self.state.calls, now: host.runtime.now)
     }
 
     var run: String { journal.run }

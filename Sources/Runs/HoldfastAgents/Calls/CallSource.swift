@@ -11,7 +11,7 @@ protocol CallSource<State>: Sendable {
     var width: Int { get }
     /// Whether each call ends by itself. The executor then looks for answers and results while attempts run.
     var isIndependent: Bool { get }
-    /// Whether calls may depend on others by ``AnswerOrder``, beyond the order of the position itself.
+    /// Whether a call may wait for a question about another call of its answer, or for a missing one.
     var hasAnswers: Bool { get }
     /// Is signalled when the code has something to say.
     var news: WakeUp? { get }

@@ -51,28 +51,3 @@ package struct CallNames: Sendable {
     /// The keys of a ``ReadSet`` under which a pure call's result counts.
     package var readKeys: [String] { reads.map(\.text) + prefixes.map(ReadSet.key(ofPrefix:)) }
 }
-
-/// The names of the open calls of a position. A later call waits for them unless both only read.
-package struct OpenNames: Sendable {
-
-    package init() {}
-    private var reads: Set<LockName> = []
-    private var prefixes: Set<String> = []
-    private var locked: Set<LockName> = []
-
-    package mutating func add(_ names: CallNames) {
-        reads.formUnion(names.reads)
-        prefixes.formUnion(names.prefixes)
-        locked.formUnion(names.locked)
-    }
-
-    package func allow(_ names: CallNames) -> Bool {
-        locked.isDisjoint(with: names.locked) && locked.isDisjoint(with: names.reads)
-            && reads.isDisjoint(with: names.locked) && !Self.covers(prefixes, names.locked)
-            && !Self.covers(names.prefixes, locked)
-    }
-
-    private static func covers(_ prefixes: Set<String>, _ names: Set<LockName>) -> Bool {
-        prefixes.contains { prefix in names.contains { $0.text.hasPrefix(prefix) } }
-    }
-}
