@@ -226,7 +226,9 @@ package struct CallTable: Sendable {
             change(place) { [caller] call in call.apply(decision, endsCall: caller == .model) }
         case .ended(let place, let outcome, let spent):
             delegated += spent
-            change(place) { ($0.stage, $0.details) = (.ended(outcome), details ?? CallDetails(of: outcome)) }
+            change(place) {
+                ($0.stage, $0.details) = (.ended(outcome), details ?? CallDetails(mayHaveTakenEffect: true))
+            }
         case .cancelled(let reason, _): cancellation = reason
         case .reopened: reopen(sparing: [])
         case .created(let request): (areFailuresProven, reads) = (!request.isOfEarlierRelease, request.reads)

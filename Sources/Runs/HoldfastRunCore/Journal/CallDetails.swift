@@ -28,15 +28,10 @@ public struct CallDetails: Sendable, Hashable {
 }
 
 extension CallDetails {
-    /// - Parameter json: The stored entry.
-    package init(of outcome: CallOutcome, stored json: JSONValue = .null) {
-        if let known = json["mayHaveTakenEffect"]?.bool {
-            self.init(mayHaveTakenEffect: known, isDenied: json["denied"]?.bool == true)
-        } else if case .failed(let message) = outcome {
-            self = EarlierWording.details(ofFailure: message)
-        } else {
-            self.init(mayHaveTakenEffect: true)
-        }
+    /// - Parameter json: The stored end of a call.
+    init(stored json: JSONValue) {
+        self.init(mayHaveTakenEffect: json["mayHaveTakenEffect"]?.bool ?? true, isDenied: json["denied"] == true)
+        wasCancelled = json["cancelled"] == true
         type = json["type"]
         hasReceived = json["received"]?.bool == true
     }

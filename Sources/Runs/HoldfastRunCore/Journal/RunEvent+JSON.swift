@@ -245,9 +245,8 @@ extension CallTable.Call {
     }
 
     init(_ reader: RunReader) throws(RunError) {
-        let outcome: CallOutcome = try CallOutcome(reader)
-        self.init(wanted: try reader.call(), stage: .ended(outcome))
-        details = CallDetails(of: outcome, stored: reader.json)
+        self.init(wanted: try reader.call(), stage: .ended(try CallOutcome(reader)))
+        details = CallDetails(stored: reader.json)
         conflict = reader.json["conflict"].map(Conflict.init)
     }
 }
@@ -382,9 +381,7 @@ extension RunQuestion {
         parameters = reader.json["parameters"]
         approvers = Int(reader.json["approvers"]?.integer ?? 1)
         excludesStarter = reader.json["excludesStarter"]?.bool ?? false
-        lostActivations =
-            reader.json["lost"]?.array?.compactMap(\.integer).map { WallTime(microseconds: $0) }
-            ?? EarlierWording.lostActivations(in: reader.json["unknown"]?.string ?? "")
+        lostActivations = (reader.json["lost"]?.array ?? []).compactMap(\.integer).map { WallTime(microseconds: $0) }
     }
 }
 
@@ -440,8 +437,7 @@ extension RunEnd {
         isChanged = reader.json["changed"]?.bool ?? false
         raised = RaisedError(reader.json["raised"])
         successor = reader.json["successor"]?.string
-        let isEarlier: Bool = reader.json["notUndone"] == nil && status == .failed
-        notUndone = isEarlier ? EarlierWording.notUndone(in: reason) : reader.json.texts("notUndone")
+        notUndone = reader.json.texts("notUndone")
         overwriting = reader.json.texts("overwriting")
         effects = reader.json["effects"].map { RunEffects(done: $0.texts("done"), uncertain: $0.texts("uncertain")) }
     }

@@ -16,12 +16,20 @@ public struct RunEntry: Sendable, Hashable {
     let runKind: RunKind?
 
     public init(number: Int, at: WallTime, event: RunEvent) {
-        self.init(number: number, at: at, event: event, stored: .null)
+        let json: JSONValue =
+            if case .ended = event { JournalUpgrade.apply(to: event.json, kind: "ended") } else { .null }
+        self.init(number: number, at: at, event: event, stored: json)
     }
 
-    package init(number: Int, at: WallTime, event: RunEvent, stored json: JSONValue) {
+    /// Reads an entry that any release has stored.
+    package init(number: Int, at: WallTime, kind: String, json: JSONValue) throws(RunError) {
+        let json: JSONValue = JournalUpgrade.apply(to: json, kind: kind)
+        self.init(number: number, at: at, event: try RunEvent(kind: kind, json: json), stored: json)
+    }
+
+    private init(number: Int, at: WallTime, event: RunEvent, stored json: JSONValue) {
         (self.number, self.at, self.event) = (number, at, event)
-        details = if case .ended(_, let outcome, _) = event { CallDetails(of: outcome, stored: json) } else { nil }
+        details = if case .ended = event { CallDetails(stored: json) } else { nil }
         omittedBytes = json["omitted"]?.integer.map { Int($0) }
         runKind = if case .begun = event { RunKind(stored: json["runKind"]) } else { nil }
     }
@@ -162,7 +170,6 @@ extension RunEntry {
         guard let kind = json["event"]?.string, let number = json["number"]?.integer else {
             throw .damaged("an exported entry has no 'event' or no 'number'")
         }
-        let event: RunEvent = try RunEvent(kind: kind, json: json)
-        self.init(number: Int(number), at: WallTime(microseconds: 0), event: event, stored: json)
+        try self.init(number: Int(number), at: WallTime(microseconds: 0), kind: kind, json: json)
     }
 }

@@ -11,8 +11,7 @@ extension RunStore {
             guard let bytes, let json = try? JSONValue(bytes: bytes) else {
                 throw .damaged("the result of the entry \(entry.number) is missing")
             }
-            let event: RunEvent = try RunEvent(kind: entry.event.kind, json: json)
-            entries[index] = RunEntry(number: entry.number, at: entry.at, event: event, stored: json)
+            entries[index] = try RunEntry(number: entry.number, at: entry.at, kind: entry.event.kind, json: json)
         }
         return entries
     }
