@@ -2,12 +2,14 @@
 
 import asyncio
 import json
+from collections import Counter
 
 import pytest
 import redis
 from support import PATIENCE, eventually, holdfast
 
 import holdfast_agents as hf
+from holdfast_agents._bridge.connection import Connection
 
 RUNS = 200
 
@@ -17,6 +19,17 @@ async def steps(run, count: int) -> int:
     for number in range(count):
         await run.step(abs, number)
     return count
+
+
+@hf.tool(effect="idempotent", writes="order/{order}")
+def put(order: int) -> int:
+    return order
+
+
+@hf.workflow
+def writes(run, count: int) -> None:
+    for order in range(count):
+        run.step(put, order)
 
 
 @pytest.fixture(scope="module")
@@ -61,3 +74,25 @@ def test_a_busy_worker_takes_at_most_four_round_trips_for_a_run(own):
     trips, commands, connections = (one + other for one, other in zip(start, work, strict=True))
     assert trips <= 4 and commands <= 60 and connections == 0
     assert handles[-1].result(PATIENCE) == 0
+
+
+def test_a_step_that_writes_takes_three_messages_and_its_reply_and_sends_no_script(own, monkeypatch):
+    client, store = own
+    writes.run(2, client=client)
+    messages, write, deliver = Counter(), Connection.write, Connection._deliver
+
+    def count_sent(connection, line):
+        messages[json.loads(bytes(line))["op"]] += 1
+        write(connection, line)
+
+    def count_received(connection, message, loop=None):
+        messages[message.get("event", "reply")] += 1
+        deliver(connection, message, loop)
+
+    monkeypatch.setattr(Connection, "write", count_sent)
+    monkeypatch.setattr(Connection, "_deliver", count_received)
+    store.config_resetstat()
+    writes.run(RUNS, client=client)
+    each = {kind: count // RUNS for kind, count in messages.items() if count >= RUNS}
+    assert each == {"steps": 1, "attempt": 1, "answer": 1, "reply": 1}
+    assert not {"cmdstat_eval", "cmdstat_script|load"} & set(store.info("commandstats"))

@@ -5,7 +5,7 @@ import HoldfastRuntime
 /// Functions that the client cannot stop, so that they may run on after their attempt was aborted.
 extension BridgeSession {
     /// That of a tool's locks.
-    private static let longestPause: Duration = .seconds(10)
+    static let longestPause: Duration = .seconds(10)
     /// A function can return before the question about it is recorded.
     private static let questionDelay: Duration = .seconds(2)
     /// Stands in the journal in place of a person.
@@ -16,12 +16,16 @@ extension BridgeSession {
         let ended: BridgeError = BridgeError(.leaseLost, "the attempt has ended, so its function must not begin")
         guard let call = peer.openCall(try request.fields.integer("call")) else { throw ended }
         guard let lease = call.context.keptLease else { return .null }
-        let wasKept: Bool = await lease.keep {
-            request.hold(for: Self.longestPause)
-            peer.tell("held", to: request.id)
-            await request.stopped()
-        }
-        guard wasKept else { throw ended }
+        guard lease.keep() else { throw ended }
+        request.hold(for: Self.longestPause)
+        peer.tell("held", to: request.id)
+        await request.stopped()
+        await lease.letGo()
+        return .null
+    }
+
+    func releaseLocks(_ fields: Fields) async throws -> JSONValue {
+        await peer.letGo(of: [try fields.integer("call")])
         return .null
     }
 

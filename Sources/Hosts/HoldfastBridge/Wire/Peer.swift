@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastLocks
 import HoldfastRuntime
 import Synchronization
 
@@ -16,11 +17,15 @@ final class Peer: Sendable {
         var open: [Int64: (call: Call, answer: OneShot<Fields?>)] = [:]
         /// The newest calls that were aborted. Their functions may still return.
         var aborted: [Int64: Call] = [:]
+        /// The locks of the calls whose functions may be running.
+        var kept: [Int64: KeptLease] = [:]
     }
 
     private static let mostAborted: Int = 1000
 
     let observe: @Sendable (BridgeActivity) -> Void
+    /// Whether an attempt keeps its locks until the client says that its function has ended.
+    let keepsLocks: Atomic<Bool> = Atomic(false)
     private let outbox: Mutex<[UInt8]> = Mutex([])
     private let hasOutput: WakeUp = WakeUp()
     private let calls: Mutex<Calls> = Mutex(Calls())
@@ -51,8 +56,11 @@ final class Peer: Sendable {
     func attempt(for request: Int64, _ fields: [String: JSONValue], _ call: Call) async throws -> JSONValue {
         try Task.checkCancellation()
         let answer: OneShot<Fields?> = OneShot()
+        let lease: KeptLease? = keepsLocks.load(ordering: .relaxed) ? call.context.keptLease : nil
+        let isKept: Bool = lease?.keep() == true
         let number: Int64 = calls.withLock { calls in
             calls.last += 1
+            if isKept { calls.kept[calls.last] = lease }
             calls.open[calls.last] = (call, answer)
             return calls.last
         }
@@ -61,7 +69,9 @@ final class Peer: Sendable {
         tell("attempt", to: request, fields.merging(["call": .integer(number)]) { $1 })
         if let given = await answer.value(onCancel: { answer.resolve(nil) }) {
             call.context.resultType?.value = given["type"]
-            call.context.resultType?.hasFunctionEnded = given["error"]?["may_run_on"] != true
+            let hasEnded: Bool = given["error"]?["may_run_on"] != true
+            call.context.resultType?.hasFunctionEnded = hasEnded
+            if isKept, hasEnded { await letGo(of: [number]) }
             // Only the client knows which of its errors say something about the data.
             if let compared = given.json["compared"] {
                 call.context.access?.report(compared: compared)
@@ -88,6 +98,12 @@ final class Peer: Sendable {
 
     /// A call that waits for its answer.
     func openCall(_ number: Int64) -> Call? { calls.withLock { $0.open[number]?.call } }
+
+    var keptCalls: [Int64] { calls.withLock { Array($0.kept.keys) } }
+
+    func letGo(of numbers: [Int64]) async {
+        for number in numbers { await calls.withLock { $0.kept.removeValue(forKey: number) }?.letGo() }
+    }
 
     func takeAbortedCall(_ number: Int64) -> Call? { calls.withLock { $0.aborted.removeValue(forKey: number) } }
 

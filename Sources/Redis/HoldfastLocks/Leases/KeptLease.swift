@@ -52,24 +52,24 @@ package final class KeptLease: Sendable {
         return try result.get()
     }
 
-    /// Keeps the locks until `body` has returned, even if the holder releases them meanwhile.
-    /// - Returns: false, without calling `body`, if the holder has released them already.
-    package func keep(during body: () async -> Void) async -> Bool {
-        let isKept: Bool = holders.withLock { holders in
+    /// Keeps the locks until ``letGo()``, even if the holder releases them meanwhile.
+    /// - Returns: false if the holder has released them already.
+    package func keep() -> Bool {
+        holders.withLock { holders in
             if !holders.isReleased { holders.keepers += 1 }
             return !holders.isReleased
         }
-        guard isKept else { return false }
-        await body()
+    }
+
+    package func letGo() async {
         let isLast: Bool = holders.withLock { holders in
             holders.keepers -= 1
             return holders.isReleased && holders.keepers == 0
         }
         if isLast { await free() }
-        return true
     }
 
-    /// Frees the locks as soon as no ``keep(during:)`` needs them, and does not wait for the nodes' answers.
+    /// Frees the locks as soon as nobody keeps them, and does not wait for the nodes' answers.
     package func release() async {
         let isLast: Bool = holders.withLock { holders in
             holders.isReleased = true

@@ -17,6 +17,7 @@ from typing import Any
 from .._blocking import finish
 from .._program import GREETING, RELEASE
 from ..errors import Disconnected, NotStorable, ProgramNotFound, VersionMismatch, from_reply
+from .kept_attempts import KeptAttempts
 from .reader import Loop, Reader
 
 Message = dict[str, Any]
@@ -161,6 +162,7 @@ class Connection:
         self._requests: dict[int, Request] = {}
         self._writing = threading.RLock()
         self._ending: str | None = None
+        self.attempts: KeptAttempts = KeptAttempts(lambda number: self.request("call.release", call=number))
         (its_input, self._output), (input, its_output) = os.pipe(), os.pipe()
         try:
             # In a session of its own, control-C and control-Z reach only this process.
@@ -252,7 +254,7 @@ class Connection:
 
     def _greet(self, program: str) -> None:
         try:
-            release = finish(self.call(True, "hello", **GREETING))["release"]
+            release = finish(self.call(True, "hello", **GREETING, keeps_locks=True))["release"]
             if _minor(release) < _minor(RELEASE):
                 # It would ignore the fields that it does not know, and with them rules.
                 raise VersionMismatch(f"{program} is {release}, and this package {RELEASE}: upgrade the program")
@@ -284,6 +286,8 @@ class Connection:
         request = self._requests.get(id) if "event" in message else self._requests.pop(id, None)
         if request is not None:
             request.deliver(message, loop)
+        if message.get("event") == "abort" and "call" in message:
+            self.attempts.abandon(message["call"])
 
     def _close_output(self, reason: str) -> None:
         with self._writing:

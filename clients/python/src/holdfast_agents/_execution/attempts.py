@@ -11,7 +11,7 @@ from typing import Any
 
 from .._blocking import finish
 from .._bridge.connection import Request, result
-from ..errors import Error
+from ..errors import Error, LeaseLost
 from ..steps import Step
 from . import threads
 
@@ -23,22 +23,22 @@ class Attempt:
 
     def __init__(self, step: Step, request: Request, number: int) -> None:
         self._step, self._request, self._number = step, request, number
-        self._locks: Request | None = None
+        self._kept = request.connection.attempts
         self._thread: Future[Any] | None = None
 
     async def call(self, blocks: bool) -> Any:
+        self._kept.begin(self._number)
         try:
-            if self._step._rules.is_guarded:
-                self._locks = self._request.connection.request("call.keep", call=self._number)
-                result(await self._locks.receive(blocks))
+            if self._step._rules.is_guarded and self._request.is_aborted(self._number):
+                raise LeaseLost("the attempt has ended, so its function must not begin")
             value = await self._step._call(blocks, self._in_thread)
         except BaseException:
             if self._thread is None:
-                self._free_locks()
+                self._kept.end(self._number)
             else:
                 threads.start(functools.partial(self._await_thread, self._thread))
             raise
-        self._free_locks()
+        self._kept.end(self._number)
         await self._settle(value, blocks)
         return value
 
@@ -55,13 +55,9 @@ class Attempt:
             has_returned = thread.exception() is None
         except CancelledError:  # The function has not begun.
             has_returned = False
-        self._free_locks()
+        self._kept.end(self._number)
         if has_returned:
             finish(self._settle(thread.result(), blocks=True))
-
-    def _free_locks(self) -> None:
-        if self._locks is not None:
-            self._locks.stop()
 
     async def _settle(self, value: Any, blocks: bool) -> None:
         if not self._request.has_aborted(self._number):

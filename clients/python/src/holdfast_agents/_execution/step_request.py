@@ -77,6 +77,7 @@ class StepRequest:
         if number is not None and not self._execution.is_abandoned:
             # A blocking function goes on in its thread.
             self._fail(number, "failed", "the function was interrupted while it ran", may_run_on=True)
+            self.request.connection.attempts.abandon(number)
 
     async def _call_aside(self, event: Message) -> None:
         try:
