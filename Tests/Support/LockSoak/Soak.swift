@@ -1,6 +1,6 @@
 public import HoldfastCluster
 public import HoldfastLocks
-import HoldfastMeasurement
+import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
 import LockFaults

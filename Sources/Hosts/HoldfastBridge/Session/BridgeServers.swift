@@ -18,7 +18,13 @@ package final class BridgeServers: Sendable {
             _ announce: @escaping @Sendable (String) -> Void
         ) async throws -> Void
 
+    /// Erases an owner's runs, and its facts in these namespaces of the memory.
+    package typealias Eraser =
+        @Sendable (AgentRuns, RunOwner, _ namespaces: [String], _ patience: Duration, _ by: String) async throws ->
+        Erasure
+
     let monitor: Monitor
+    let erase: Eraser
     private let cluster: LazyConnection<LockCluster> = LazyConnection()
     private let store: LazyConnection<AgentRuns> = LazyConnection()
     private let witnessed: Mutex<AgentRuns?> = Mutex(nil)
@@ -28,9 +34,9 @@ package final class BridgeServers: Sendable {
         locks: @escaping @Sendable () async throws -> LockCluster,
         runs: @escaping @Sendable () async throws -> AgentRuns,
         witness: @escaping @Sendable (AgentRuns, BridgeServers) async throws -> AgentRuns,
-        monitor: @escaping Monitor
+        monitor: @escaping Monitor, erase: @escaping Eraser
     ) {
-        self.monitor = monitor
+        (self.monitor, self.erase) = (monitor, erase)
         (connectLocks, connectRuns, self.witness) = (locks, runs, witness)
     }
 

@@ -1,5 +1,4 @@
 import HoldfastAgents
-import HoldfastDocuments
 import HoldfastProcess
 import HoldfastRuntime
 
@@ -45,10 +44,8 @@ extension BridgeSession {
         case (nil, let thread?) where !thread.isEmpty: owner = .thread(thread)
         default: throw BridgeError(.invalid, "give either a thread, or a context with one value that is not empty")
         }
-        let library: DocumentLibrary = DocumentLibrary(DocumentLibrary.directory(nil) { Environment.variable($0) })
-        let erasure: Erasure = try await servers.runs().erase(
-            owner, libraries: [library.factDirectory], namespaces: try fields.texts("memory"),
-            patience: try fields.span("patience") ?? .seconds(30), by: person)
+        let erasure: Erasure = try await servers.erase(
+            servers.runs(), owner, fields.texts("memory"), fields.span("patience") ?? .seconds(30), person)
         return [
             "runs": .integer(Int64(erasure.runs)), "threads": .integer(Int64(erasure.threads)),
             "jobs": .integer(Int64(erasure.jobs)), "schedules": .integer(Int64(erasure.schedules)),

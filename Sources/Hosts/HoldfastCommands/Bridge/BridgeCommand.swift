@@ -4,6 +4,7 @@ import HoldfastAgents
 import HoldfastBridge
 import HoldfastChaos
 import HoldfastCluster
+import HoldfastDocuments
 import HoldfastJobs
 import HoldfastLocks
 import HoldfastMetrics
@@ -75,7 +76,7 @@ struct BridgeCommand: AsyncParsableCommand {
             let store: RedisConfiguration = try Self.explained { try connection.storeConfiguration() }
             let keys: RQKeys = try RQKeys.configured()
             let client: RedisClient = RedisClient(
-                store, scripts: JobScripts.all + AgentRuns.scripts,
+                store, scripts: JobScripts.all,
                 transport: NIOTransport(tls: try connection.tls.provider(for: [store]), group: loop), runtime: runtime)
             do { try await keys.checkServer(of: client) } catch {
                 await client.close()
@@ -93,6 +94,10 @@ struct BridgeCommand: AsyncParsableCommand {
                 try await MetricsEndpoint(metrics: metrics, host: host, port: port)
                     .serve(worker, runs.client, locks: runs.locks, announce: announce) { try await worker.run() }
             } catch let failure as CommandFailure { throw BridgeError(.unavailable, failure.sentence) }
+        } erase: { runs, owner, namespaces, patience, person in
+            let library: DocumentLibrary = DocumentLibrary(DocumentLibrary.directory(nil) { Environment.variable($0) })
+            return try await runs.erase(
+                owner, libraries: [library.factDirectory], namespaces: namespaces, patience: patience, by: person)
         }
     }
 

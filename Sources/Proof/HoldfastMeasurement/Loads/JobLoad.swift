@@ -1,4 +1,5 @@
 public import HoldfastJobs
+import HoldfastProcess
 public import HoldfastRedis
 import HoldfastRuntime
 import Logging

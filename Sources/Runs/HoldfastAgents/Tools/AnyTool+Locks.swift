@@ -4,7 +4,7 @@ import Synchronization
 
 /// Holds a tool's locks around its body, and reads the versions of its names before it.
 extension AnyTool {
-    /// The lock nodes for its names, if they are not left to the worker.
+    /// The lock nodes for its names, if they are not left to the worker. The core holds them as an access of no call.
     package var lockNodes: LockCluster? {
         get { (locking as? CallAccess)?.nodes }
         set { locking = newValue.map { CallAccess(tool: "", nodes: $0) } }

@@ -1,9 +1,9 @@
 import Glibc
 
 /// The memory of this process.
-public enum ProcessMemory {
+package enum ProcessMemory {
     /// The resident memory in bytes, as reported by the kernel; 0 if the kernel does not report it.
-    public static var resident: Int {
+    package static var resident: Int {
         guard let file = fopen("/proc/self/statm", "r") else { return 0 }
         defer { fclose(file) }
         var line = [CChar](repeating: 0, count: 256)
