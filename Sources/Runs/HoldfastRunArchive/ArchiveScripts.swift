@@ -1,5 +1,6 @@
 import HoldfastJobs
 import HoldfastRedis
+import HoldfastValues
 
 /// The scripts that move items between the store and the archive; see ``ArchiveGate``.
 ///
@@ -19,7 +20,7 @@ enum ArchiveScripts {
             call('DEL', archive .. ':nothing')
             local MS = SEC * 1000 + math.floor(USEC / 1000)
             local used, due, expiring = P .. ':hf:checkpoints:used', P .. ':hf:checkpoints:due', P .. ':hf:expiring'
-            local function run(id) return P .. ':hf:run:' .. id end
+            \(RunKey.lua)
             local function admit(id, hasItems)
               if field(archive, 'detached') == id then return false end
               if call('HSETNX', archive, 'id', id) == 1 then call('HSET', archive, 'since', int(MS)) end

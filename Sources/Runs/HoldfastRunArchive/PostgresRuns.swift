@@ -42,7 +42,7 @@ struct PostgresRuns: ArchivedRuns {
         let areStale: [[Bool]] = try await store.partitions.gather { [found] part throws(RunError) in
             let times: [RedisReply] = try await part.read(
                 all: found.map {
-                    RedisCommand("HGET", RedisArgument(part.key("run", $0.place.id)), RunField.updated.argument)
+                    RedisCommand("HGET", RedisArgument(part.recordKey($0.place.id)), RunField.updated.argument)
                 })
             return zip(found, times).map { $1.integer ?? $0.place.score != $0.place.score }
         }

@@ -187,7 +187,7 @@ extension RunStore {
                     RedisArgument(max(1, limit) - 1)))
             let ids = (reply.array ?? []).compactMap(\.text)
             let commands = ids.map { id in
-                RedisCommand("HMGET", arguments: [RedisArgument(key("run", id))] + RunRecord.fields)
+                RedisCommand("HMGET", arguments: [RedisArgument(recordKey(id))] + RunRecord.fields)
             }
             let outcomes: [Result<RedisReply, RedisError>]
             do { outcomes = try await client.pipeline(commands) } catch { throw .store(error) }

@@ -18,6 +18,10 @@ struct RuleTests {
         #expect(lines(.partition, "extension Queue" + body + "extension QueuePartition" + body) == [2])
     }
 
+    @Test func keyOfARun() {
+        #expect(lines(.runKey, "/// `P:hf:run:ID`\nlet key = prefix + \":hf:run:\" + id\n") == [2])
+    }
+
     @Test func longFile() {
         #expect(lines(.fileLength, String(repeating: "a\n", count: 500)) == [])
         #expect(lines(.fileLength, String(repeating: "a\n", count: 501)) == [501])

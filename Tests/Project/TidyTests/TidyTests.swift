@@ -5,6 +5,7 @@ import Testing
 struct TidyTests {
     static let rules: [Rule] = [
         .lineLength, .fileLength, .whiteSpace, .leftover, .trap, .seam, .script, .imports, .socket, .partition,
+        .runKey,
     ]
 
     @Test(arguments: rules.map(\.name))
@@ -14,6 +15,14 @@ struct TidyTests {
         #expect(files.count > 5, "the walk found no sources")
         let findings = files.flatMap(rule.findings)
         #expect(findings.isEmpty, "\(findings.map(\.description).joined(separator: "\n"))")
+    }
+
+    @Test func noModuleIsTooLarge() throws {
+        let sizes = try Repository.sources().filter(\.isSwift).compactMap { file in
+            file.module.map { ($0, file.lines.count) }
+        }
+        let large = Dictionary(sizes, uniquingKeysWith: +).filter { $0.value > 14_000 }
+        #expect(!sizes.isEmpty && large.isEmpty, "split these modules: \(large)")
     }
 
     @Test func noBuildOutputIsCommitted() throws {

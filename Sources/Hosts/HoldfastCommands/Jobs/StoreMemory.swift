@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastJobs
 import HoldfastRedis
+import HoldfastValues
 
 /// The memory of a store by kind of data, for `holdfast info`.
 struct StoreMemory: Encodable {
@@ -27,7 +28,7 @@ struct StoreMemory: Encodable {
     /// The beginnings of keys behind the prefix, for each kind. All other keys with the prefix belong to jobs.
     private static let kinds: [(name: String, beginnings: [String])] = [
         ("journals of runs", ["hf:journal:"]),
-        ("records of runs", ["hf:run:", "hf:children:"]),
+        ("records of runs", [String(RunKey.infix.dropFirst()), "hf:children:"]),
         ("streams of runs", ["hf:stream:"]),
         ("attachments", ["hf:files:"]),
         ("threads", ["hf:thread:", "hf:line:"]),

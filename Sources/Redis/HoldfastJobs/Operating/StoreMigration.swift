@@ -1,5 +1,6 @@
 import Foundation
 public import HoldfastRedis
+import HoldfastValues
 
 /// Copies a stopped installation from a single store into the first partition of a Redis Cluster.
 ///
@@ -102,7 +103,7 @@ public struct StoreMigration: Sendable {
             let rest: ArraySlice<UInt8> = key.dropFirst(keys.prefix.utf8.count + 1)
             if rest.starts(with: "hf:thread:".utf8) {
                 threads.append(String(decoding: rest.dropFirst("hf:thread:".count), as: UTF8.self))
-            } else if rest.starts(with: "hf:run:".utf8) {
+            } else if rest.starts(with: RunKey.infix.utf8.dropFirst()) {
                 runs.append(RedisCommand("HMGET", RedisArgument(key), "thread"))
             } else if rest.starts(with: "job:".utf8) {
                 jobs.append(RedisCommand("HMGET", RedisArgument(key), "rate_limit_key", "hf_unique"))

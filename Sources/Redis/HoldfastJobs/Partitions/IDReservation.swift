@@ -1,5 +1,6 @@
 package import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// Keeps an id that a caller has chosen unique across the partitions of a cluster, which no script can see together.
 ///
@@ -13,7 +14,7 @@ package struct IDReservation: Sendable {
         case job, run
 
         /// The key of a record, between the prefix and the id.
-        fileprivate var record: String { self == .job ? ":job:" : ":hf:run:" }
+        fileprivate var record: String { self == .job ? ":job:" : RunKey.infix }
     }
 
     package enum Outcome<Value> {

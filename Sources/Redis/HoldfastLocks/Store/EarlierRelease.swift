@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// Finds out whether a release before 0.3.0 has used a store. Those recorded no ``LockChoice``, so their processes may
 /// still take locks on lock nodes that nobody here knows of.
@@ -38,7 +39,7 @@ package enum EarlierRelease {
         let name: String = String(decoding: key, as: UTF8.self)
         let absent: RedisArgument = RedisArgument(absentField)
         if name.hasPrefix("\(prefix)resource:") { return RedisCommand("HMGET", RedisArgument(key), "fence") }
-        if name.contains(":hf:run:") { return RedisCommand("HMGET", RedisArgument(key), "digest", absent) }
+        if name.contains(RunKey.infix) { return RedisCommand("HMGET", RedisArgument(key), "digest", absent) }
         if name.contains(":worker:") {
             return RedisCommand("HMGET", RedisArgument(key), "hf_instance", absent, "death")
         }

@@ -1,6 +1,7 @@
 import HoldfastJobs
 import HoldfastRedis
 package import HoldfastRuntime
+import HoldfastValues
 
 /// The rules for who may answer a question, and with what.
 extension AgentRuns {
@@ -79,7 +80,7 @@ extension AgentRuns {
     static let voteScript: RedisScript = RedisScript(
         name: "agent.vote",
         Lua.prelude + """
-            local run, place = P .. ':hf:run:' .. ARGV[2], ARGV[3]
+            local run, place = P .. '\(RunKey.infix)' .. ARGV[2], ARGV[3]
             if field(run, 'ask:' .. place) ~= 'open' then return 'closed' end
             local number = field(run, 'asked:' .. place) .. '-0'
             local entry = call('XRANGE', P .. ':hf:journal:' .. ARGV[2], number, number)[1]

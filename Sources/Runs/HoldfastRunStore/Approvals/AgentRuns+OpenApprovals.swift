@@ -74,7 +74,7 @@ extension RunStore {
             try await listed(Array(Set(approvals.map(\.run)))).map { ($0.info.id, $0) }
         ) { first, _ in first }
         let votes: [RedisReply] = try await read(
-            all: approvals.map { RedisCommand("HGET", RedisArgument(key("run", $0.run)), $0.votesField) })
+            all: approvals.map { RedisCommand("HGET", RedisArgument(recordKey($0.run)), $0.votesField) })
         return zip(approvals, votes).compactMap { approval, votes in
             runs[approval.run].map { OpenApproval(approval: approval, run: $0, votes: RunDecision.votes(in: votes)) }
         }
@@ -85,7 +85,7 @@ extension RunStore {
         let calls: [(run: String, place: CallPlace)] = ids.compactMap(AgentRuns.parts)
         let numbers: [RedisReply] = try await read(
             all: calls.map {
-                RedisCommand("HGET", RedisArgument(key("run", $0.run)), RedisArgument("asked:\($0.place)"))
+                RedisCommand("HGET", RedisArgument(recordKey($0.run)), RedisArgument("asked:\($0.place)"))
             })
         let entries: [RedisReply] = try await read(
             all: zip(calls, numbers).map { call, number in

@@ -1,4 +1,5 @@
 import HoldfastRedis
+import HoldfastValues
 
 /// Decides whether the store or the archive has the truth about an item.
 ///
@@ -56,8 +57,8 @@ package enum ArchiveGate {
         local function missingChain(id)
           local question = missing('run', id)
           if question then return question end
-          local first = redis.call('HGET', ARGV[1] .. ':hf:run:' .. id, 'first')
-          local latest = redis.call('HGET', ARGV[1] .. ':hf:run:' .. (first or id), 'latest')
+          local first = redis.call('HGET', ARGV[1] .. '\(RunKey.infix)' .. id, 'first')
+          local latest = redis.call('HGET', ARGV[1] .. '\(RunKey.infix)' .. (first or id), 'latest')
           return first and missing('run', first) or latest and missing('run', latest)
         end
         local function nextToken(floor)

@@ -159,9 +159,9 @@ extension RunStore {
         let replies: [RedisReply] = try await read(
             all: ids.flatMap { id in
                 [
-                    RedisCommand("HMGET", arguments: [RedisArgument(key("run", id))] + RunRecord.fields),
+                    RedisCommand("HMGET", arguments: [RedisArgument(recordKey(id))] + RunRecord.fields),
                     RedisCommand("HGET", index, RedisArgument(id)),
-                    RedisCommand("HGET", RedisArgument(key("run", id)), RunField.below.argument),
+                    RedisCommand("HGET", RedisArgument(recordKey(id)), RunField.below.argument),
                 ]
             })
         return ids.enumerated().map { number, id in

@@ -1,5 +1,6 @@
 import HoldfastJobs
 package import HoldfastRedis
+import HoldfastValues
 
 /// The index by which runs are found and counted.
 ///
@@ -159,7 +160,7 @@ package enum RunIndexScript {
           if over[entry.status] then add(entry, entry.status, 1) end
         end
         local function sync(id)
-          local known = record(P .. ':hf:run:' .. id, 'status', 'updated', 'created', 'agent', 'thread', 'parent',
+          local known = record(P .. '\(RunKey.infix)' .. id, 'status', 'updated', 'created', 'agent', 'thread', 'parent',
             'summary')
           local status, stored = known.status, call('HGET', index, id)
           local entry = stored and cjson.decode(stored)

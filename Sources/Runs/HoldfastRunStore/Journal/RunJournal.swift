@@ -167,7 +167,7 @@ package struct RunJournal: Sendable {
     package mutating func poll() async throws(RunError) -> [RunEntry] {
         let reply: RedisReply = try await store.send(
             RedisCommand(
-                "HMGET", RedisArgument(store.key("run", run)), RunField.entries.argument, RunField.wakes.argument))
+                "HMGET", RedisArgument(store.recordKey(run)), RunField.entries.argument, RunField.wakes.argument))
         let numbers: [Int] = (reply.array ?? []).map { $0.text.flatMap { Int($0) } ?? 0 }
         guard numbers.count == 2 else { throw .damaged("the store gave an unknown reply") }
         newest = max(newest, numbers[0])

@@ -1,5 +1,6 @@
 import HoldfastJobs
 import HoldfastRuntime
+import HoldfastValues
 
 /// Lua functions that the scripts of runs share.
 enum RunLua {
@@ -28,7 +29,7 @@ enum RunLua {
             local MS = SEC * 1000 + math.floor(USEC / 1000)
             local micros = string.format('%d%06d', SEC, USEC)
             local over = { completed = true, stopped = true, failed = true, cancelled = true }
-            local function run(id) return P .. ':hf:run:' .. id end
+            \(RunKey.lua)
             local function journal(id) return P .. ':hf:journal:' .. id end
             local function children(id) return P .. ':hf:children:' .. id end
             local function files(id) return P .. ':hf:files:' .. id end

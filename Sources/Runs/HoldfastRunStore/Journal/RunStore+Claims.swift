@@ -61,7 +61,7 @@ extension AgentRuns {
     public func runs(blockedBy run: String) async throws(RunError) -> [String] {
         let holder: RunStore = try await store.holding(run)
         let stored: RedisReply = try await holder.send(
-            RedisCommand("HGET", RedisArgument(holder.key("run", run)), RunField.blocked.argument))
+            RedisCommand("HGET", RedisArgument(holder.recordKey(run)), RunField.blocked.argument))
         var waiting: [String] = []
         for other in (stored.text.flatMap { try? JSONValue(text: $0) }?.object ?? [:]).keys.sorted() {
             if try await holder.locate(other).storedRecord(of: other)?.status.isOver == false { waiting.append(other) }

@@ -6,7 +6,7 @@ import HoldfastRuntime
 extension RunStore {
     /// The queue of the workers that can continue a run.
     func home(of run: String) async throws(RunError) -> QueueName? {
-        let reply = try await send(RedisCommand("HGET", RedisArgument(key("run", run)), RunField.home.argument))
+        let reply = try await send(RedisCommand("HGET", RedisArgument(recordKey(run)), RunField.home.argument))
         return reply.text.flatMap { try? QueueName($0) }
     }
 
@@ -23,7 +23,7 @@ extension RunStore {
     }
 
     package func isCancelled(_ run: String) async throws(RunError) -> Bool {
-        !(try await send(RedisCommand("HGET", RedisArgument(key("run", run)), RunField.stop.argument)).isNull)
+        !(try await send(RedisCommand("HGET", RedisArgument(recordKey(run)), RunField.stop.argument)).isNull)
     }
 
     /// Cancels the run that a call waits for, or the job that the call has enqueued, if that has not begun.

@@ -1,6 +1,7 @@
 package import HoldfastJobs
 package import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// Reads the runs and journals of one partition, and calls the scripts that change them.
 package struct RunStore: Sendable {
@@ -67,7 +68,7 @@ package struct RunStore: Sendable {
 
     /// The record of a run that is not in the archive, where no live run is.
     package func storedRecord(of run: String) async throws(RunError) -> RunRecord? {
-        let command = RedisCommand("HMGET", arguments: [RedisArgument(key("run", run))] + RunRecord.fields)
+        let command = RedisCommand("HMGET", arguments: [RedisArgument(recordKey(run))] + RunRecord.fields)
         return RunRecord(run: run, try await send(command))
     }
 
@@ -114,6 +115,8 @@ package struct RunStore: Sendable {
     /// - Parameter kind: One of the kinds that ``RunScripts`` lists.
     package func key(_ kind: String, _ name: String) -> String { "\(keys.prefix):hf:\(kind):\(name)" }
 
+    package func recordKey(_ run: String) -> String { keys.prefix + RunKey.infix + run }
+
     package func send(_ command: RedisCommand) async throws(RunError) -> RedisReply {
         do { return try await client.send(command.idempotent) } catch { throw .store(error) }
     }
@@ -144,7 +147,6 @@ extension RunEntry {
         else { throw .damaged("the entry \(number) has no kind, time or data") }
         let json: JSONValue
         do { json = try JSONValue(bytes: data) } catch { throw .damaged("the entry \(number) is \(error)") }
-        let event: RunEvent = try RunEvent(kind: kind, json: json)
-        self.init(number: number, at: WallTime(microseconds: at), event: event, stored: json)
+        try self.init(number: number, at: WallTime(microseconds: at), kind: kind, json: json)
     }
 }

@@ -22,7 +22,7 @@ package enum WakeCauses {
         guard wakes.count <= most else { return nil }
         let fields: [RedisArgument] = wakes.map { RedisArgument("woke:\($0 % most)") }
         let reply: RedisReply = try await store.send(
-            RedisCommand("HMGET", arguments: [RedisArgument(store.key("run", run))] + fields))
+            RedisCommand("HMGET", arguments: [RedisArgument(store.recordKey(run))] + fields))
         let causes: [String] = zip(wakes, reply.array ?? []).compactMap { number, cause in
             let (start, bytes): ([UInt8], [UInt8]) = (Array("\(number) ".utf8), cause.bytes ?? [])
             return bytes.starts(with: start) ? String(decoding: bytes.dropFirst(start.count), as: UTF8.self) : nil

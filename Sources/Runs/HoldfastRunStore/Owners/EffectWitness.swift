@@ -36,7 +36,7 @@ public struct EffectWitness: Sendable {
 
     /// A run that the store has forgotten may come back in another partition.
     private func name(of run: String, in store: RunStore) -> String {
-        store.whole.configuration.key(store.key("run", run))
+        store.whole.configuration.key(store.recordKey(run))
     }
 }
 

@@ -184,6 +184,6 @@ package enum OwnerScripts {
 extension RunStore {
     /// Lets the workers have a run as soon as it is woken, because its caller no longer waits for it.
     package func forgetKeeper(of run: String) async throws(RunError) {
-        _ = try await send(RedisCommand("HDEL", RedisArgument(key("run", run)), "keeper"))
+        _ = try await send(RedisCommand("HDEL", RedisArgument(recordKey(run)), "keeper"))
     }
 }

@@ -31,7 +31,7 @@ package struct PartitionedRunStore: Sendable {
         if let located, located.run == run { return located.part }
         let holder: RedisClient?
         do {
-            holder = try await client.findPartition(holding: first.key("run", run), named: run, likely: likely)
+            holder = try await client.findPartition(holding: first.recordKey(run), named: run, likely: likely)
         } catch { throw .store(error) }
         if let holder { return part(in: holder) }
         return try await archiving(run) ?? part(in: client.partition(hashing: run))

@@ -1,4 +1,5 @@
 import HoldfastJobs
+import HoldfastValues
 
 extension RunRetention {
     /// The form that ``lua`` reads: seconds and runs, each -1 if it is not set. Empty if there is no limit.
@@ -25,7 +26,7 @@ extension RunRetention {
           local due = call('ZRANGEBYSCORE', P .. ':hf:expiring', '-inf', SEC - 2, 'LIMIT', 0, most)
           for _, member in ipairs(due) do
             local status, id = string.match(member, '^(%a+):(.*)$')
-            if call('EXISTS', P .. ':hf:run:' .. id) == 0 then unlist(id, status) end
+            if call('EXISTS', P .. '\(RunKey.infix)' .. id) == 0 then unlist(id, status) end
             call('ZREM', P .. ':hf:expiring', member)
           end
           return #due == most

@@ -1,4 +1,5 @@
 import HoldfastRedis
+import HoldfastValues
 
 /// The scripts of runs' streams. A stream is the key `P:hf:stream:ID`, and these fields of the run's hash:
 ///
@@ -44,7 +45,7 @@ enum StreamScripts {
             end
             local function append(at)
               local P, id, queue, job, execution, writer, batch, limit, ledger, count = unpack(ARGV, at, at + 9)
-              local hash, stream, channel = P .. ':hf:run:' .. id, P .. ':hf:stream:' .. id, P .. ':hf:watch:' .. id
+              local hash, stream, channel = P .. '\(RunKey.infix)' .. id, P .. ':hf:stream:' .. id, P .. ':hf:watch:' .. id
               local known = record(hash, 'job', 'status', 'entries', 'streamed', 'streams')
               \(RunScripts.ownerGuard)
               -- After the end of the run, nothing would let a new key expire.
@@ -113,7 +114,7 @@ enum StreamScripts {
         RunField.lua + """
             local call, P, id = redis.call, ARGV[1], ARGV[2]
             local stream, journal = P .. ':hf:stream:' .. id, P .. ':hf:journal:' .. id
-            local known = record(P .. ':hf:run:' .. id, 'status', 'entries')
+            local known = record(P .. '\(RunKey.infix)' .. id, 'status', 'entries')
             if not known.status then return { 'none' } end
             local length, scanned = tonumber(known.entries), tonumber(ARGV[7])
             if ARGV[5] ~= '0' then
