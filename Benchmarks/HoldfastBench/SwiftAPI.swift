@@ -34,7 +34,7 @@ struct SwiftAPI: AsyncParsableCommand {
     var work: Work
 
     func run() async throws {
-        let client = RedisClient(try RedisConfiguration(url: store), scripts: JobScripts.all + AgentRuns.scripts)
+        let client = RedisClient(try RedisConfiguration(url: store), scripts: JobScripts.all)
         try await client.ready()
         let span = Duration.seconds(seconds)
         var steps = 1.0

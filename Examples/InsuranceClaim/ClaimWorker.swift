@@ -59,7 +59,7 @@ struct Servers: ParsableArguments {
     static let jobs = try! QueueName("claims")
 
     func client() throws -> RedisClient {
-        RedisClient(try RedisConfiguration(url: store), scripts: JobScripts.all + AgentRuns.scripts)
+        RedisClient(try RedisConfiguration(url: store), scripts: JobScripts.all)
     }
 
     func process(_ client: RedisClient, _ locks: LockCluster, _ http: HTTPClient) throws -> ClaimProcess {

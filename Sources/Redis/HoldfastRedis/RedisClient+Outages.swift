@@ -15,16 +15,13 @@ extension RedisClient {
             if failoverTimeout > .zero, let end = connection.outageEnd, end.duration(to: runtime.now) < pause {
                 return nil
             }
-            func call(bySource: Bool) async throws(RedisError) -> RedisReply {
+            return try await call(script) { bySource throws(RedisError) in
                 let promise: Promise<RedisReply> = Promise()
                 try await append(
-                    script.encodeCall(keys: configuration.declaring(), arguments: arguments, bySource: bySource),
+                    script.encodeCall(
+                        keys: configuration.declaring(), arguments: RedisArguments(arguments), bySource: bySource),
                     to: connection.pipeline, .promise(promise))
                 return try await promise.wait(onCancel: cancelled)
-            }
-            do throws(RedisError) { return try await call(bySource: false) } catch {
-                guard error.serverPrefix == "NOSCRIPT" else { throw error }
-                return try await call(bySource: true)
             }
         }
     }

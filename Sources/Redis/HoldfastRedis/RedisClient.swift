@@ -167,32 +167,30 @@ public final class RedisClient: Sendable {
     public func run(
         _ script: RedisScript, keys: [RedisArgument], arguments: [RedisArgument] = [], idempotent: Bool = false
     ) async throws(RedisError) -> RedisReply {
-        try await run(idempotent: idempotent) { bySource in
-            script.encodeCall(keys: configuration.declaring(keys), arguments: arguments, bySource: bySource)
-        }
+        try await run(script, keys: keys, arguments: RedisArguments(arguments), idempotent: idempotent)
     }
 
     @discardableResult
     public func run(
         _ script: RedisScript, keys: [RedisArgument], arguments: RedisArguments, idempotent: Bool = false
     ) async throws(RedisError) -> RedisReply {
-        try await run(idempotent: idempotent) { bySource in
-            script.encodeCall(keys: configuration.declaring(keys), arguments: arguments, bySource: bySource)
+        try await call(script) { bySource throws(RedisError) in
+            let command: RedisCommand = RedisCommand(
+                encoded: script.encodeCall(
+                    keys: configuration.declaring(keys), arguments: arguments, bySource: bySource))
+            return try await send(idempotent ? command.idempotent : command)
         }
     }
 
-    private func run(
-        idempotent: Bool, _ encode: (_ bySource: Bool) -> [UInt8]
+    func call(
+        _ script: RedisScript, _ send: (_ bySource: Bool) async throws(RedisError) -> RedisReply
     ) async throws(RedisError) -> RedisReply {
-        func command(bySource: Bool) -> RedisCommand {
-            let command = RedisCommand(encoded: encode(bySource))
-            return idempotent ? command.idempotent : command
-        }
+        defer { script.requestDigest(from: self) }
         do {
-            return try await send(command(bySource: false))
+            return try await send(false)
         } catch  where error.serverPrefix == "NOSCRIPT" {
             // Nothing ran: the server only looked the digest up.
-            return try await send(command(bySource: true))
+            return try await send(true)
         }
     }
 

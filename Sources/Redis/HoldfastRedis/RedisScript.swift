@@ -3,8 +3,8 @@ import Synchronization
 /// A Lua script that the server runs atomically. Declare each script as a constant, and document its KEYS, its ARGV,
 /// its result and what makes it atomic.
 ///
-/// EVALSHA needs the digest that the server returns for SCRIPT LOAD, so the digest is never computed here. Until a
-/// server has returned it, and when a server has forgotten the script, the source itself is sent.
+/// EVALSHA needs the digest that the server returns for SCRIPT LOAD, so the digest is never computed here. A client
+/// asks for it after its first call. That call sends the source, as does one to a server that has forgotten the script.
 public final class RedisScript: Sendable {
     public let name: String
     public let source: String
@@ -16,6 +16,9 @@ public final class RedisScript: Sendable {
     /// Whether the script relies on the server's run id. A user who may not call INFO is refused then.
     package let needsRunID: Bool
     private let knownDigest = Mutex<(text: String, bytes: [UInt8])?>(nil)
+    /// Whether a client loads the script with each connection.
+    private let isPreloaded: Atomic<Bool> = Atomic(false)
+    private let wasRequested: Atomic<Bool> = Atomic(false)
 
     // Not a convenience initialiser: the released declaration is a designated one.
     public init(name: String, _ source: String) {
@@ -39,18 +42,44 @@ public final class RedisScript: Sendable {
     /// The SHA-1 digest of the source in hexadecimal; nil until a server has returned it.
     public var digest: String? { knownDigest.withLock { $0?.text } }
 
-    func learn(_ digest: String) { knownDigest.withLock { $0 = (digest, Array(digest.utf8)) } }
+    func learn(_ digest: String, byHandshake: Bool) {
+        knownDigest.withLock { $0 = (digest, Array(digest.utf8)) }
+        if byHandshake { isPreloaded.store(true, ordering: .relaxed) }
+    }
 
-    /// Encodes a call: by digest if it is known and `bySource` is false, else with the source.
+    /// Asks the server for the digest, unless that is known or on its way. Nobody waits for the answer.
+    package func requestDigest(from client: RedisClient) {
+        guard digest == nil, !wasRequested.exchange(true, ordering: .relaxed) else { return }
+        client.submit(RedisCommand("SCRIPT", "LOAD", RedisArgument(source)).encoded, to: Loader(self), tag: 0)
+    }
+
+    private final class Loader: ReplySink {
+        private let script: RedisScript
+
+        init(_ script: RedisScript) { self.script = script }
+
+        func receive(_ outcome: ReplyOutcome, tag: Int) {
+            switch outcome {
+            case .failed: script.wasRequested.store(false, ordering: .relaxed)
+            // A user who may not load scripts goes on sending the source.
+            case .reply(let reply): if reply.kind != .error { script.learn(reply.text, byHandshake: false) }
+            }
+        }
+    }
+
+    /// Encodes a call: by digest if a client was created with the script and `bySource` is false, else with the source.
     /// - Parameter count: The number of arguments that the sender appends, see
     ///   ``RedisCommand/encodePrefix(_:_:missing:)``.
     public func encodeCall(
         keys: [RedisArgument], arguments: [RedisArgument], missing count: Int = 0, bySource: Bool = false
     ) -> [UInt8] {
-        encodeCall(keys: keys, arguments: RedisArguments(arguments), missing: count, bySource: bySource)
+        encodeCall(
+            keys: keys, arguments: RedisArguments(arguments), missing: count,
+            bySource: bySource || !isPreloaded.load(ordering: .relaxed))
     }
 
-    func encodeCall(
+    /// Uses any known digest, so the caller must send the source after NOSCRIPT.
+    package func encodeCall(
         keys: [RedisArgument], arguments: RedisArguments, missing count: Int = 0, bySource: Bool
     ) -> [UInt8] {
         let keys = RedisArguments(keys)
@@ -76,13 +105,14 @@ public final class RedisScript: Sendable {
             in: &bytes)
     }
 
-    /// Encodes a call as a command for ``RedisClient/pipeline(_:)``: by digest if it is known, else with the source.
+    /// Encodes a call as a command for ``RedisClient/pipeline(_:)``: by digest if a client was created with the script.
     public func command(keys: [RedisArgument], arguments: [RedisArgument]) -> RedisCommand {
         command(keys: keys, arguments: RedisArguments(arguments))
     }
 
     /// Encodes a call as a command. With `bySource` it also works on a server that may have forgotten the script.
     public func command(keys: [RedisArgument], arguments: RedisArguments, bySource: Bool = false) -> RedisCommand {
-        RedisCommand(encoded: encodeCall(keys: keys, arguments: arguments, bySource: bySource))
+        let bySource: Bool = bySource || !isPreloaded.load(ordering: .relaxed)
+        return RedisCommand(encoded: encodeCall(keys: keys, arguments: arguments, bySource: bySource))
     }
 }

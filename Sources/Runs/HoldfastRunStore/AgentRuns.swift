@@ -18,10 +18,10 @@ import Tracing
 ///     // … a Worker with these handlers, here or elsewhere …
 ///     let ended = try await runs.wait(for: run.id, patience: .seconds(60))
 ///
-/// This is a value and owns nothing. Create the client with `JobScripts.all` and ``scripts``.
+/// This is a value and owns nothing. Create the client with `JobScripts.all`.
 public struct AgentRuns: Sendable {
-    /// The Lua scripts of runs. A client that was created with them sends only a short command for each call.
-    public static var scripts: [RedisScript] { RunScripts.all }
+    /// Empty, because a client loads each script of runs when it first calls it. Programs of earlier releases use this.
+    public static var scripts: [RedisScript] { [] }
 
     /// The queue whose workers execute runs.
     public var queue = QueueName.agents

@@ -38,7 +38,7 @@ public struct TestCluster: Sendable {
             _ = try await LockCluster.initialize(nodes)
             let address: RedisConfiguration = try RedisConfiguration(url: servers.storeURLs[0])
             let locks: LockCluster = try await LockCluster.connect(nodes)
-            let store: RedisClient = RedisClient(address, scripts: JobScripts.all + AgentRuns.scripts)
+            let store: RedisClient = RedisClient(address, scripts: JobScripts.all)
             let result: Result<Value, any Error>
             do {
                 result = .success(try await body(TestCluster(processes: servers, locks: locks, store: store)))

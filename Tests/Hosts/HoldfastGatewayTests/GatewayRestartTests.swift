@@ -95,7 +95,7 @@ import Testing
     @Test func everyClientSeesEachEntryOnceAndInOrder() async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
             let store = RedisClient(
-                try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all + AgentRuns.scripts)
+                try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all)
             let http = HTTPClient()
             let result: Result<Void, any Error>
             do {

@@ -58,7 +58,7 @@ struct PythonPeerTests {
     @Test func aDurableRunCallsItsTools() async throws {
         try await withTemporaryCluster(nodes: 1, stores: 1) { cluster in
             let store = RedisClient(
-                try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all + AgentRuns.scripts)
+                try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all)
             let client = MCPClient(command: [PythonMCP.all[0].python, "-c", PythonMCP.server])
             let model = ScriptedModel(turns: [
                 .init(calls: [.init("add", ["a": 40, "b": 2])]), .init(say: "It is 42.", expect: "42"),

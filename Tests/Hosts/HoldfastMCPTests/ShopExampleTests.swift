@@ -11,7 +11,8 @@ struct ShopExampleTests {
             let program = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
                 .appending(path: "holdfast").path
             var command = Command(
-                Examples.python, ["-m", "pytest", "-q", "-p", "no:cacheprovider", "Tests/Support/Examples/test_shop.py"])
+                Examples.python,
+                ["-m", "pytest", "-q", "-p", "no:cacheprovider", "Tests/Support/Examples/test_shop.py"])
             command.directory = Examples.package
             command.environment = .inheritAnd([
                 "HOLDFAST_PROGRAM": program, "HOLDFAST_STORE": servers.storeURL,

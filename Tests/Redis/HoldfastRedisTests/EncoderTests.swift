@@ -26,7 +26,7 @@ import Testing
             RedisCommand.encodePrefix(name, [first, 2] + keys + arguments, missing: 1)
         }
         #expect(script.encodeCall(keys: keys, arguments: arguments, missing: 1) == parts("EVAL", "return 1"))
-        script.learn("e0e1f9fabfc9d4800c877a703b823ac0578ff8db")
+        script.learn("e0e1f9fabfc9d4800c877a703b823ac0578ff8db", byHandshake: true)
         let digest = RedisArgument(try #require(script.digest))
         #expect(script.encodeCall(keys: keys, arguments: arguments, missing: 1) == parts("EVALSHA", digest))
         let bySource = script.encodeCall(keys: keys, arguments: arguments, missing: 1, bySource: true)
@@ -49,7 +49,7 @@ import Testing
         let each = texts.map { RedisArgument($0) } + last
         #expect(RedisArguments(each) == arguments)
         let digest = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db"
-        script.learn(digest)
+        script.learn(digest, byHandshake: true)
         for (name, text, bySource) in [("EVALSHA", digest, false), ("EVAL", "return 1", true)] {
             let expected = RedisCommand.encodePrefix(name, [RedisArgument(text), 1, "k"] + each, missing: 0)
             #expect(script.encodeCall(keys: ["k"], arguments: arguments, bySource: bySource) == expected)

@@ -242,6 +242,26 @@ import Testing
         }
     }
 
+    @Test func aScriptThatNoClientWasCreatedWithIsSentBySourceOnlyAtFirst() async throws {
+        let script = RedisScript(name: "count", "return redis.call('INCR', 'n')")
+        try await RedisServer.with { server in
+            try await withClient(server.configuration) { client async throws in
+                try await client.run(script, keys: [])
+                // Its reply comes after the digest.
+                try await client.send(RedisCommand("CONFIG", "RESETSTAT"))
+                for _ in 0..<3 { try await client.run(script, keys: []) }
+                let counts = try await client.send(RedisCommand("INFO", "commandstats")).text ?? ""
+                #expect(counts.contains("cmdstat_evalsha:calls=3,"))
+                #expect(!counts.contains("cmdstat_eval:") && !counts.contains("cmdstat_script"))
+                // Nothing repeats a command of a pipeline, so it must not rely on the digest.
+                try await client.send(RedisCommand("SCRIPT", "FLUSH"))
+                #expect(try await client.pipeline([script.command(keys: [], arguments: [])])[0].get() == .integer(5))
+                try await client.send(RedisCommand("SCRIPT", "FLUSH"))
+                #expect(try await client.run(script, keys: []) == .integer(6))
+            }
+        }
+    }
+
     @Test func smallBoundsDelayCallersButLoseNone() async throws {
         try await RedisServer.with { server in
             var configuration = server.configuration

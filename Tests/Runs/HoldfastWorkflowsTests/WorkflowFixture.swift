@@ -13,7 +13,7 @@ struct WorkflowFixture: Sendable {
 
     static func with(_ body: @escaping @Sendable (WorkflowFixture) async throws -> Void) async throws {
         try await RedisServer.with { server in
-            let client = RedisClient(server.configuration, scripts: JobScripts.all + AgentRuns.scripts)
+            let client = RedisClient(server.configuration, scripts: JobScripts.all)
             let result: Result<Void, any Error>
             do {
                 result = .success(try await body(WorkflowFixture(client: client, runs: AgentRuns(client))))

@@ -19,7 +19,7 @@ struct AgentFileWorker {
         guard arguments.count == 6, let lease = Int64(arguments[3]), let visit = Int(arguments[5]) else { exit(2) }
         let fault = ProcessFault(at: arguments[4], visit: visit, signal: .kill)
         let store = RedisClient(
-            try RedisConfiguration(url: arguments[0]), scripts: JobScripts.all + AgentRuns.scripts)
+            try RedisConfiguration(url: arguments[0]), scripts: JobScripts.all)
         let locks = try await LockCluster.connect(
             try LockClusterConfiguration(urls: arguments[1].split(separator: ",").map(String.init)))
         var settings = HTTPConfiguration()

@@ -5,6 +5,7 @@ import HoldfastJobs
 import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
+import HoldfastRunStore
 import HoldfastWorkflows
 import JobFaults
 
@@ -18,7 +19,8 @@ struct AgentWorker {
         let arguments = Array(CommandLine.arguments.dropFirst())
         guard arguments.count == 7, let lease = Int64(arguments[3]), let visit = Int(arguments[5]) else { exit(2) }
         let fault = ProcessFault(at: arguments[4], visit: visit, signal: arguments[6] == "stop" ? .stop : .kill)
-        let scripts = JobScripts.all + AgentRuns.scripts
+        // The transport recognises a call by its digest, so the client must know that from the start.
+        let scripts = JobScripts.all + [RunScripts.append]
         let transport = ScriptTransport(scripts) { script, stage in fault.reach("\(script):\(stage.rawValue)") }
         let runtime = PointRuntime { fault.reach($0) }
         let client = RedisClient(

@@ -42,7 +42,7 @@ struct AgentServers {
         _ nodes: LockClusterConfiguration, _ store: RedisConfiguration, _ transport: NIOTransport,
         _ body: (AgentHost) async throws -> Value
     ) async throws -> Value {
-        let client = RedisClient(store, scripts: JobScripts.all + AgentRuns.scripts, transport: transport)
+        let client = RedisClient(store, scripts: JobScripts.all, transport: transport)
         let result: Result<Value, any Error>
         do { result = .success(try await AgentHost.with(nodes, client, transport, body)) } catch {
             result = .failure(error)

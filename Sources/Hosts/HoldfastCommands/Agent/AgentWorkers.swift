@@ -20,7 +20,7 @@ extension ConnectionOptions {
         }
         let nodes = try lockConfiguration()
         let transport = try transport(to: nodes.nodes)
-        try await withJobsClient(scripts: AgentRuns.scripts, outlastsFailover: !options.burst) { client in
+        try await withJobsClient(outlastsFailover: !options.burst) { client in
             try await AgentHost.with(nodes, client, transport) { host in
                 var host: AgentHost = host
                 (host.library.location, host.retention) = (options.library.library, options.retention.retention)

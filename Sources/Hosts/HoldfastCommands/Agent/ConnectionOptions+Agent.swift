@@ -11,7 +11,7 @@ extension ConnectionOptions {
     ///
     /// - Throws: `RedisError` when the store does not answer, and what `body` throws.
     func withAgentRuns<Value>(_ body: (AgentRuns) async throws -> Value) async throws -> Value {
-        try await withJobsClient(scripts: AgentRuns.scripts) { try await body(AgentRuns($0, keys: .configured())) }
+        try await withJobsClient { try await body(AgentRuns($0, keys: .configured())) }
     }
 
     /// The user and the machine, for the record of a decision.

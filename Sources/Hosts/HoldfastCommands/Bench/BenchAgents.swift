@@ -99,7 +99,7 @@ struct BenchAgents: AsyncParsableCommand {
             var load: AgentLoad = AgentLoad(steps: stepCount)
             (load.isGraph, load.protection, load.locks) = (graph, protections[index], locks)
             return BenchAgentsReport(
-                try await load.run { RedisClient(store, scripts: JobScripts.all + AgentRuns.scripts) },
+                try await load.run { RedisClient(store, scripts: JobScripts.all) },
                 name: load.protection?.rawValue ?? (graph ? "graph" : "agent"))
         }
     }

@@ -40,7 +40,7 @@ struct ServeServers {
     static func use(
         _ store: RedisConfiguration, _ nodes: LockClusterConfiguration?, _ transport: NIOTransport, _ body: Body
     ) async throws {
-        let client = RedisClient(store, scripts: JobScripts.all + AgentRuns.scripts, transport: transport)
+        let client = RedisClient(store, scripts: JobScripts.all, transport: transport)
         let result: Result<Void, any Error>
         do {
             try await RQKeys.configured().checkServer(of: client)

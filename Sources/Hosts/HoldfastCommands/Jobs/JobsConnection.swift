@@ -8,14 +8,12 @@ extension ConnectionOptions {
     /// Runs `body` with a client of the store that knows the job scripts, and closes it afterwards.
     ///
     /// - Throws: `RedisError` when the store does not answer, and what `body` throws.
-    /// - Parameters:
-    ///   - scripts: Scripts for the client in addition to the job scripts.
-    ///   - outlastsFailover: Whether to wait for a new primary without a limit, as a worker does once it runs.
+    /// - Parameter outlastsFailover: Whether to wait for a new primary without a limit, as a worker does once it runs.
     func withJobsClient<Value>(
-        scripts: [RedisScript] = [], outlastsFailover: Bool = false, _ body: (RedisClient) async throws -> Value
+        outlastsFailover: Bool = false, _ body: (RedisClient) async throws -> Value
     ) async throws -> Value {
         let store = try storeConfiguration()
-        let client = RedisClient(store, scripts: JobScripts.all + scripts, transport: try transport(to: [store]))
+        let client = RedisClient(store, scripts: JobScripts.all, transport: try transport(to: [store]))
         do {
             if outlastsFailover { try await client.waitForPrimary() }
             try await RQKeys.configured().checkServer(of: client)

@@ -23,7 +23,7 @@ public struct Gateway: Sendable {
     private let logger: Logger
 
     /// - Parameters:
-    ///   - store: Create this client with `JobScripts.all` and `AgentRuns.scripts`.
+    ///   - store: Create this client with `JobScripts.all`.
     ///   - locks: Nil serves no locks. Let it ask all nodes (`LockClusterConfiguration.asks`): a renewal over HTTP
     ///     needs a majority of the nodes that granted the lock.
     ///   - transport: How to reach the lock nodes.

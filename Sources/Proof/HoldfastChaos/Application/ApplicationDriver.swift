@@ -42,7 +42,7 @@ actor ApplicationDriver: WorkloadDriver {
         self.drain = drain
         self.directory = directory
         store = try ChaosStore(url: ground.store, mutant: nil).client(
-            scripts: JobScripts.all + AgentRuns.scripts, runtime: runtime)
+            scripts: JobScripts.all, runtime: runtime)
         runs = AgentRuns(store)
         self.history = history
         self.runtime = runtime

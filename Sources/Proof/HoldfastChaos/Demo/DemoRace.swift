@@ -28,7 +28,7 @@ struct DemoRace: Sendable {
             let address: RedisConfiguration = try RedisConfiguration(url: servers.storeURLs[0])
             _ = try await LockCluster.initialize(nodes, runtime: runtime)
             let locks: LockCluster = try await LockCluster.connect(nodes)
-            let store: RedisClient = RedisClient(address, scripts: JobScripts.all + AgentRuns.scripts)
+            let store: RedisClient = RedisClient(address, scripts: JobScripts.all)
             let result: Result<DemoRace, any Error>
             do {
                 let locked: Round = try await round("locked", isDeclared: false, store, locks)

@@ -38,7 +38,7 @@ public struct StoreVerification: Sendable {
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let keys: RQKeys = try RQKeys(prefix: "rq:" + name)
         let client: RedisClient = RedisClient(
-            store, scripts: JobScripts.all + AgentRuns.scripts, transport: transport, runtime: runtime)
+            store, scripts: JobScripts.all, transport: transport, runtime: runtime)
         let outcome: Result<ChaosRun.Outcome, any Error>
         do { outcome = .success(try await judge(client, keys, in: directory, onFailover)) } catch {
             outcome = .failure(error)

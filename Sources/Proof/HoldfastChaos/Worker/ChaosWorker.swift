@@ -49,7 +49,7 @@ public struct ChaosWorker: Sendable {
             return handler
         }
         let store = try ChaosStore(url: settings.store, mutant: settings.mutant)
-            .client(scripts: JobScripts.all + AgentRuns.scripts, runtime: runtime)
+            .client(scripts: JobScripts.all, runtime: runtime)
         let locks = try await connect(settings, history, runtime, log)
         let seat = WorkerSeat(
             name: name, directory: directory, settings: settings,

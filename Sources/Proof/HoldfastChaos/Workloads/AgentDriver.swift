@@ -31,7 +31,7 @@ final class AgentDriver: WorkloadDriver {
     ) throws {
         self.seed = seed
         backlog = workload.backlog
-        self.store = try store.client(scripts: JobScripts.all + AgentRuns.scripts, runtime: runtime)
+        self.store = try store.client(scripts: JobScripts.all, runtime: runtime)
         self.storeForgets = storeForgets
         ledger = Ledger("main", on: self.store)
         runs = AgentRuns(self.store)

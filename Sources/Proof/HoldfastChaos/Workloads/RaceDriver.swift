@@ -30,7 +30,7 @@ final class RaceDriver: WorkloadDriver {
         backlog = workload.backlog
         records = (1...workload.keys).map { "record-\($0)" }
         file = try RecordFile(in: directory)
-        self.store = try store.client(scripts: JobScripts.all + AgentRuns.scripts, runtime: runtime)
+        self.store = try store.client(scripts: JobScripts.all, runtime: runtime)
         runs = AgentRuns(self.store)
     }
 

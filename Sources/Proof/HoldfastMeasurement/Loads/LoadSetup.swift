@@ -9,7 +9,7 @@ extension AgentRuns {
     static func with<Value>(
         _ store: RedisConfiguration, locks: LockCluster?, _ body: (AgentRuns) async throws -> Value
     ) async throws -> Value {
-        var runs: AgentRuns = AgentRuns(RedisClient(store, scripts: JobScripts.all + AgentRuns.scripts))
+        var runs: AgentRuns = AgentRuns(RedisClient(store, scripts: JobScripts.all))
         runs.witness = locks.map { EffectWitness(locks: $0) }
         let result: Result<Value, any Error>
         do { result = .success(try await body(runs)) } catch { result = .failure(error) }

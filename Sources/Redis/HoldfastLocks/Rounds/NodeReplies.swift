@@ -20,11 +20,12 @@ final class NodeReplies: ReplySink {
     func send(_ call: ScriptCall, to node: LockNode, onlyTo runID: String?) {
         @Sendable func submit(bySource: Bool, to replies: NodeReplies) {
             let encoded: [UInt8] = call.script.encodeCall(
-                keys: call.keys, arguments: call.arguments, bySource: bySource)
+                keys: call.keys, arguments: RedisArguments(call.arguments), bySource: bySource)
             node.client.submit(encoded, onlyTo: runID, to: replies, tag: node.index)
         }
         repeats.withLock { $0[node.index] = { submit(bySource: true, to: $0) } }
         submit(bySource: false, to: self)
+        call.script.requestDigest(from: node.client)
     }
 
     func receive(_ outcome: ReplyOutcome, tag: Int) {

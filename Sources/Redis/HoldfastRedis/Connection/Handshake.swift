@@ -127,7 +127,7 @@ struct Handshake {
         case (.script(let script), .error(let text)): return refuse("the script \(script.name) was refused: \(text)")
         case (.script(let script), _):
             guard let digest = reply.text else { return refuse("SCRIPT LOAD gave no digest") }
-            script.learn(digest)
+            script.learn(digest, byHandshake: true)
             digests.append(digest)
         case (.authenticate, _), (.select, _), (.name, _), (.role, _), (.barrier, _): break
         }

@@ -20,16 +20,6 @@ package import HoldfastRedis
 /// | `P:hf:thread:NAME`, `P:hf:line:NAME` | a conversation: its active run, memory and reads, and the runs that wait |
 /// | `P:hf:watch:ID`, `P:hf:watch:stop:ID` | the channels that announce new entries, and a cancellation |
 package enum RunScripts {
-    static let all = [
-        create, append, decide, cancel, wake, reopen, remove, RunIndexScript.update,
-        AgentRuns.voteScript, RunStore.attachScript, RunConcurrency.admit, RateLine.reserve, RateLine.leave,
-        RunStore.forgetScript, RunStore.awaitClaimScript, OwnerScripts.attach, OwnerScripts.handBack,
-        OwnerScripts.adopt,
-        RouteScripts.announce, RouteScripts.forward, RouteScripts.offer, OwnerScripts.attendance, OwnerScripts.evict,
-        AgentRuns.sendScript, ArchiveGate.locate,
-        StreamScripts.append, StreamScripts.read,
-    ]
-
     /// The function of the jobs that execute runs.
     package static let function = "holdfast.agent.run"
     /// The function of the jobs that wake a run at a time, or when a job that it waits for has ended.
@@ -164,7 +154,7 @@ package enum RunScripts {
     ///   the store forgets their counter. `{'taken'}` another run has the id of the successor.
     /// Atomic: only the run's current worker writes, the parent of an ended run is always woken, and each token is
     /// counted once. An event or a cancellation reaches either the run or its successor.
-    static let append = RedisScript(
+    package static let append = RedisScript(
         name: "agent.append",
         RunLua.prelude + RunChain.startLua + """
             local id, queue, job, execution = ARGV[2], ARGV[3], ARGV[4], ARGV[5]

@@ -131,7 +131,7 @@ struct Sample: Sendable {
             let locks = try await LockCluster.connect(configuration)
             let url = store ?? cluster.storeURLs[0]
             let store = RedisClient(
-                try RedisConfiguration(url: url), scripts: JobScripts.all + AgentRuns.scripts,
+                try RedisConfiguration(url: url), scripts: JobScripts.all,
                 runtime: clock)
             do {
                 let sample = Sample(

@@ -18,7 +18,7 @@ struct PartitionedStore {
     }
 
     static func connect(_ url: String, _ body: (RedisClient) async throws -> Void) async throws {
-        let client = RedisClient(try RedisConfiguration(url: url), scripts: JobScripts.all + AgentRuns.scripts)
+        let client = RedisClient(try RedisConfiguration(url: url), scripts: JobScripts.all)
         try await body(client)
         await client.close()
     }

@@ -32,7 +32,7 @@ final class Accounts: Sendable {
             _ = try await LockCluster.initialize(nodes)
             let locks = try await LockCluster.connect(nodes)
             let store = RedisClient(
-                try RedisConfiguration(url: servers.storeURLs[0]), scripts: JobScripts.all + AgentRuns.scripts)
+                try RedisConfiguration(url: servers.storeURLs[0]), scripts: JobScripts.all)
             var failure: (any Error)?
             do {
                 try await eventually { locks.votingNodes == 3 }

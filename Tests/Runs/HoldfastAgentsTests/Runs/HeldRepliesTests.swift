@@ -11,7 +11,7 @@ import Testing
         try await RunFixture.with { fixture in
             try await fixture.run(try Agent.scripted([], .init(say: "hello")))
             let (transport, configuration) = (FaultyTransport(), fixture.server.configuration)
-            let client = RedisClient(configuration, scripts: JobScripts.all + AgentRuns.scripts, transport: transport)
+            let client = RedisClient(configuration, scripts: JobScripts.all, transport: transport)
             let link = transport.link(to: configuration.address)
             try await client.ready()
             try await fixture.client.send(RedisCommand("CLIENT", "PAUSE", 60_000, "WRITE"))
@@ -62,7 +62,7 @@ import Testing
         }
         try await RunFixture.with { fixture in
             let (transport, configuration) = (FaultyTransport(), fixture.server.configuration)
-            let client = RedisClient(configuration, scripts: JobScripts.all + AgentRuns.scripts, transport: transport)
+            let client = RedisClient(configuration, scripts: JobScripts.all, transport: transport)
             let model = SlowModel(link: transport.link(to: configuration.address))
             let agent = Agent(model: model, tools: try ToolSet([tool("look", CallLog(), .pure) { _, _ in 1 }]))
             _ = try await AgentRuns(client).run(RunRequest(agent: "test", input: "go"), id: "r") { _ in agent }

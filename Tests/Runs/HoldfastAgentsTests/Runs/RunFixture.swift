@@ -16,7 +16,7 @@ struct RunFixture: Sendable {
         _ arguments: [String] = [], _ body: @escaping @Sendable (RunFixture) async throws -> Void
     ) async throws {
         try await RedisServer.with(arguments) { server in
-            let client = RedisClient(server.configuration, scripts: JobScripts.all + AgentRuns.scripts)
+            let client = RedisClient(server.configuration, scripts: JobScripts.all)
             let result: Result<Void, any Error>
             do {
                 result = .success(

@@ -12,7 +12,13 @@ import Testing
 /// Checks the text of the scripts of runs, which no compiler sees.
 @Suite(.timeLimit(.minutes(2))) struct RunLuaTests {
     private static let scripts =
-        RunScripts.all + [
+        [
+            RunScripts.create, RunScripts.append, RunScripts.decide, RunScripts.cancel, RunScripts.wake,
+            RunScripts.reopen, RunScripts.remove, RunIndexScript.update, AgentRuns.voteScript, RunStore.attachScript,
+            RunConcurrency.admit, RateLine.reserve, RateLine.leave, RunStore.forgetScript, RunStore.awaitClaimScript,
+            OwnerScripts.attach, OwnerScripts.handBack, OwnerScripts.adopt, RouteScripts.announce, RouteScripts.forward,
+            RouteScripts.offer, OwnerScripts.attendance, OwnerScripts.evict, AgentRuns.sendScript, ArchiveGate.locate,
+            StreamScripts.append, StreamScripts.read,
             ArchiveScripts.begin, ArchiveScripts.snapshot, ArchiveScripts.evict, ArchiveScripts.restore,
             ArchiveScripts.settle, ArchiveScripts.offer, CheckpointScripts.use, CheckpointScripts.schedule,
             CheckpointScripts.due, CheckpointScripts.expire, CheckpointScripts.unlist, CheckpointScripts.export,

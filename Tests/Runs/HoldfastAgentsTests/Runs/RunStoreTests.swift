@@ -94,7 +94,7 @@ import Testing
             let gate = fixture.server.directory + "/gate"
             var configuration = RedisConfiguration(address: .unix(path: gate))
             configuration.connectTimeout = .milliseconds(50)
-            let client = RedisClient(configuration, scripts: AgentRuns.scripts)
+            let client = RedisClient(configuration)
             // The worker itself reaches the store, so that it can say how the execution ended.
             let separated = RunFixture(server: fixture.server, client: fixture.client, runs: AgentRuns(client))
             let agent = try Agent.scripted([], .init(say: "done"))

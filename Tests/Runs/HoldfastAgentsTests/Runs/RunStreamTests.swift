@@ -58,7 +58,7 @@ import Testing
     @Test func aBatchWhoseReplyIsLostIsWrittenOnce() async throws {
         try await RunFixture.with { fixture in
             let (transport, configuration) = (FaultyTransport(), fixture.server.configuration)
-            let client = RedisClient(configuration, scripts: JobScripts.all + AgentRuns.scripts, transport: transport)
+            let client = RedisClient(configuration, scripts: JobScripts.all, transport: transport)
             let link = transport.link(to: configuration.address)
             let model = StreamingModel { _, emit in
                 link.hold(replies: true)

@@ -93,7 +93,7 @@ import Testing
     static func connect(_ server: RedisConfiguration, _ mutant: SearchMutant?) async throws -> (
         people: RedisClient, digests: (old: String, new: String)?
     ) {
-        let loader = RedisClient(server, scripts: JobScripts.all + AgentRuns.scripts + [SearchFleet.census])
+        let loader = RedisClient(server, scripts: JobScripts.all + [SearchFleet.census])
         try await loader.send(RedisCommand("PING"))
         let digests = try await mutant?.install(with: loader)
         await loader.close()
