@@ -181,7 +181,7 @@ add(
             "HoldfastRunArchive",
             [
                 "HoldfastJobs", "HoldfastLocks", "HoldfastPostgres", "HoldfastRedis", "HoldfastRunStore",
-                "HoldfastRuntime",
+                "HoldfastRuntime", "HoldfastValues",
             ]),
         module(
             "HoldfastAgents",
@@ -212,8 +212,8 @@ add(
         module(
             "HoldfastBridge",
             [
-                "HoldfastAgents", "HoldfastDocuments", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess",
-                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastValues", "HoldfastWorkflows",
+                "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
+                "HoldfastResources", "HoldfastRuntime", "HoldfastValues", "HoldfastWorkflows",
             ]),
         module(
             "HoldfastCelery",
@@ -272,8 +272,9 @@ add(
         module(
             "HoldfastMeasurement",
             [
-                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRuntime", "HoldfastTerminal", "HoldfastWorkflows", histogram, log,
+                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastTerminal",
+                "HoldfastWorkflows", histogram, log,
             ]),
         module("HoldfastHistory", ["HoldfastJSON", "HoldfastRuntime"]),
         module(
@@ -338,10 +339,7 @@ add(
         module("LockFaults", ["HoldfastRedis", "HoldfastRuntime", nioCore]),
         module(
             "LockSoak",
-            [
-                "HoldfastCluster", "HoldfastLocks", "HoldfastMeasurement", "HoldfastRedis", "HoldfastRuntime",
-                "LockFaults",
-            ]),
+            ["HoldfastCluster", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LockFaults"]),
         // A process for the tests to kill while it writes to a fenced resource.
         program("resource-writer", ["HoldfastLocks", "HoldfastResources", "HoldfastSQLite"]),
         // Jobs with effects, and blows at the moments that matter.
@@ -366,7 +364,7 @@ add(
             "agent-worker",
             [
                 "AgentFaults", "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastWorkflows", "JobFaults",
+                "HoldfastRunStore", "HoldfastWorkflows", "JobFaults",
             ]),
         // A worker of agent files for the tests to kill.
         program(
@@ -576,6 +574,11 @@ add(
             ]),
         tests("InsuranceClaimTests", ["HoldfastCluster", "HoldfastProcess", "InsuranceClaim"]),
     ])
+
+// SwiftPM links all suites into one program. With only one of them, it builds only the modules that this one needs.
+if let suite = Context.environment["HOLDFAST_SUITE"] {
+    package.targets.removeAll { $0.isTest && $0.name != suite }
+}
 
 // scripts/build.sh turns the index off, but on Linux SwiftPM links no tests without an index of their own targets.
 if let store = Context.environment["HOLDFAST_TEST_INDEX"] {

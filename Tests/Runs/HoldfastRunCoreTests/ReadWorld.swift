@@ -69,9 +69,8 @@ struct ReadWorld {
         defer { runs[run] = set }
         drawn += 1
         let reads = set.reads(of: name.text, by: author, before: "\(drawn)")
-        let rule = WriteRule(
-            reads: [name: reads], repeating: mutant == .noRepeat && !rechecks ? .none : .all, run: "\(run)",
-            now: WallTime(microseconds: 0), lifetime: .seconds(1))
+        var rule = WriteRule(run: "\(run)", now: WallTime(microseconds: 0), lifetime: .seconds(1))
+        (rule.reads, rule.repeating) = ([name: reads], mutant == .noRepeat && !rechecks ? .none : .all)
         var states = NameStates()
         states.versions[name] = version(order)
         states.ages[name] = NameAge(readings: [reading(mutant == .clockIgnored ? 0 : orders[order].since)])

@@ -1,4 +1,4 @@
-import HoldfastRunCore
+import HoldfastAgents
 import Testing
 
 @Suite struct ToolSetTests {
