@@ -273,8 +273,8 @@ add(
             "HoldfastMeasurement",
             [
                 "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastTerminal",
-                "HoldfastWorkflows", histogram, log,
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal", "HoldfastWorkflows",
+                histogram, log,
             ]),
         module("HoldfastHistory", ["HoldfastJSON", "HoldfastRuntime"]),
         module(
@@ -302,8 +302,8 @@ add(
             "HoldfastBench",
             [
                 "CFloor", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastMeasurement",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LockSoak", arguments,
-                httpTypes, hummingbird, log, nioCore,
+                "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastTerminal",
+                "LockSoak", arguments, httpTypes, hummingbird, log, nioCore,
             ]),
     ])
 
@@ -382,7 +382,7 @@ add(
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastChaos", "HoldfastCommands",
                 "HoldfastCrashTesting", "HoldfastDocuments", "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory",
                 "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastModels", "HoldfastProcess", "HoldfastPrograms",
-                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces",
+                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces", "HoldfastValues",
             ]),
     ])
 
@@ -419,8 +419,8 @@ add(
         tests(
             "HoldfastLocksTests",
             [
-                "HoldfastCluster", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", "LockFaults", "LockSoak",
-                "TestWorld", metrics, metricsTestKit, tracing, inMemoryTracing,
+                "HoldfastCluster", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", "HoldfastValues", "LockFaults",
+                "LockSoak", "TestWorld", metrics, metricsTestKit, tracing, inMemoryTracing,
             ]),
         tests(
             "HoldfastResourcesTests",
@@ -445,8 +445,8 @@ add(
             "HoldfastJobsTests",
             [
                 "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastRuntime", "JobFaults", "LocalHTTPServer", "LockFaults", "RedisFixture", "TestWorld",
-                "job-worker", log, metrics, metricsTestKit, tracing, inMemoryTracing,
+                "HoldfastRuntime", "HoldfastValues", "JobFaults", "LocalHTTPServer", "LockFaults", "RedisFixture",
+                "TestWorld", "job-worker", log, metrics, metricsTestKit, tracing, inMemoryTracing,
             ]),
         tests(
             "HoldfastProgramsTests",
@@ -506,8 +506,8 @@ add(
             [
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastDocuments", "HoldfastHTTP",
                 "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
-                "HoldfastResources", "HoldfastRunCore", "HoldfastRuntime", "HoldfastTesting", "HoldfastYAML",
-                "LocalHTTPServer", "RedisFixture", "TestWorld", "agent-file-worker",
+                "HoldfastResources", "HoldfastRunCore", "HoldfastRunStore", "HoldfastRuntime", "HoldfastTesting",
+                "HoldfastValues", "HoldfastYAML", "LocalHTTPServer", "RedisFixture", "TestWorld", "agent-file-worker",
             ]),
         tests(
             "HoldfastDocumentsTests",
@@ -538,8 +538,8 @@ add(
         tests(
             "HoldfastMeasurementTests",
             [
-                "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastMeasurement", "HoldfastRedis",
-                "HoldfastRuntime",
+                "HoldfastBench", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastMeasurement",
+                "HoldfastRedis", "HoldfastRuntime",
             ]),
         tests("HoldfastHistoryTests", ["HoldfastHistory", "HoldfastRuntime"]),
         tests(

@@ -22,10 +22,13 @@ status=0
 while read -r module; do
     echo "api-docs: $module" >&2
     mkdir "$work/$module"
+    # These modules are no products, so users find their names in the module that exports them.
+    parts=HoldfastValues
+    [[ "$module" != HoldfastAgents ]] || parts=HoldfastRunCore,HoldfastModels,HoldfastRunStore,HoldfastRunArchive
     "$tools/swift-symbolgraph-extract" -module-name "$module" -I "$built/Modules" -output-dir "$work/$module" \
         -module-cache-path "$built/ModuleCache" -target "$(basename "$(dirname "$built")")" \
         -minimum-access-level public -skip-synthesized-members -skip-inherited-docs -emit-extension-block-symbols \
-        "${maps[@]}"
+        "-experimental-allowed-reexported-modules=$parts" "${maps[@]}"
     archives+=("$work/$module.doccarchive")
     "$tools/docc" convert --additional-symbol-graph-dir "$work/$module" --output-path "${archives[-1]}" \
         --fallback-display-name "$module" --fallback-bundle-identifier "$module" --warnings-as-errors \

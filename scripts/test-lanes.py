@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Reads the list of all tests, and prints each tag with the filter that chooses its tests.
 
-Swift Testing cannot filter by tags, so this finds those of Tests/Support/TestTags in the sources. It fails if a test has two
-tags, or a tag marks no test.
+Swift Testing cannot filter by tags, so this finds those of Tests/Support/TestTags in the sources. It fails if a test
+has two tags, or a tag marks no test.
 
     .build/debug/holdfastPackageTests.xctest --testing-library swift-testing --list-tests | scripts/test-lanes.py Tests
 """

@@ -2,7 +2,6 @@ import HTTPTypes
 import Hummingbird
 public import Logging
 import NIOCore
-import Synchronization
 
 /// Serves `GET /metrics` for Prometheus, `GET /health` for whether the process can work, and `GET /health/live`
 /// for whether it answers.

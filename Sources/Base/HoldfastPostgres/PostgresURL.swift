@@ -1,5 +1,3 @@
-import Foundation
-
 /// The address of a PostgreSQL database, as libpq reads it. It prints without its password.
 package struct PostgresURL: Sendable, Hashable, CustomStringConvertible {
     let text: String

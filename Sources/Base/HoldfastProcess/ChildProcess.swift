@@ -112,18 +112,7 @@ public final class ChildProcess: Sendable {
     public func terminate(grace: Duration, runtime: any Runtime = LiveRuntime()) async -> ExitStatus {
         signal(.terminate)
         signal(.resume)
-        let shielded = Task {  // tidy:allow seam because clean-up is shielded from the caller's cancellation
-            await withTaskGroup(of: Void.self) { group in
-                group.addTask {
-                    try? await runtime.sleep(for: grace)
-                    if !Task.isCancelled { self.endByForce() }
-                }
-                let status = await self.wait()
-                group.cancelAll()
-                return status
-            }
-        }
-        return await shielded.value
+        return await awaitEnd(within: grace, runtime, force: { self.endByForce() }, wait: { await self.wait() })
     }
 }
 

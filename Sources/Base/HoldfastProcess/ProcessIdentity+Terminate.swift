@@ -6,17 +6,23 @@ extension ProcessIdentity {
     public func terminate(grace: Duration, runtime: any Runtime = LiveRuntime()) async {
         signal(.terminate)
         signal(.resume)
-        let shielded = Task {  // tidy:allow seam because clean-up is shielded from the caller's cancellation
-            await withTaskGroup(of: Void.self) { group in
-                group.addTask {
-                    try? await runtime.sleep(for: grace)
-                    if !Task.isCancelled { signal(.kill) }
-                }
-                // Nobody cancels this task.
-                try? await waitForEnd()
-                group.cancelAll()
-            }
-        }
-        await shielded.value
+        await awaitEnd(within: grace, runtime, force: { signal(.kill) }, wait: { _ = try? await waitForEnd() })
     }
+}
+
+/// Calls `force` if `wait` has not returned after `grace`. The caller's cancellation reaches neither.
+func awaitEnd<End: Sendable>(
+    within grace: Duration, _ runtime: any Runtime, force: @escaping @Sendable () -> Void,
+    wait: @escaping @Sendable () async -> End
+) async -> End {
+    await Task {  // tidy:allow seam because clean-up is shielded from the caller's cancellation
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask {
+                try? await runtime.sleep(for: grace)
+                if !Task.isCancelled { force() }
+            }
+            defer { group.cancelAll() }
+            return await wait()
+        }
+    }.value
 }

@@ -1,4 +1,3 @@
-import Foundation
 import HoldfastProcess
 
 /// Colours and weights, on terminals that want them only.

@@ -42,7 +42,6 @@ package struct FileNode: Sendable {
         return elements[index]
     }
 
-    package var elements: [FileNode] { if case .sequence(let elements) = content { elements } else { [] } }
     package var names: [String] { if case .mapping(let members) = content { members.map(\.name) } else { [] } }
     package var text: String? { if case .scalar(let text, _) = content { text } else { nil } }
 }

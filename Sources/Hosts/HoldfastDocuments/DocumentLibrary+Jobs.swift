@@ -1,5 +1,4 @@
 public import HoldfastJobs
-import HoldfastRuntime
 
 extension DocumentLibrary {
     /// The function that workers run for each upload.

@@ -1,4 +1,3 @@
-import Foundation
 import HoldfastProcess
 public import HoldfastRuntime
 

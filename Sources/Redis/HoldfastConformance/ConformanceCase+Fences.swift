@@ -1,5 +1,4 @@
 import HoldfastLocks
-import HoldfastResources
 
 extension ConformanceCase {
     static let fences: [ConformanceCase] = [

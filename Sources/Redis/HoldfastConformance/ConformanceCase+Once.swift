@@ -1,4 +1,3 @@
-import HoldfastLocks
 import HoldfastResources
 
 extension ConformanceCase {

@@ -1,6 +1,5 @@
 public import HoldfastJobs
 import HoldfastProcess
-import HoldfastRuntime
 
 /// The built-in job that runs a command. Its arguments are the command's name and arguments.
 public struct CommandJob: Sendable {

@@ -60,9 +60,10 @@ public final class RedisScript: Sendable {
 
         func receive(_ outcome: ReplyOutcome, tag: Int) {
             switch outcome {
-            case .failed: script.wasRequested.store(false, ordering: .relaxed)
-            // A user who may not load scripts goes on sending the source.
-            case .reply(let reply): if reply.kind != .error { script.learn(reply.text, byHandshake: false) }
+            case .reply(let reply) where reply.kind != .error: script.learn(reply.text, byHandshake: false)
+            // A server that refuses the command for good goes on getting the source.
+            case .reply(let reply) where ["NOPERM ", "ERR "].contains(where: reply.text.hasPrefix): break
+            default: script.wasRequested.store(false, ordering: .relaxed)
             }
         }
     }

@@ -1,5 +1,4 @@
 package import HoldfastLocks
-import HoldfastRuntime
 
 /// The limits that all adapters share, so that a value accepted by one store is accepted by every other.
 package enum ResourceBounds {

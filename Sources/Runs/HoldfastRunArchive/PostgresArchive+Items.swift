@@ -1,4 +1,3 @@
-import Foundation
 import HoldfastPostgres
 import HoldfastRedis
 import HoldfastRuntime

@@ -1,6 +1,5 @@
 import HoldfastPostgres
 import HoldfastRedis
-import HoldfastRuntime
 
 struct PostgresRuns: ArchivedRuns {
     /// Counting stops here, unless the table of totals has the answer.

@@ -14,7 +14,7 @@ public import HoldfastAgents
 ///         return payment.cents
 ///     }
 ///
-/// Workers execute it after ``HoldfastAgents/AgentRuns/serve(in:workflows:agent:observe:)``.
+/// Workers execute it after `AgentRuns.serve(in:workflows:agent:observe:)`.
 public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: Sendable {
     /// The name under which runs are started, 1 to 200 bytes.
     public let name: String

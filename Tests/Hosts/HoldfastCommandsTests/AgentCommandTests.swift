@@ -69,7 +69,7 @@ import Testing
                     "--model", "openai:m", "--base-url", server.url, "--dir", cluster.directory, "--json", "hi",
                 ])
                 let result = try #require(try await command.execute { lines.add($0) })
-                #expect(result.text == "hello")
+                #expect(result.end?.text == "hello")
             }
             let events = try lines.all.map { try JSONValue(text: $0)["event"] }
             #expect(events == ["model_asked", "model_answered", "finished"])

@@ -107,7 +107,7 @@ struct RuleTests {
         ("HoldfastNowhere", "let a = 1"),
     ])
     func upwardImport(_ module: String, _ line: String) {
-        #expect(lines(.imports, line, path: "Sources/\(module)/Bad.swift") == [1])
+        #expect(lines(.imports, line, path: "Sources/Group/\(module)/Bad.swift") == [1])
     }
 
     @Test(arguments: [
@@ -116,7 +116,7 @@ struct RuleTests {
         ("HoldfastLocks", "import HoldfastLocks"),
     ])
     func downwardImport(_ module: String, _ line: String) {
-        #expect(lines(.imports, line, path: "Sources/\(module)/Good.swift").isEmpty)
+        #expect(lines(.imports, line, path: "Sources/Group/\(module)/Good.swift").isEmpty)
     }
 
     @Test(arguments: [

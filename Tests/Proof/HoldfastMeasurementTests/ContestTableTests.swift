@@ -1,6 +1,8 @@
 import HoldfastMeasurement
 import Testing
 
+@testable import HoldfastBench
+
 @Suite struct ContestTableTests {
     @Test func aReportGivesItsNumbersAndPercentiles() throws {
         let json = #"{"cycles": 7, "names": "own", "kept": true, "bulk": null, "acquire_us": {"p50": 1.5, "max": 9}}"#

@@ -2,6 +2,7 @@
 @testable import HoldfastJobs
 @testable import HoldfastPrograms
 import HoldfastRuntime
+import HoldfastValues
 
 extension Parser {
     /// What people type as arguments.

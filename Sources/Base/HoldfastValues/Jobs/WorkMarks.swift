@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 /// Names the list on the lock nodes that has the marks of one job or task of a run's call.
 package struct WorkMarks: Sendable, Hashable {
     package let name: String

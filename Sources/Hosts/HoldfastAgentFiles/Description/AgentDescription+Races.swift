@@ -1,5 +1,3 @@
-import HoldfastAgents
-
 extension AgentDescription {
     /// Advice about tools that seem to read and write the same thing without saying so. Two runs of such an agent can
     /// lose each other's updates. A file is correct in spite of it.

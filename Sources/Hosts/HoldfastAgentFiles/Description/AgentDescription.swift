@@ -1,5 +1,4 @@
 public import HoldfastAgents
-import HoldfastRuntime
 
 /// An agent as its file describes it, complete: a run carries it, so that any worker can go on with exactly what the
 /// run began with. Secrets do not travel, only the names of the variables that hold them.

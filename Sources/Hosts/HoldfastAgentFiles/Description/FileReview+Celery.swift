@@ -1,4 +1,3 @@
-import HoldfastAgents
 import HoldfastYAML
 
 extension FileReview {

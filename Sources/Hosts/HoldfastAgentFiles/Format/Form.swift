@@ -1,5 +1,3 @@
-import HoldfastAgents
-
 /// What may stand in a place of an agent file. The check of a file, its messages and the schema for editors all follow
 /// from it.
 indirect enum Form: Sendable {

@@ -1,4 +1,3 @@
-import HoldfastAgents
 import HoldfastHTTP
 import HoldfastRuntime
 

@@ -1,4 +1,3 @@
-import HoldfastAgents
 import HoldfastBridge
 import HoldfastProcess
 import HoldfastRuntime

@@ -1,5 +1,4 @@
 import HoldfastAgents
-import HoldfastLocks
 import HoldfastRedis
 import HoldfastResources
 

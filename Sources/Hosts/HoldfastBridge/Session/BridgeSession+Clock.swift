@@ -1,7 +1,6 @@
 import HoldfastAgents
 import HoldfastJobs
 import HoldfastRedis
-import HoldfastRuntime
 
 /// The clock of a test.
 extension BridgeSession {

@@ -1,6 +1,5 @@
 import HoldfastAgents
 import HoldfastRedis
-import HoldfastRuntime
 import Synchronization
 
 /// Runs whose code the client executes.

@@ -24,11 +24,6 @@ extension BridgeSession {
         return .null
     }
 
-    func releaseLocks(_ fields: Fields) async throws -> JSONValue {
-        await peer.letGo(of: [try fields.integer("call")])
-        return .null
-    }
-
     /// Answers the question about an aborted attempt with the result that its function has returned after all.
     /// - Returns: whether there was such a question.
     func settleLate(_ fields: Fields) async throws -> Bool {

@@ -1,5 +1,4 @@
 import HoldfastAgents
-import HoldfastJobs
 import HoldfastLocks
 import HoldfastResources
 import HoldfastRuntime

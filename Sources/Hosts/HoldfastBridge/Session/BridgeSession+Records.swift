@@ -1,5 +1,4 @@
 import HoldfastAgents
-import HoldfastProcess
 import HoldfastRuntime
 
 /// The records of runs: finding, copying and deleting them.

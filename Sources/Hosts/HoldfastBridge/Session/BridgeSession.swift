@@ -66,7 +66,7 @@ package final class BridgeSession: Sendable {
             let open: [OpenRequest] = self.requests.withLock { Array($0.values) }
             for request in open { request.cancel() }
             for request in open { await request.end() }
-            await self.peer.letGo(of: self.peer.keptCalls)
+            await self.peer.letGoOfAll()
             await self.servers.close()
         }
         if let failure { throw failure }
@@ -163,7 +163,9 @@ package final class BridgeSession: Sendable {
         case "run.cancelled": return .bool(try await servers.runs().isCancelled(try fields.text("run")))
         case "run.checkpoints": return try await useCheckpoints(fields)
         case "call.keep": return try await keepLocks(request)
-        case "call.release": return try await releaseLocks(fields)
+        case "call.release":
+            await peer.letGo(of: try fields.integer("call"))
+            return .null
         case "call.settle": return .bool(try await settleLate(fields))
         case "run.patched": return .bool(try executions.isPatched(fields))
         case "run.outage": return try outagePause(fields)
@@ -195,7 +197,7 @@ package final class BridgeSession: Sendable {
                 pausedSince = since
                 let span: Duration = since.duration(to: runtime.now)
                 for request in requests.withLock({ Array($0.values) }) { request.clientIsPaused(for: span) }
-                if span >= Self.longestPause { await peer.letGo(of: peer.keptCalls) }
+                if span >= Self.longestPause { await peer.letGoOfAll() }
             }
         }
     }

@@ -1,8 +1,6 @@
 import HoldfastAgents
 import HoldfastJobs
 import HoldfastLocks
-import HoldfastRedis
-import HoldfastRuntime
 import HoldfastValues
 import HoldfastWorkflows
 

@@ -1,5 +1,4 @@
 import HoldfastAgents
-import HoldfastJobs
 import HoldfastValues
 
 /// The fields that start a run.

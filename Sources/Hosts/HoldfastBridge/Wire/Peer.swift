@@ -71,7 +71,7 @@ final class Peer: Sendable {
             call.context.resultType?.value = given["type"]
             let hasEnded: Bool = given["error"]?["may_run_on"] != true
             call.context.resultType?.hasFunctionEnded = hasEnded
-            if isKept, hasEnded { await letGo(of: [number]) }
+            if isKept, hasEnded { await letGo(of: number) }
             // Only the client knows which of its errors say something about the data.
             if let compared = given.json["compared"] {
                 call.context.access?.report(compared: compared)
@@ -99,11 +99,9 @@ final class Peer: Sendable {
     /// A call that waits for its answer.
     func openCall(_ number: Int64) -> Call? { calls.withLock { $0.open[number]?.call } }
 
-    var keptCalls: [Int64] { calls.withLock { Array($0.kept.keys) } }
+    func letGo(of number: Int64) async { await calls.withLock { $0.kept.removeValue(forKey: number) }?.letGo() }
 
-    func letGo(of numbers: [Int64]) async {
-        for number in numbers { await calls.withLock { $0.kept.removeValue(forKey: number) }?.letGo() }
-    }
+    func letGoOfAll() async { for number in calls.withLock({ $0.kept.keys }) { await letGo(of: number) } }
 
     func takeAbortedCall(_ number: Int64) -> Call? { calls.withLock { $0.aborted.removeValue(forKey: number) } }
 

@@ -1,6 +1,5 @@
 import ArgumentParser
 import HoldfastAgents
-import HoldfastJobs
 import HoldfastRuntime
 import HoldfastValues
 

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import HoldfastAgents
 import HoldfastRedis
 import HoldfastRuntime

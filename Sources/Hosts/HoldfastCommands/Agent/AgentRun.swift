@@ -2,9 +2,7 @@ import ArgumentParser
 import Glibc
 import HoldfastAgentFiles
 import HoldfastAgents
-import HoldfastJobs
 import HoldfastProcess
-import HoldfastResources
 
 /// `holdfast agent run`
 struct AgentRun: AsyncParsableCommand {

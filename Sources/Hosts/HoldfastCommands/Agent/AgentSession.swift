@@ -118,7 +118,6 @@ struct AgentOutcome: Sendable {
     var printFailure: String?
 
     var isComplete: Bool { end?.status == .completed }
-    var text: String? { end?.text }
 
     /// - Parameter isKept: Whether the servers of the run outlive this command.
     /// - Throws: `CommandFailure` unless the run has completed.

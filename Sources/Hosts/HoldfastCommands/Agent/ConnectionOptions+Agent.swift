@@ -1,9 +1,7 @@
 import Foundation
 import HoldfastAgents
 import HoldfastCluster
-import HoldfastJobs
 import HoldfastProcess
-import HoldfastRedis
 import HoldfastRuntime
 
 extension ConnectionOptions {

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import HoldfastAgents
 
 /// `--model`: which model, by its kind and its file or name.

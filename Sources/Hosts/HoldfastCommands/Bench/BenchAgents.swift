@@ -1,5 +1,4 @@
 import ArgumentParser
-import HoldfastAgents
 import HoldfastChaos
 import HoldfastCluster
 import HoldfastJobs

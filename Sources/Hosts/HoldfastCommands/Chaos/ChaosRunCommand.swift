@@ -1,7 +1,6 @@
 import ArgumentParser
 import Foundation
 import HoldfastChaos
-import HoldfastHistory
 
 struct ChaosRunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

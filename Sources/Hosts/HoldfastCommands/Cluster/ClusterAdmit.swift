@@ -2,7 +2,6 @@ import ArgumentParser
 import Foundation
 import HoldfastLocks
 import HoldfastRedis
-import HoldfastRuntime
 
 struct ClusterAdmit: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

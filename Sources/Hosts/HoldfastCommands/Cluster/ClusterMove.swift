@@ -1,7 +1,5 @@
 import ArgumentParser
 import HoldfastLocks
-import HoldfastRedis
-import HoldfastRuntime
 
 struct ClusterMove: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

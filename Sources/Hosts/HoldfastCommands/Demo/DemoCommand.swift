@@ -3,7 +3,6 @@ import Foundation
 import HoldfastChaos
 import HoldfastGateway
 import HoldfastLocks
-import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
 

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import HoldfastDocuments
 import HoldfastJobs
 import HoldfastRuntime

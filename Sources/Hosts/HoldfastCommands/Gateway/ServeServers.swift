@@ -1,4 +1,3 @@
-import HoldfastAgents
 import HoldfastCluster
 import HoldfastJobs
 import HoldfastLocks

@@ -6,7 +6,6 @@ import HoldfastGateway
 import HoldfastHTTP
 import HoldfastJobs
 import HoldfastLocks
-import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
 

@@ -1,6 +1,5 @@
 import HoldfastJobs
 import HoldfastLocks
-import HoldfastRedis
 
 extension ConnectionOptions {
     /// Runs `body` with handlers that connect to the lock nodes when a job first needs a mark. Most workers never do.

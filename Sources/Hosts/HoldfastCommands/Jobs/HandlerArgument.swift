@@ -1,6 +1,5 @@
 import ArgumentParser
 import HoldfastJobs
-import HoldfastPrograms
 
 /// `tasks.add='./add.py --fast'`: a function and the program that runs its jobs.
 struct HandlerArgument: ExpressibleByArgument, Sendable, Hashable {

@@ -1,6 +1,5 @@
 import ArgumentParser
 import HoldfastJobs
-import HoldfastRuntime
 
 struct JobList: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

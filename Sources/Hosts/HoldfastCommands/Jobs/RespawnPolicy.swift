@@ -1,5 +1,4 @@
 import HoldfastProcess
-import HoldfastRuntime
 
 /// When the place of a worker that has ended is filled again: a value, for one place in a pool.
 struct RespawnPolicy: Sendable, Hashable {

@@ -2,7 +2,6 @@ import ArgumentParser
 import Foundation
 import HoldfastHTTP
 import HoldfastJobs
-import HoldfastProcess
 
 /// Whether and how a worker delivers webhooks.
 struct WebhookOptions: ParsableArguments {

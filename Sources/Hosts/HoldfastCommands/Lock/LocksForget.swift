@@ -1,7 +1,6 @@
 import ArgumentParser
 import HoldfastLocks
 import HoldfastRedis
-import HoldfastRuntime
 import Synchronization
 
 struct LocksForget: AsyncParsableCommand {

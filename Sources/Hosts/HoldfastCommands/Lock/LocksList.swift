@@ -1,6 +1,5 @@
 import ArgumentParser
 import HoldfastLocks
-import HoldfastRedis
 import HoldfastRuntime
 
 struct LocksList: AsyncParsableCommand {

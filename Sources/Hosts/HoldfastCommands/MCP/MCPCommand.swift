@@ -1,5 +1,4 @@
 import ArgumentParser
-import HoldfastJobs
 import HoldfastLocks
 import HoldfastMCP
 import HoldfastProcess

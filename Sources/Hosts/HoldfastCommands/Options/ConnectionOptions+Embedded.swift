@@ -2,7 +2,6 @@ import ArgumentParser
 import Glibc
 import HoldfastCluster
 import HoldfastProcess
-import HoldfastRuntime
 import Synchronization
 
 extension ConnectionOptions {

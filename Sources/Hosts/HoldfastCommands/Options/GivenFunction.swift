@@ -1,6 +1,5 @@
 import HoldfastJSON
 import HoldfastPrograms
-import HoldfastRuntime
 
 /// The name of a function, as the command line has it.
 enum GivenFunction {

@@ -4,7 +4,6 @@ import HoldfastAgentFiles
 import HoldfastAgents
 import HoldfastCluster
 import HoldfastCrashTesting
-import HoldfastHistory
 import HoldfastLocks
 import HoldfastRuntime
 

@@ -1,11 +1,9 @@
 import ArgumentParser
-import Foundation
 import HoldfastChaos
 import HoldfastHistory
 import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
-import HoldfastRedisTLS
 
 struct VerifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,3 @@
-import GRDB
-
 /// The tables of a collection's file, and how the file is known as ours.
 enum CollectionSchema {
     /// "HFDO", for `file(1)` and for us.

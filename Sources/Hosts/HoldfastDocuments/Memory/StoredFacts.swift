@@ -1,4 +1,3 @@
-import Foundation
 import HoldfastAgents
 import HoldfastDigest
 import HoldfastJobs

@@ -1,5 +1,4 @@
 import Foundation
-import HoldfastRuntime
 
 extension DocumentParser {
     /// The words by which a stored remark tells that a program was missing.

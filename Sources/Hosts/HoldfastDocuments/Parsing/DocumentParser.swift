@@ -1,5 +1,3 @@
-import Foundation
-import HoldfastProcess
 import HoldfastRuntime
 
 /// Finds the blocks of a file's text, whatever kind of file it is.

@@ -1,4 +1,3 @@
-import Foundation
 import HoldfastAgents
 import HoldfastPostgres
 import HoldfastRuntime

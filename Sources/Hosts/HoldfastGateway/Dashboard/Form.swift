@@ -1,4 +1,3 @@
-import Foundation
 import HTTPTypes
 
 /// The fields that a browser sent with a form.

@@ -1,6 +1,4 @@
-import HTTPTypes
 import HoldfastAgents
-import HoldfastRuntime
 import Hummingbird
 import NIOCore
 

@@ -1,4 +1,3 @@
-import Foundation
 import HTTPTypes
 
 /// Finds the endpoint for a request.

@@ -6,9 +6,7 @@ extension HTTPField.Name {
     static let fencingToken = HTTPField.Name(FencingHeaders.token)!
     static let fencingFence = HTTPField.Name(FencingHeaders.fence)!
     static let fencingSequence = HTTPField.Name(FencingHeaders.sequence)!
-    static let idempotencyKey = HTTPField.Name(FencingHeaders.key)!
     static let idempotentReplayed = HTTPField.Name(FencingHeaders.replayed)!
-    static let lastEventID = HTTPField.Name("Last-Event-ID")!
     static let mcpMethod = HTTPField.Name("Mcp-Method")!
     static let mcpSession = HTTPField.Name("Mcp-Session-Id")!
     static let proxyToken: HTTPField.Name = HTTPField.Name("Holdfast-Proxy-Token")!

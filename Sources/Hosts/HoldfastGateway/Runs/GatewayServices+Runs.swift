@@ -1,8 +1,5 @@
-import Foundation
 import HTTPTypes
 import HoldfastAgents
-import HoldfastJobs
-import HoldfastRedis
 import HoldfastRuntime
 import Hummingbird
 

@@ -1,5 +1,4 @@
 import HoldfastAgents
-import HoldfastRuntime
 
 extension ListedRun {
     /// - Parameters:

@@ -1,5 +1,4 @@
 public import HoldfastAgents
-import HoldfastHTTP
 import HoldfastProcess
 public import HoldfastRuntime
 import Synchronization

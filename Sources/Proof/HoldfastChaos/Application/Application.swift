@@ -1,5 +1,4 @@
 import HoldfastProcess
-import HoldfastRuntime
 
 /// A user's own programs, which a scenario runs in place of a workload. Each is a command line for a shell.
 package struct Application: Sendable, Hashable {

@@ -1,4 +1,3 @@
-import HoldfastHistory
 public import HoldfastRuntime
 
 /// The demonstration: agents change a shared ledger while their workers and lock nodes are killed and paused. Then the

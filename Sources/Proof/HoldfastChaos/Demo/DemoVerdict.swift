@@ -1,5 +1,4 @@
 public import HoldfastHistory
-import HoldfastRuntime
 
 /// The result of a demonstration.
 public struct DemoVerdict: Sendable, Hashable {

@@ -1,6 +1,5 @@
 import Foundation
 import HoldfastCluster
-import HoldfastRedis
 import HoldfastRuntime
 
 extension Injector {

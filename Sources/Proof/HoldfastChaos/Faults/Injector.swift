@@ -1,6 +1,5 @@
 import HoldfastCluster
 import HoldfastHistory
-import HoldfastProcess
 import HoldfastRuntime
 import Synchronization
 

@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 /// What a link does to the bytes that pass.
 struct LinkFault: Sendable, Hashable {
     enum Direction: Sendable { case request, reply }

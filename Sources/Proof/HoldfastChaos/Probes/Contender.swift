@@ -1,5 +1,4 @@
 import HoldfastProcess
-import HoldfastRuntime
 
 /// One of the two clients of a probe: an adapter behind links of its own.
 final class Contender {

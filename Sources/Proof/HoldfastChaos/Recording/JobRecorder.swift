@@ -1,6 +1,5 @@
 import HoldfastHistory
 import HoldfastJobs
-import HoldfastRedis
 import Synchronization
 
 /// Writes down what happens to a worker's jobs.

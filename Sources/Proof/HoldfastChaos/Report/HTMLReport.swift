@@ -1,5 +1,4 @@
 import HoldfastHistory
-import HoldfastRuntime
 
 /// One page that needs nothing else: verdicts, a timeline, latencies, violations, and how to repeat the run.
 enum HTMLReport {

@@ -1,5 +1,4 @@
 import Algorithms
-import Foundation
 import HoldfastHistory
 
 /// The time axis that all drawings of a report share, and how their numbers are written.

@@ -1,5 +1,4 @@
 public import HoldfastHistory
-import HoldfastRuntime
 
 /// The result of a run.
 public struct ChaosResult: Sendable, Hashable, Codable {

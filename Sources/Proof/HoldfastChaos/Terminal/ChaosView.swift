@@ -1,4 +1,3 @@
-import HoldfastRuntime
 import HoldfastTerminal
 import Synchronization
 

@@ -1,5 +1,4 @@
 import HoldfastHistory
-import HoldfastProcess
 import HoldfastRuntime
 
 /// A client process of `holdfast verify --adapter`. It increments counters under another library's lock, writes the

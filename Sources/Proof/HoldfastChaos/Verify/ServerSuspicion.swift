@@ -1,6 +1,5 @@
 import Foundation
 public import HoldfastRedis
-import HoldfastRuntime
 
 /// A reason why a server may not be a lock node that can be tested, as one sentence.
 public struct ServerSuspicion: Sendable, Hashable, CustomStringConvertible {

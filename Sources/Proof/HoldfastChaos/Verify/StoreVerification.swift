@@ -1,5 +1,4 @@
 import Foundation
-import HoldfastAgents
 import HoldfastHistory
 import HoldfastJobs
 public import HoldfastLocks

@@ -1,6 +1,5 @@
 import Foundation
 import HoldfastRedis
-import HoldfastRuntime
 import NIOCore
 import NIOPosix
 import Synchronization

@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 extension Verification {
     /// A fault of the clients or their connections, which needs no control over the nodes.
     public enum Fault: String, Sendable, Hashable, CaseIterable {

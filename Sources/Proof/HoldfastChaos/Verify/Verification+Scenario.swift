@@ -1,4 +1,3 @@
-import HoldfastHistory
 import HoldfastRuntime
 
 extension Verification {

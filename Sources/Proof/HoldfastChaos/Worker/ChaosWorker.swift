@@ -1,4 +1,3 @@
-import HoldfastAgents
 import HoldfastHistory
 import HoldfastJobs
 import HoldfastLocks

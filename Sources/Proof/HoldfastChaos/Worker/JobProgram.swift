@@ -1,5 +1,4 @@
 public import Foundation
-import HoldfastJobs
 import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime

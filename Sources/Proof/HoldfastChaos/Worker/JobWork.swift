@@ -1,6 +1,5 @@
 import HoldfastJobs
 import HoldfastPrograms
-import HoldfastRedis
 import HoldfastRuntime
 
 /// Jobs with an effect each.

@@ -1,5 +1,4 @@
 import Glibc
-import HoldfastAgents
 import HoldfastHistory
 import HoldfastRuntime
 import Synchronization

@@ -1,5 +1,4 @@
 import HoldfastHistory
-import HoldfastLocks
 import HoldfastRedis
 import HoldfastResources
 import HoldfastRuntime

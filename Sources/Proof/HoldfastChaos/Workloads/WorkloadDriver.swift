@@ -1,4 +1,3 @@
-import HoldfastHistory
 import HoldfastJobs
 import HoldfastRuntime
 

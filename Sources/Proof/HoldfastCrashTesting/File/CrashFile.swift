@@ -65,7 +65,4 @@ package struct CrashFile: Sendable {
 /// The commands of a crash file, by the names of their fields.
 enum Role: String, Sendable, CaseIterable {
     case start, resume, approve, cancel, setup, teardown
-
-    /// Whether the command is a part of the program under test, and so gets the addresses of the stand-ins.
-    var isProgram: Bool { self != .setup && self != .teardown }
 }

@@ -1,5 +1,3 @@
-import HoldfastAgents
-
 /// Finds out whether runs without faults show enough to judge the others. A test that sees nothing must not pass.
 struct CleanRunCheck {
     let file: CrashFile

@@ -1,5 +1,4 @@
 import HoldfastChaos
-import HoldfastHistory
 
 extension CrashReport {
     /// The XML that CI servers read, with a test case for each run.

@@ -1,5 +1,4 @@
 import HoldfastAgents
-import HoldfastHTTP
 import HoldfastRuntime
 
 /// A request at a boundary.

@@ -1,6 +1,5 @@
 import Foundation
 import HoldfastAgents
-import HoldfastChaos
 import HoldfastHTTP
 import HoldfastProcess
 import HoldfastRuntime

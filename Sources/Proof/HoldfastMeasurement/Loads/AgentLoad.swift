@@ -4,7 +4,6 @@ public import HoldfastLocks
 public import HoldfastRedis
 import HoldfastRuntime
 import HoldfastWorkflows
-import Logging
 
 /// Measures durable runs of an agent whose model answers immediately and whose tool does nothing. What remains is the
 /// runtime's own cost per step; a step is an answer, a call and its result.

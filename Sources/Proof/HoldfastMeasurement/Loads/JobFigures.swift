@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 /// The results of a ``JobLoad``.
 public struct JobFigures: Sendable {
     public var jobs: Int

@@ -2,7 +2,6 @@ public import HoldfastJobs
 import HoldfastProcess
 public import HoldfastRedis
 import HoldfastRuntime
-import Logging
 import Synchronization
 
 /// Measures a job queue: jobs are enqueued one by one and in bulk, then run, and finally picked up by an idle worker.

@@ -2,9 +2,7 @@ import HoldfastAgents
 import HoldfastJobs
 package import HoldfastLocks
 package import HoldfastRedis
-import HoldfastRuntime
 import HoldfastWorkflows
-import Logging
 
 /// Measures whole runs of a short workflow, from the call to the result. Its steps count as effects, and do nothing.
 package struct RunLoad: Sendable {

@@ -1,5 +1,4 @@
 package import HoldfastRedis
-import HoldfastRuntime
 
 /// The yardstick of a ``Ratio``: one plain write to a server, which includes the processor, the network and the disk.
 package enum ReferenceWrite {

@@ -1,4 +1,3 @@
-import Foundation
 import HoldfastChaos
 
 /// The results of a benchmark as one page that needs no other file and no script.

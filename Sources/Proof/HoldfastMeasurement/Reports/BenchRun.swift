@@ -27,14 +27,14 @@ extension BenchRun {
 }
 
 /// Percentiles in microseconds.
-struct BenchSpans: Encodable, Sendable {
-    var p50: Double
-    var p99: Double
-    var p999: Double
-    var max: Double
+package struct BenchSpans: Encodable, Sendable {
+    package var p50: Double
+    package var p99: Double
+    package var p999: Double
+    package var max: Double
 
     /// Nil when there are none.
-    init?(_ latencies: Latencies) {
+    package init?(_ latencies: Latencies) {
         let times: [Double] = [50, 99, 99.9, 100].compactMap { latencies.percentile($0)?.inMicroseconds }
         guard times.count == 4 else { return nil }
         (p50, p99, p999, max) = (times[0], times[1], times[2], times[3])

@@ -1,4 +1,4 @@
 extension [Double] {
     /// The middle value, or the larger of the two middle values. Nil for an empty array.
-    var median: Double? { isEmpty ? nil : sorted()[count / 2] }
+    package var median: Double? { isEmpty ? nil : sorted()[count / 2] }
 }

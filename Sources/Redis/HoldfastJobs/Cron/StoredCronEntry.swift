@@ -1,5 +1,4 @@
 import Foundation
-import HoldfastRedis
 public import HoldfastRuntime
 
 /// A cron entry as stored in Redis.

@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 extension NewJob {
     /// The fields of the job's record that most jobs of a batch share: all except `data`, `description`, and the state
     /// and times, which the server sets. Fields without a value are left out, because each one costs. Python's `rq`

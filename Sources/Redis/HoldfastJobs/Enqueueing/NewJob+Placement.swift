@@ -1,5 +1,3 @@
-import Foundation
-import HoldfastRedis
 import HoldfastRuntime
 
 extension NewJob {

@@ -1,5 +1,4 @@
 public import HoldfastRedis
-import HoldfastRuntime
 
 /// A named queue on one Redis server, shared with Python's `rq`.
 ///

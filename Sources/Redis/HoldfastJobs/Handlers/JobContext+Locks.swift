@@ -1,5 +1,4 @@
 public import HoldfastLocks
-import HoldfastRuntime
 
 extension JobContext {
     /// Runs `body` while holding a lock on the lock nodes in ``HandlerRegistry/locks``.

@@ -1,5 +1,4 @@
 import Foundation
-import HoldfastRedis
 
 extension JobContext {
     /// The names in `meta` that ``report(progress:_:)`` sets.

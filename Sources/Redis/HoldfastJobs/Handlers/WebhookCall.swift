@@ -1,5 +1,3 @@
-import Foundation
-
 /// The arguments of a delivery, as the completion script writes them (``Lua/follow``).
 struct WebhookCall: Decodable, Sendable {
     let hook: Webhook

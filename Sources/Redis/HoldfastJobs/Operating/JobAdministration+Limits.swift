@@ -1,5 +1,4 @@
 import HoldfastRedis
-import HoldfastRuntime
 
 extension JobAdministration {
     /// A limit and how much of it is used.

@@ -1,5 +1,4 @@
 import HoldfastRedis
-import HoldfastRuntime
 
 extension Queue {
     /// How many finished and failed jobs a queue keeps, in addition to their TTLs.

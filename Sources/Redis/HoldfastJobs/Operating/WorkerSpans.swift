@@ -1,4 +1,3 @@
-import HoldfastRuntime
 import HoldfastValues
 import Tracing
 

@@ -1,5 +1,3 @@
-import Foundation
-
 /// Writes texts, whole numbers and truth values as JSON, with exactly the same bytes as ``JSONEncoder/rq``.
 ///
 /// Most arguments of jobs are of these types. The encoder creates several objects for each value, which took half of a

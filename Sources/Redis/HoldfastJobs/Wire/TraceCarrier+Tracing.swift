@@ -1,5 +1,4 @@
 import Foundation
-import HoldfastRedis
 import HoldfastValues
 package import Tracing
 

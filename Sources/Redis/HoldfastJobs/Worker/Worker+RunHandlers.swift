@@ -1,6 +1,5 @@
 import HoldfastRedis
 import HoldfastRuntime
-import Logging
 import Synchronization
 
 extension Worker {

@@ -1,5 +1,4 @@
 import HoldfastLocks
-import HoldfastRuntime
 
 extension Worker {
     /// Leaves a mark on the lock nodes before the handler of a job that must not run twice.

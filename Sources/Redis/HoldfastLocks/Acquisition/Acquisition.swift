@@ -1,4 +1,3 @@
-import HoldfastRedis
 import HoldfastValues
 
 /// The decisions of one attempt to acquire a lock, as a value: the nodes' answers go in, actions come out. ``Round``

@@ -1,5 +1,3 @@
-import HoldfastRedis
-
 /// Translates between nodes and an ``Acquisition``: replies to answers, actions to requests.
 struct AcquisitionMachine: RoundMachine {
     enum Verdict: Sendable {

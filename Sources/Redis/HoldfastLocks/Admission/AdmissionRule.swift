@@ -1,4 +1,3 @@
-import HoldfastRuntime
 import HoldfastValues
 
 /// Decides whether a node may vote. The rule applies to one *incarnation* of a node: one run of its server, from a

@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 /// Decides whether a node may be admitted because an operator says so. The same facts give the same verdict.
 ///
 /// The operator's floor replaces one thing only: a majority of other nodes, which would tell the largest token. The

@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 /// What all nodes and all clients of a lock cluster agree on.
 public struct ClusterDescriptor: Sendable, Hashable {
     /// 32 random hexadecimal digits, chosen when the cluster was initialised.

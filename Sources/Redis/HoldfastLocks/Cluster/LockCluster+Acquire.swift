@@ -1,4 +1,3 @@
-import HoldfastRedis
 import HoldfastRuntime
 
 extension LockCluster {

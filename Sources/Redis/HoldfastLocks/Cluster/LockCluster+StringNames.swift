@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 /// The calls that take lock names, with the names as plain text. Each throws ``LockError/invalid(_:)`` if a text is no
 /// valid ``LockName``.
 extension LockCluster {

@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 extension LockCluster {
     /// Runs `body` while holding a lock, and renews the lease every third of its TTL.
     ///

@@ -1,5 +1,4 @@
 import HoldfastRedis
-import HoldfastRuntime
 import HoldfastValues
 
 /// Makes a diagnosis of the facts about the nodes. The same facts give the same diagnosis.

@@ -1,5 +1,4 @@
 import HoldfastRedis
-import HoldfastRuntime
 
 /// The facts about one node, without any judgement.
 struct NodeFacts: Sendable {

@@ -1,5 +1,4 @@
 import HoldfastRedis
-import HoldfastRuntime
 import HoldfastValues
 
 /// Reads the locks that the nodes hold, in two passes over all nodes. The first finds the names, the second reads what

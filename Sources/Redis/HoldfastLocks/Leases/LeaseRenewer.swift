@@ -1,4 +1,3 @@
-import HoldfastRedis
 import HoldfastRuntime
 
 /// Renews one lease, every third of its TTL, until it is told to stop or the lease is lost.

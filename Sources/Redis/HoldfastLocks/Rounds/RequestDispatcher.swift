@@ -1,5 +1,4 @@
 import HoldfastRedis
-import HoldfastRuntime
 import Synchronization
 
 /// Sends the rounds' requests to the nodes. Requests of many locks that are made within one turn of the strand travel

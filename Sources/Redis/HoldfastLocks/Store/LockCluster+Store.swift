@@ -1,4 +1,3 @@
-import HoldfastRedis
 import HoldfastRuntime
 
 /// Waits for a store that is its own lock node.

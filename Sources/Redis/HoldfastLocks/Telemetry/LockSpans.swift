@@ -1,4 +1,3 @@
-import HoldfastRuntime
 import Tracing
 
 /// A cluster's spans; see ``LockTelemetry``.

@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 /// How the shared connection and the lent ones are opened, and how they stay authenticated.
 extension Link {
     /// Opens the stream of a pipeline. On the strand only.

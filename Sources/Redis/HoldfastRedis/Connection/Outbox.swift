@@ -1,5 +1,4 @@
 import DequeModule
-import HoldfastRuntime
 import NIOCore
 
 /// Commands on their way to the socket, as a value guarded by its pipeline's lock. Only appends and swaps happen

@@ -1,5 +1,4 @@
 import HoldfastDigest
-import HoldfastLocks
 
 /// What the records beside a file say, and how they are written. A value: nothing here touches a disk.
 ///

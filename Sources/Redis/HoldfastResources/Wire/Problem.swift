@@ -1,4 +1,3 @@
-import Foundation
 import HoldfastLocks
 
 /// The reason why a fenced request was refused, in the format of RFC 9457: `application/problem+json`.

@@ -1,4 +1,3 @@
-import HoldfastJobs
 import HoldfastRuntime
 
 /// An attempt that has ended.

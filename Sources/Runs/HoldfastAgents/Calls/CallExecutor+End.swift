@@ -1,4 +1,3 @@
-import HoldfastJobs
 import HoldfastRuntime
 
 extension CallExecutor {

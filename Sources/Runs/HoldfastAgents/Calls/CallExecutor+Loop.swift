@@ -199,9 +199,7 @@ extension CallExecutor {
             agenda.first = min(agenda.first, index)
         }
     }
-}
 
-extension CallExecutor {
     /// After a wake, makes only the calls due whose children have ended. Otherwise all calls are polled again.
     mutating func narrowPolls(_ agenda: inout CallAgenda) async {
         let wakes: Int = journal.wakes

@@ -1,7 +1,6 @@
 import HoldfastJobs
 import HoldfastLocks
 import HoldfastRuntime
-import Synchronization
 
 /// The executor's part in ``SharedNames``: it has writes checked, and closes claims.
 extension CallExecutor {

@@ -1,4 +1,3 @@
-import HoldfastLocks
 import HoldfastRuntime
 import HoldfastValues
 import Synchronization

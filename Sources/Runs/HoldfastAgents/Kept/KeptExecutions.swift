@@ -1,5 +1,3 @@
-import HoldfastJobs
-import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
 

@@ -1,4 +1,3 @@
-import HoldfastJobs
 import HoldfastLocks
 package import HoldfastRuntime
 import HoldfastValues

@@ -1,4 +1,3 @@
-import HoldfastLocks
 import HoldfastRuntime
 
 /// Gives an executor the steps that a workflow's code asks for, and ends the code's pauses and time limits.

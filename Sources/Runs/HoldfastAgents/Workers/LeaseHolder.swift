@@ -1,5 +1,4 @@
 import HoldfastJobs
-import HoldfastRuntime
 
 /// The worker or the process that has taken a run's job.
 struct LeaseHolder: Sendable {

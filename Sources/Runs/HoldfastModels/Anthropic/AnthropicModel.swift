@@ -26,9 +26,7 @@ public struct AnthropicModel: Model {
     /// name.
     public var options: [String: JSONValue] = [:]
 
-    private let client: HTTPClient
-    private let runtime: any Runtime
-    private let logger: Logger
+    private let channel: ModelExchange.Channel
     private let dialects = Learned<AnthropicDialect>()
     private let ends: Learned<AnswerEnds> = Learned()
 
@@ -43,9 +41,7 @@ public struct AnthropicModel: Model {
         self.name = name
         self.baseURL = baseURL
         self.apiKey = apiKey
-        self.client = client
-        self.runtime = runtime
-        self.logger = logger
+        channel = (client, runtime, logger)
     }
 
     public func complete(_ request: ModelRequest) async throws(ModelError) -> ModelResponse {
@@ -57,8 +53,7 @@ public struct AnthropicModel: Model {
     ) async throws(ModelError) -> ModelResponse {
         let names: ArgumentNames = ArgumentNames(request.tools)
         let request: ModelRequest = names.translate(request)
-        let exchange = ModelExchange(
-            client: client, runtime: runtime, logger: logger, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
+        let exchange = ModelExchange(channel: channel, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
         var headers = headers
         headers["anthropic-version"] = headers["anthropic-version"] ?? "2023-06-01"
         if let apiKey { headers["x-api-key"] = apiKey.secret }

@@ -10,9 +10,9 @@ import Logging
 /// jitter. A ``UselessAnswer`` is asked for again too. An answer that breaks the protocol is final, because another one
 /// would cost the same and seldom help.
 struct ModelExchange: Sendable {
-    let client: HTTPClient
-    let runtime: any Runtime
-    let logger: Logger
+    typealias Channel = (client: HTTPClient, runtime: any Runtime, logger: Logger)
+
+    let channel: Channel
     let retry: RetryPolicy
     /// Removed from what the server says.
     let apiKey: APIKey?
@@ -52,18 +52,19 @@ struct ModelExchange: Sendable {
             {
                 continue
             }
-            let start: Instant = firstFailure ?? runtime.now
+            let start: Instant = firstFailure ?? channel.runtime.now
             firstFailure = start
             guard failure.isRetryable,
-                let pause = retry.pause(after: attempt, elapsed: start.duration(to: runtime.now), runtime: runtime)
+                let pause = retry.pause(
+                    after: attempt, elapsed: start.duration(to: channel.runtime.now), runtime: channel.runtime)
             else { throw failure.error }
             let wait = failure.retryAfter.map { min($0, retry.longestRetryAfter) } ?? pause
             attempt += 1
             let next = ModelRetry(error: failure.error, attempt: attempt, attempts: retry.attempts, wait: wait)
             // Whoever is told need not read the log.
-            logger.log(level: onRetry == nil ? .warning : .notice, "\(next)")
+            channel.logger.log(level: onRetry == nil ? .warning : .notice, "\(next)")
             onRetry?(next)
-            do { try await runtime.sleep(for: wait) } catch { throw .cancelled }
+            do { try await channel.runtime.sleep(for: wait) } catch { throw .cancelled }
         }
     }
 
@@ -81,9 +82,9 @@ struct ModelExchange: Sendable {
         var pause: Duration?
         var whole: [UInt8] = []
         do {
-            let stream = try await client.stream(request)
+            let stream = try await channel.client.stream(request)
             head = stream.head
-            pause = head.headers.retryPause(now: runtime.wallTime)
+            pause = head.headers.retryPause(now: channel.runtime.wallTime)
             if head.isSuccess, head.headers["Content-Type"]?.lowercased().hasPrefix("text/event-stream") == true {
                 return try await read(stream.body, assembler, onText)
             }

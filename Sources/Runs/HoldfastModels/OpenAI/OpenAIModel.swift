@@ -27,9 +27,7 @@ public struct OpenAIModel: Model {
     /// More members of each request, such as `["reasoning_effort": "low"]`. They replace others of the same name.
     public var options: [String: JSONValue] = [:]
 
-    private let client: HTTPClient
-    private let runtime: any Runtime
-    private let logger: Logger
+    private let channel: ModelExchange.Channel
     /// What was learned about the server at ``baseURL``.
     private let dialects = Learned<OpenAIDialect>()
     private let ends: Learned<AnswerEnds> = Learned()
@@ -47,9 +45,7 @@ public struct OpenAIModel: Model {
         self.streams = streams
         self.retry = retry
         self.headers = headers
-        self.client = client
-        self.runtime = runtime
-        self.logger = logger
+        channel = (client, runtime, logger)
     }
 
     public func complete(_ request: ModelRequest) async throws(ModelError) -> ModelResponse {
@@ -59,8 +55,7 @@ public struct OpenAIModel: Model {
     public func complete(
         _ request: ModelRequest, onText: @escaping @Sendable (String) -> Void
     ) async throws(ModelError) -> ModelResponse {
-        let exchange = ModelExchange(
-            client: client, runtime: runtime, logger: logger, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
+        let exchange = ModelExchange(channel: channel, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
         var dialect = dialects[baseURL] ?? OpenAIDialect(baseURL: baseURL)
         var body = JSONValue.null
         return try await exchange.ask(request, OpenAIStreamAssembler(), onText: onText) { request in

@@ -23,9 +23,7 @@ public struct OpenAIResponsesModel: Model {
     /// More members of each request, such as `["reasoning": ["effort": "high"]]`. They replace others of the same name.
     public var options: [String: JSONValue] = [:]
 
-    private let client: HTTPClient
-    private let runtime: any Runtime
-    private let logger: Logger
+    private let channel: ModelExchange.Channel
     /// Members of requests that a server has refused.
     private let learned = Learned<ResponsesDialect>()
 
@@ -37,9 +35,7 @@ public struct OpenAIResponsesModel: Model {
         self.name = name
         self.baseURL = baseURL
         self.apiKey = apiKey
-        self.client = client
-        self.runtime = runtime
-        self.logger = logger
+        channel = (client, runtime, logger)
     }
 
     public func complete(_ request: ModelRequest) async throws(ModelError) -> ModelResponse {
@@ -49,8 +45,7 @@ public struct OpenAIResponsesModel: Model {
     public func complete(
         _ request: ModelRequest, onText: @escaping @Sendable (String) -> Void
     ) async throws(ModelError) -> ModelResponse {
-        let exchange = ModelExchange(
-            client: client, runtime: runtime, logger: logger, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
+        let exchange = ModelExchange(channel: channel, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
         let dialect: OpenAIDialect = OpenAIDialect(baseURL: baseURL)
         let authorized = dialect.authorize(headers, apiKey)
         var known: ResponsesDialect = learned[baseURL] ?? ResponsesDialect()

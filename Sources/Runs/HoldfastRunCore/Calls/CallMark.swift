@@ -24,9 +24,7 @@ package struct CallMark: Sendable, Hashable {
     package static func digest(_ arguments: JSONValue) -> String { String(RunNames.digest(arguments.text).prefix(16)) }
 
     package var text: String { "\(writer) \(activation.microseconds) \(place) \(attempt) \(arguments) \(tool)" }
-}
 
-extension CallMark {
     /// Nil if `text` is no mark.
     package init?(_ text: String) {
         let parts: [Substring] = text.split(separator: " ", maxSplits: 5, omittingEmptySubsequences: false)

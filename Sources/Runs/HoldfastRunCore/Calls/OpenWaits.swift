@@ -5,7 +5,6 @@ package struct OpenWaits: Sendable {
     private var reasons: [String] = []
     private var dues: [WallTime] = []
 
-    var isEmpty: Bool { reasons.isEmpty }
     /// The reasons in words. The journal gets them after each result, so a long list is cut.
     package var reason: String {
         reasons.prefix(5).joined(separator: ", ") + (reasons.count > 5 ? ", and \(reasons.count - 5) more" : "")

@@ -3,9 +3,9 @@
 package struct PolledCalls: Sendable {
     /// The journal's ``RunJournal/wakes`` before these polls.
     package private(set) var wakes: Int = 0
+    private var polled: Set<CallPlace> = []
 
     package init() {}
-    private var polled: Set<CallPlace> = []
 
     package var count: Int { polled.count }
 

@@ -1,7 +1,5 @@
 /// Finds the earlier equal call of a tool that guards against repetitions, see ``RepeatPolicy``.
 package struct RepeatGuard: Sendable {
-
-    package init() {}
     package enum Twin: Sendable, Hashable {
         /// The equal call has not ended yet.
         case open
@@ -27,6 +25,8 @@ package struct RepeatGuard: Sendable {
     }
 
     private var indexes: [String: Index] = [:]
+
+    package init() {}
 
     package mutating func twin(of index: Int, _ order: CallOrder, in table: CallTable) -> Twin? {
         let tool: AnyTool = order.tool

@@ -22,9 +22,7 @@ package struct ClaimHolder: Sendable, Hashable {
     package func isSameCall(as other: ClaimHolder) -> Bool {
         (prefix, run, place) == (other.prefix, other.run, other.place)
     }
-}
 
-extension ClaimHolder {
     /// Nil if `text` names no holder.
     package init?(_ text: String) {
         guard let parts = (try? JSONValue(text: text))?.array?.compactMap(\.string), parts.count >= 6,

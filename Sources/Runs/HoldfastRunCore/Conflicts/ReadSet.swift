@@ -1,4 +1,3 @@
-import HoldfastRuntime
 import HoldfastValues
 
 /// The reads on which a run's writes rest, as a value. It follows from the journal.

@@ -60,9 +60,7 @@ public struct ModelAttachment: Sendable, Hashable {
         guard text.utf8.contains(UInt8(ascii: "[")), text.contains(markerStart) else { return [] }
         return text.matches(of: /\[attachment\x20([0-9a-f]{32})\x20/).map { String($0.output.1) }
     }
-}
 
-extension ModelAttachment {
     /// The Base64 in a value that has the form of ``json``.
     package static func base64(in value: JSONValue) -> String? {
         let text: String? =

@@ -25,9 +25,7 @@ public struct CallDetails: Sendable, Hashable {
         members["type"] = type
         return members
     }
-}
 
-extension CallDetails {
     /// - Parameter json: The stored end of a call.
     init(stored json: JSONValue) {
         self.init(mayHaveTakenEffect: json["mayHaveTakenEffect"]?.bool ?? true, isDenied: json["denied"] == true)

@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 /// The status of a run.
 public enum RunStatus: String, Sendable, Hashable, CaseIterable {
     /// The run waits until another run of its thread has ended.

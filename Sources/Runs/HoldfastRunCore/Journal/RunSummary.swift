@@ -1,5 +1,3 @@
-import HoldfastRuntime
-
 /// The numbers that the store keeps beside a run's journal: for lists, and for the limits of the runs above and below.
 package struct RunSummary: Sendable {
     var turns: Int = 0

@@ -1,5 +1,4 @@
 package import HoldfastRuntime
-import HoldfastValues
 
 /// The meaning of a run's limits for one activation, computed from its journal.
 package struct RunAdmission: Sendable {

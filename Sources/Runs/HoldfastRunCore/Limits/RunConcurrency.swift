@@ -1,6 +1,3 @@
-import HoldfastRuntime
-import HoldfastValues
-
 /// How many runs of an agent all workers together execute at once. The others wait without a worker, oldest first.
 ///
 /// A run that waits for a person, a job or another run does not count.

@@ -40,9 +40,7 @@ public struct RunLimits: Sendable, Hashable {
             throw .invalid("a deadline and the span of a rate must be 1 ms to \(Self.longestSpan), not \(span)")
         }
     }
-}
 
-extension RunLimits {
     var json: JSONValue {
         var members: [String: JSONValue] = [:]
         members["runs"] = concurrency.runs.map { .integer(Int64($0)) }

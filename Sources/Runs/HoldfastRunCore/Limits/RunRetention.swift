@@ -1,5 +1,3 @@
-import HoldfastValues
-
 /// Limits for the ended runs of one agent. They replace ``AgentRuns/retention``, and the worker that ends a run applies
 /// them.
 ///

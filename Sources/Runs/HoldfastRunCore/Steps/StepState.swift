@@ -80,9 +80,7 @@ package struct StepState: RunProjection {
         guard let charged else { return account.noteMissingPrice(of: "the model \(turn.model)") }
         cost = (cost ?? 0) + charged
     }
-}
 
-extension StepState {
     /// The position of the first undo. The steps that clean up come before it.
     package var firstUndo: Int { forward.count + calls.steps[forward.count...].prefix { $0[0].wanted.isCleanup }.count }
 

@@ -1,5 +1,3 @@
-import HoldfastValues
-
 /// A tool that takes its arguments as JSON. It wraps another tool, or a closure.
 public struct AnyTool: Tool {
     package typealias Body = @Sendable (JSONValue, ToolContext) async throws -> JSONValue

@@ -1,5 +1,4 @@
 package import HoldfastRuntime
-import HoldfastValues
 import Synchronization
 
 /// Tells the parts of one execution that its run was cancelled, before they would next read the journal.

@@ -14,9 +14,7 @@ public struct ToolCall: Sendable, Hashable, Codable {
         self.tool = tool
         self.arguments = arguments
     }
-}
 
-extension ToolCall {
     /// The arguments. Models may leave them out if there are none, and Groq writes `null`.
     package var givenArguments: String {
         arguments == "null" || arguments.allSatisfy(\.isWhitespace) ? "{}" : arguments

@@ -1,5 +1,3 @@
-import HoldfastValues
-
 /// Tells why a call failed, and whether it took effect.
 ///
 /// A tool can throw other errors, but they do not tell whether the call took effect. Then the outcome counts as

@@ -1,4 +1,3 @@
-import HoldfastJobs
 import HoldfastRedis
 
 /// Lets retention, erasure and export reach the checkpoints of frameworks; see ``CheckpointScripts``.

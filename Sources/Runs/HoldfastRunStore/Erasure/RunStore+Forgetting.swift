@@ -1,4 +1,3 @@
-import HoldfastJobs
 import HoldfastRedis
 
 /// Takes runs out of the memory of threads.

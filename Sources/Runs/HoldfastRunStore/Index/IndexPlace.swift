@@ -17,9 +17,7 @@ package struct IndexPlace: Sendable, Hashable, Comparable {
     package static func < (left: IndexPlace, right: IndexPlace) -> Bool {
         left.score != right.score ? left.score < right.score : left.id.utf8.lexicographicallyPrecedes(right.id.utf8)
     }
-}
 
-extension IndexPlace {
     package init(_ text: String) throws(RunError) {
         guard let dot = text.firstIndex(of: "."), let score = Int64(text[..<dot]), (0..<1 << 53).contains(score) else {
             throw .invalid("the place of a page must be `next` of the page before it")

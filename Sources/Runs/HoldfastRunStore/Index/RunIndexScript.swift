@@ -160,8 +160,8 @@ package enum RunIndexScript {
           if over[entry.status] then add(entry, entry.status, 1) end
         end
         local function sync(id)
-          local known = record(P .. '\(RunKey.infix)' .. id, 'status', 'updated', 'created', 'agent', 'thread', 'parent',
-            'summary')
+          local known = record(P .. '\(RunKey.infix)' .. id, 'status', 'updated', 'created', 'agent', 'thread',
+            'parent', 'summary')
           local status, stored = known.status, call('HGET', index, id)
           local entry = stored and cjson.decode(stored)
           if entry then

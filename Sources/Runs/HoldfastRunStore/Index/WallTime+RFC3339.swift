@@ -1,4 +1,3 @@
-import HoldfastJobs
 package import HoldfastRuntime
 import HoldfastValues
 

@@ -1,5 +1,4 @@
 import HoldfastLocks
-import HoldfastRuntime
 
 /// The runs that continue one another. The id of each of them leads to the newest one.
 ///

@@ -1,4 +1,3 @@
-import HoldfastJobs
 package import HoldfastRedis
 
 /// The attachments of a run. They are stored once, in `P:hf:files:ID`, and expire with the run. Later runs of its

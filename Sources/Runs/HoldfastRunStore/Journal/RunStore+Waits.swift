@@ -1,6 +1,5 @@
 package import HoldfastJobs
 import HoldfastRedis
-import HoldfastRuntime
 
 /// The results that runs wait for, beside decisions of people.
 extension RunStore {

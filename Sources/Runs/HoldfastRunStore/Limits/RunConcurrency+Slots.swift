@@ -1,6 +1,4 @@
-import HoldfastJobs
 import HoldfastRedis
-import HoldfastRuntime
 
 extension RunConcurrency {
     /// A gate is the set `P:hf:slots:GATE` of the runs that have a slot, and their line `P:hf:slotline:GATE`. A run's

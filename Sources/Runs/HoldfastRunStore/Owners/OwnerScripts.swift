@@ -1,6 +1,5 @@
 import HoldfastJobs
 package import HoldfastRedis
-import HoldfastRuntime
 
 /// The scripts that pass a run between the workers and a process that executes it itself; see ``Attachment``.
 package enum OwnerScripts {

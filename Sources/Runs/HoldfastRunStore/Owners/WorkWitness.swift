@@ -1,8 +1,7 @@
-import HoldfastJobs
 import HoldfastLocks
 import HoldfastValues
 
-private struct MarkedWork: CallWitness {
+struct MarkedWork: CallWitness {
     let marks: WorkMarks
     let nodes: LockCluster
 

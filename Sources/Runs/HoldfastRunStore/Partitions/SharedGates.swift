@@ -1,4 +1,3 @@
-import HoldfastJobs
 import HoldfastRedis
 
 /// The gates of ``RunConcurrency`` where runs are in several partitions. A gate is in the partition of its name.

@@ -45,7 +45,8 @@ enum StreamScripts {
             end
             local function append(at)
               local P, id, queue, job, execution, writer, batch, limit, ledger, count = unpack(ARGV, at, at + 9)
-              local hash, stream, channel = P .. '\(RunKey.infix)' .. id, P .. ':hf:stream:' .. id, P .. ':hf:watch:' .. id
+              local hash, stream = P .. '\(RunKey.infix)' .. id, P .. ':hf:stream:' .. id
+              local channel = P .. ':hf:watch:' .. id
               local known = record(hash, 'job', 'status', 'entries', 'streamed', 'streams')
               \(RunScripts.ownerGuard)
               -- After the end of the run, nothing would let a new key expire.

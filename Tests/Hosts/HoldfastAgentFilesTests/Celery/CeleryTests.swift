@@ -1,6 +1,7 @@
 import HoldfastJobs
 import HoldfastProcess
 import HoldfastRedis
+import HoldfastValues
 import RedisFixture
 import TestTags
 import TestWorld
@@ -10,6 +11,7 @@ import Testing
 @testable import HoldfastAgents
 @testable import HoldfastCelery
 @testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 /// Agent files beside a real Celery worker.
 enum CeleryChecks {
@@ -164,7 +166,7 @@ enum CeleryChecks {
                     id: "forgotten-\(hasWitness)", name: "billing.send_invoice", queue: "mail",
                     keywords: ["order": "7"],
                     options: CeleryOptions())
-                let witness = CallWitness(marks: WorkMarks(task.id, lifetime: .seconds(600)), nodes: world.locks)
+                let witness = MarkedWork(marks: WorkMarks(task.id, lifetime: .seconds(600)), nodes: world.locks)
                 if hasWitness { task.witness = witness }
                 _ = try await client.send(task)
                 try await eventually { peer.effects.count == 1 }

@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastRuntime
+import HoldfastValues
 import Testing
 
 @testable import HoldfastJobs

@@ -1,6 +1,7 @@
 import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 import JobFaults
 import TestWorld
 import Testing

@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 import TestWorld
 import Testing
 

@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 @testable import HoldfastJobs
 

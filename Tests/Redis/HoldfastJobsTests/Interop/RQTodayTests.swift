@@ -2,6 +2,7 @@ import Foundation
 import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 import TestTags
 import Testing
 

@@ -1,3 +1,4 @@
+import HoldfastValues
 import Testing
 
 @testable import HoldfastLocks

@@ -1,4 +1,5 @@
 import HoldfastRuntime
+import HoldfastValues
 import Testing
 
 @testable import HoldfastLocks

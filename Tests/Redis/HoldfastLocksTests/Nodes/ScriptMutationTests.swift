@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastCluster
 import HoldfastRedis
+import HoldfastValues
 import Testing
 
 @testable import HoldfastLocks

@@ -1,6 +1,7 @@
 import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 import TestTags
 import TestWorld
 import Testing

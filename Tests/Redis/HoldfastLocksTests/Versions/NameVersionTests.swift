@@ -1,5 +1,6 @@
 import HoldfastCluster
 import HoldfastRedis
+import HoldfastValues
 import TestWorld
 import Testing
 

@@ -1,6 +1,7 @@
 import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 import LockFaults
 import TestWorld
 import Testing

@@ -1,4 +1,5 @@
 import HoldfastRedis
+import HoldfastValues
 import Testing
 
 @testable import HoldfastLocks

@@ -8,6 +8,7 @@ import Testing
 @testable import HoldfastAgents
 @testable import HoldfastModels
 @testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 /// Which events count as done, not done and unknown, and the guards around a call.
 @Suite("The outcomes of calls", .timeLimit(.minutes(1))) struct CallOutcomeTests {

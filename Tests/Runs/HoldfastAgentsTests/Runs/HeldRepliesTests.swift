@@ -6,12 +6,15 @@ import RedisFixture
 import TestWorld
 import Testing
 
+@testable import HoldfastRunStore
+
 @Suite(.timeLimit(.minutes(1))) struct HeldRepliesTests {
     @Test func aDeletionWhoseReplyIsLostSucceeds() async throws {
         try await RunFixture.with { fixture in
             try await fixture.run(try Agent.scripted([], .init(say: "hello")))
             let (transport, configuration) = (FaultyTransport(), fixture.server.configuration)
-            let client = RedisClient(configuration, scripts: JobScripts.all, transport: transport)
+            // The server must know the script, or the held reply is only its request for the source.
+            let client = RedisClient(configuration, scripts: [RunScripts.remove], transport: transport)
             let link = transport.link(to: configuration.address)
             try await client.ready()
             try await fixture.client.send(RedisCommand("CLIENT", "PAUSE", 60_000, "WRITE"))
@@ -62,7 +65,8 @@ import Testing
         }
         try await RunFixture.with { fixture in
             let (transport, configuration) = (FaultyTransport(), fixture.server.configuration)
-            let client = RedisClient(configuration, scripts: JobScripts.all, transport: transport)
+            let client = RedisClient(
+                configuration, scripts: JobScripts.all + [StreamScripts.append], transport: transport)
             let model = SlowModel(link: transport.link(to: configuration.address))
             let agent = Agent(model: model, tools: try ToolSet([tool("look", CallLog(), .pure) { _, _ in 1 }]))
             _ = try await AgentRuns(client).run(RunRequest(agent: "test", input: "go"), id: "r") { _ in agent }

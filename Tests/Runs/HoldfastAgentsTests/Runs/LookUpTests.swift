@@ -9,6 +9,7 @@ import Testing
 @testable import HoldfastModels
 @testable import HoldfastRunCore
 @testable import HoldfastWorkflows
+@testable import HoldfastRunStore
 
 @Suite("Look-ups of unknown outcomes", .timeLimit(.minutes(3))) struct LookUpTests {
     private static let asks = ToolEffect.unprotected(onUnknown: .askHuman)

@@ -7,6 +7,7 @@ import Testing
 
 @testable import HoldfastAgents
 @testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 @Suite("One owner", .timeLimit(.minutes(2))) struct RunOwnerTests {
     /// A worker is frozen while it asks for the second answer, another one finishes the run, and the first wakes up.

@@ -6,6 +6,7 @@ import Testing
 
 @testable import HoldfastAgents
 @testable import HoldfastRunCore
+@testable import HoldfastRunStore
 
 @Suite("Runs go to workers that know them", .timeLimit(.minutes(2))) struct RunRoutingTests {
     private static func only(_ name: String, strangers: Counter = Counter()) -> AgentRuns.Directory {

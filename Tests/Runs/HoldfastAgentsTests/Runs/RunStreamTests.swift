@@ -58,7 +58,9 @@ import Testing
     @Test func aBatchWhoseReplyIsLostIsWrittenOnce() async throws {
         try await RunFixture.with { fixture in
             let (transport, configuration) = (FaultyTransport(), fixture.server.configuration)
-            let client = RedisClient(configuration, scripts: JobScripts.all, transport: transport)
+            // The server must know the script, or the held reply is only its request for the source.
+            let client = RedisClient(
+                configuration, scripts: JobScripts.all + [StreamScripts.append], transport: transport)
             let link = transport.link(to: configuration.address)
             let model = StreamingModel { _, emit in
                 link.hold(replies: true)

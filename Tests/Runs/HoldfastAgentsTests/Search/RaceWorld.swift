@@ -3,6 +3,7 @@ import HoldfastRuntime
 
 @testable import HoldfastAgents
 @testable import HoldfastJobs
+@testable import HoldfastRunCore
 
 /// Runs that race for two names, and the service behind the names. A seed decides all of it but the timing.
 final class RaceWorld: Sendable, CustomStringConvertible {

@@ -2,6 +2,7 @@ import HoldfastRedis
 
 @testable import HoldfastAgents
 @testable import HoldfastJobs
+@testable import HoldfastRunStore
 
 /// The rules that hold for a whole tree of runs, see Tests/README.md.
 enum SearchRule: Sendable, Hashable { case once, cancel, budget, input, progress, truth, shutdown, fresh, limit, event }

@@ -160,6 +160,6 @@ def test_a_store_of_today_could_go_on_with_its_archive(postgres_server, monkeypa
         write_dump(made / ARCHIVE, "--schema", "holdfast_archive", both.archive_url)
         # A sample is opened years after it was made.
         with both.redis as store:
-            for key in store.keys():
+            for key in store.scan_iter():
                 store.persist(key)
     continue_both(releases.pack(made, BOTH, otherwise=tmp_path), tmp_path / "sample", postgres_server, monkeypatch)

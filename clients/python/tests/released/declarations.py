@@ -1,4 +1,4 @@
-"""Prints the public names and signatures of a package, in the form of Tests/Project/ReleasedTests/Interface/Interface.swift.
+"""Prints the public names and signatures of a package, in the form of Interface.swift in ReleasedTests.
 
 It reads the sources and imports nothing, so it needs none of the frameworks. A name is public if an `__all__` has it.
 Each line is one promise, so that a further option or a wider type only adds lines.

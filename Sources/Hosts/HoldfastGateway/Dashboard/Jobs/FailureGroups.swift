@@ -1,6 +1,5 @@
 import HoldfastDigest
 import HoldfastJobs
-import HoldfastRuntime
 
 /// Failed jobs with the same reason. Numbers in it may differ: `no order 7` and `no order 8` are one reason.
 struct FailureGroup: Sendable {

@@ -1,5 +1,4 @@
 import HoldfastLocks
-import HoldfastRuntime
 
 /// Are the locks healthy?
 extension Dashboard {

@@ -1,6 +1,4 @@
 import HoldfastAgents
-import HoldfastJobs
-import HoldfastRuntime
 import HoldfastValues
 
 /// What an agent wants to do and why. Below that are the answers that a person can give, or what was decided.

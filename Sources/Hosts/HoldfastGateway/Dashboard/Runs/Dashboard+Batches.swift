@@ -1,6 +1,5 @@
 import HTTPTypes
 import HoldfastAgents
-import HoldfastJobs
 import HoldfastRuntime
 import HoldfastValues
 

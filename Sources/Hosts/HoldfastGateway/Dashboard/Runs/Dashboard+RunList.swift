@@ -1,5 +1,4 @@
 import HoldfastAgents
-import HoldfastJobs
 import HoldfastRuntime
 import HoldfastValues
 

@@ -1,4 +1,3 @@
-import HoldfastAgents
 import HoldfastRuntime
 
 /// How the steps of a run look: each with its time, its place in the run's time, and its texts inside.

@@ -1,7 +1,6 @@
 import HoldfastAgents
 import HoldfastJobs
 import HoldfastRedis
-import HoldfastRuntime
 import Synchronization
 
 /// Brings the news of runs to the requests that wait for them.

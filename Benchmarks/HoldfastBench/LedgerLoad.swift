@@ -1,19 +1,20 @@
-package import HoldfastCluster
+import HoldfastCluster
 import HoldfastLocks
+import HoldfastMeasurement
 import HoldfastRedis
 import HoldfastResources
 
 /// Whole transfers: two quorum locks, raise and read, commit, release.
-package struct LedgerLoad {
+struct LedgerLoad {
     let cluster: LocalCluster
     let span: Duration
 
-    package init(on cluster: LocalCluster, for span: Duration) {
+    init(on cluster: LocalCluster, for span: Duration) {
         self.cluster = cluster
         self.span = span
     }
 
-    package func run() async throws -> ContestTable {
+    func run() async throws -> ContestTable {
         var table: ContestTable = .throughput("ledger")
         let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
         _ = try await LockCluster.initialize(configuration)

@@ -1,10 +1,11 @@
+import HoldfastMeasurement
 import HoldfastTerminal
 
 /// Collects the rounds of several contestants, and shows their medians.
-package struct ContestTable: Sendable {
-    package struct Row: Sendable, Encodable {
-        package let name: String
-        package let figures: [String: Double]
+struct ContestTable: Sendable {
+    struct Row: Sendable, Encodable {
+        let name: String
+        let figures: [String: Double]
     }
 
     private let title: String
@@ -12,13 +13,13 @@ package struct ContestTable: Sendable {
     private var contestants: [(name: String, clients: Int?, rounds: [FigureSet])] = []
 
     /// - Parameter columns: The name of each figure to show, with its heading.
-    package init(_ title: String, columns: KeyValuePairs<String, String>) {
+    init(_ title: String, columns: KeyValuePairs<String, String>) {
         self.title = title
         self.columns = Array(columns)
     }
 
     /// A table for figures that were made from a ``Throughput``.
-    package static func throughput(_ title: String) -> ContestTable {
+    static func throughput(_ title: String) -> ContestTable {
         ContestTable(
             title,
             columns: [
@@ -28,7 +29,7 @@ package struct ContestTable: Sendable {
     }
 
     /// Adds one round. A contestant has a row for each number of clients.
-    package mutating func add(_ figures: FigureSet, of name: String, clients: Int? = nil) {
+    mutating func add(_ figures: FigureSet, of name: String, clients: Int? = nil) {
         var figures: FigureSet = figures
         figures["clients"] = clients.map(Double.init)
         if let place = contestants.firstIndex(where: { $0.name == name && $0.clients == clients }) {
@@ -38,7 +39,7 @@ package struct ContestTable: Sendable {
         }
     }
 
-    package var medians: [Row] {
+    var medians: [Row] {
         contestants.map { name, _, rounds in
             let values: [String: [Double]] = Dictionary(
                 rounds.flatMap(\.values).map { ($0.key, [$0.value]) }, uniquingKeysWith: +)
@@ -47,7 +48,7 @@ package struct ContestTable: Sendable {
     }
 
     /// Writes the table to standard output.
-    package func show() throws {
+    func show() throws {
         var table: Table = Table([title] + columns.map(\.value), right: Set(1...columns.count))
         for row in medians {
             let cells: [String] = columns.map { row.figures[$0.key].map(BenchText.amount) ?? "-" }

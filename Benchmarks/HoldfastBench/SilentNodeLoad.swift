@@ -1,24 +1,25 @@
-package import HoldfastCluster
+import HoldfastCluster
 import HoldfastLocks
+import HoldfastMeasurement
 import HoldfastRedis
 import HoldfastRuntime
 
 /// What a silent minority costs: acquisitions with all five nodes, and with one and two of them stopped (SIGSTOP), in
 /// turns, so that all conditions see the same machine. Other nodes are stopped in each turn. Measured while nobody has
 /// noticed their silence, and after the client has.
-package struct SilentNodeLoad {
+struct SilentNodeLoad {
     private static let turns = 5
 
     let cluster: LocalCluster
     /// Of each condition, over all turns.
     let span: Duration
 
-    package init(on cluster: LocalCluster, for span: Duration) {
+    init(on cluster: LocalCluster, for span: Duration) {
         self.cluster = cluster
         self.span = span
     }
 
-    package func run() async throws -> ContestTable {
+    func run() async throws -> ContestTable {
         var table: ContestTable = .throughput("acquire")
         var configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
         _ = try await LockCluster.initialize(configuration)
