@@ -7,14 +7,13 @@ SWIFT ?= swift
 SECONDS_EACH ?= 2
 ROUNDS ?= 3
 FSYNC ?= never
-# Of make install and make package: Swift's runtime is part of the program. The linker leaves out the part of Foundation
-# that knows time zones, unless a function is asked for that stands beside them.
+# Of make install.
 PREFIX ?= /usr/local
 DESTDIR ?=
-SHIPPED ?= --configuration release --static-swift-stdlib --disable-local-rpath --scratch-path .build/shipped \
-	-Xlinker '--undefined=$$sSB30FoundationInternationalizationE9formattedSSyF'
+# `make` lists these first.
+EVERYDAY := demo build test-core test-quick test test-python format lint docs package
 # Of make test-quick: the beginnings of the names of its tests.
-QUICK := TidyTests ParserTests Holdfast(Digest|History|JSON|Metrics|Runtime|YAML)Tests HoldfastTests \
+QUICK := TidyTests ParserTests Holdfast(Digest|History|JSON|Metrics|RunCore|Runtime|YAML)Tests HoldfastTests \
 	Holdfast(Agents|AgentFiles|Workflows)Tests\.GuideTests HoldfastAgentsTests\.RunStoreTests \
 	HoldfastJobsTests\.(Completion|Queue|Script|Take)Tests HoldfastLocksTests\.(LockNode|SharedLock)Tests \
 	HoldfastResourcesTests\.(Ledger|RedisResource)Tests HoldfastGatewayTests\.GatewayRunsTests
@@ -27,7 +26,13 @@ FORMATTED := Sources Tests Package.swift $(wildcard Benchmarks Examples)
 .PHONY: bench-waiting bench-python test-python test-frameworks
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' -v everyday='$(EVERYDAY)' ' \
+		function show(name) { printf "  make %-15s %s\n", name, text[name]; delete text[name] } \
+		/^[a-z-]+:.*## / { names[++count] = $$1; text[$$1] = $$2 } \
+		END { \
+			print "Every day:"; shown = split(everyday, first, " "); for (at = 1; at <= shown; at++) show(first[at]); \
+			print "\nNow and then:"; for (at = 1; at <= count; at++) if (names[at] in text) show(names[at]) \
+		}' $(MAKEFILE_LIST)
 
 setup: ## install all system packages that are missing, those for tests too (quick when none is)
 	@scripts/setup.sh
@@ -61,6 +66,10 @@ test: setup ## build, check the model, and run all tests but the slow ones; says
 
 test-slow: setup ## the rest: chaos, sweeps, loads under faults, other projects' programs, other versions of Redis
 	@scripts/test.sh --slow
+
+.PHONY: test-core
+test-core: setup-program ## build and test only the rules of runs, without servers
+	@scripts/test.sh --suite HoldfastRunCoreTests
 
 test-quick: setup ## for everyday work: the rules for code, parsers, and a few suites of each main part
 	@scripts/test.sh $(foreach suites,$(QUICK),--filter '^$(suites)')
@@ -96,7 +105,7 @@ test-frameworks: setup ## the suite of the Python frameworks, on the oldest and 
 	@scripts/test-frameworks.sh
 
 .PHONY: test-upgrade
-test-upgrade: setup ## follow the upgrade steps with the last release's own program, which it builds (some 10 minutes)
+test-upgrade: setup ## follow the upgrade steps from 0.2.0 with its own program, which it builds (some 10 minutes)
 	@scripts/build.sh --product holdfast
 	@scripts/test-upgrade.sh
 
@@ -171,13 +180,10 @@ lint: setup-tools ## fail on anything that `make format` would change, and on wh
 	@scripts/lint.sh
 
 install: setup-tools ## install the program, its manual, completions and services below PREFIX (/usr/local)
-	$(SWIFT) build $(SHIPPED) --product holdfast
-	@scripts/install.sh "$$($(SWIFT) build $(SHIPPED) --show-bin-path)/holdfast" "$(PREFIX)" "$(DESTDIR)"
+	@scripts/build-shipped.sh install "$(PREFIX)" "$(DESTDIR)"
 
 package: setup-package ## make a .deb, a .tar.gz and a wheel for Python in dist; needs Debian and micromamba
-	@scripts/static-libraries.sh .build/shipped/static
-	$(SWIFT) build $(SHIPPED) -Xlinker -L -Xlinker "$(CURDIR)/.build/shipped/static/lib" --product holdfast
-	@scripts/package.sh "$$($(SWIFT) build $(SHIPPED) --show-bin-path)/holdfast"
+	@scripts/build-shipped.sh package
 
 .PHONY: test-install
 test-install: package ## try the packages as a new user on bare Debian 12 and 13; needs root and debootstrap
@@ -263,6 +269,6 @@ other-agents: setup-tools ## test small agents for crashes and races, on other f
 soak: setup-program ## a million lock cycles, optimised, with failures among them; fails if anything leaks
 	$(SWIFT) run -c release holdfast-bench soak --cycles 1000000
 
-clean: ## remove build output and what the demo left
+clean: ## remove build output and what the demo left; the cache of `make package` stays
 	$(SWIFT) package clean
-	rm -rf .build/shipped .holdfast dist
+	rm -rf .build/shipped .build/shipped.lock .holdfast dist

@@ -7,9 +7,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
-# SwiftPM compiles the manifests of all packages again when a variable changes, and these depend on the caller.
-unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES MFLAGS MAKE_TERMERR MAKE_TERMOUT OLDPWD SHLVL
-unset PYTHONDONTWRITEBYTECODE PYTHONPYCACHEPREFIX
+# shellcheck source=scripts/compiler-environment.sh
+source scripts/compiler-environment.sh
 
 if [[ -n "${HOLDFAST_BUILD_FLAGS+set}" ]]; then
     read -ra flags <<<"$HOLDFAST_BUILD_FLAGS"
@@ -20,6 +19,10 @@ built="$("$swift" build --show-bin-path)"
 flags=(--disable-index-store -debug-info-format none)
 # With modules, Clang reads BoringSSL's headers once and not for each of its files.
 flags+=(-Xcxx -fmodules -Xcxx "-fmodules-cache-path=$built/ModuleCache")
+# These passes only check the compiler's own work.
+for check in -disable-llvm-verify -sil-verify-none -disable-experimental-parser-round-trip; do
+    flags+=(-Xswiftc -Xfrontend -Xswiftc "$check")
+done
 # Test targets keep their index; Package.swift says why.
 export HOLDFAST_TEST_INDEX="$built/index/store"
 if command -v ld.lld >/dev/null || [[ -x "$(dirname "$(realpath "$(command -v "$swift")")")/ld.lld" ]]; then
@@ -35,11 +38,12 @@ mkdir -p "$built"
 harmless="^warning: 'swift-distributed-tracing': found 1 file(s) which are unhandled"
 build() { { "$swift" build "${flags[@]}" "$@" 2>&1 >&3 | sed --unbuffered "/$harmless/,+1d" >&2; } 3>&1; }
 
-if [[ "${1:-}" == --build-tests && ! -e "$built/holdfastPackageTests.xctest" ]]; then
-    echo "-whole-module-optimization -disable-batch-mode -num-threads $(nproc)" >"$mode"
+if [[ "${1:-}" == --build-tests && ! -e "$built/has-all-tests" ]]; then
+    echo "-whole-module-optimization -no-emit-module-separately-wmo -disable-batch-mode -num-threads $(nproc)" >"$mode"
     # A later build would trust these records, and link the objects of both kinds together.
     find "$built" -maxdepth 2 -name '*.priors' -delete
     build "$@" | sed --unbuffered '/^remark: Incremental compilation has been disabled/d'
+    touch "$built/has-all-tests"
 else
     : >"$mode"
     build "$@"

@@ -66,6 +66,11 @@ put 644 packaging/prometheus/alerts.yml share/doc/holdfast/examples/alerts.yml
 for file in chaos/*.yml chaos/*/*.py; do put 644 "$file" "share/holdfast/$file"; done
 
 put 644 LICENSE share/doc/holdfast/LICENSE
-# Those of the packages that are linked into the program.
-(cd "$(dirname "$program")/../../checkouts" && tail --lines=+1 -- */LICENSE* */NOTICE*) >"$work/licences"
+# The versions and licences of the packages that are linked into the program.
+scratch="$(dirname "$program")/../.."
+{
+    "${SWIFT:-swift}" --version 2>/dev/null | sed -n 's/^.*Swift version \([^ ]*\).*/Built with: Swift \1/p' || true
+    python3 packaging/dependencies.py <"$scratch/workspace-state.json"
+    (cd "$scratch/checkouts" && tail --lines=+1 -- */LICENSE* */NOTICE*)
+} >"$work/licences"
 put 644 "$work/licences" share/doc/holdfast/third-party-licences

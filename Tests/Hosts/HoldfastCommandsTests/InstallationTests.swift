@@ -26,7 +26,8 @@ import Testing
             "share/bash-completion/completions/holdfast", "share/zsh/site-functions/_holdfast",
             "share/fish/vendor_completions.d/holdfast.fish",
         ] { #expect(try text(path).contains("doctor"), "\(path)") }
-        #expect(try text("share/doc/holdfast/third-party-licences").contains("swift-nio/LICENSE"))
+        let licences = try text("share/doc/holdfast/third-party-licences")
+        #expect(licences.contains("swift-nio/LICENSE") && licences.contains("Swift package: swift-nio 2."))
 
         for (service, arguments, help) in [
             ("holdfast-worker@", ["worker"], [["worker"]]), ("holdfast-cron", ["cron", "run"], [["cron", "run"]]),
