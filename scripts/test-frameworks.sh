@@ -2,13 +2,23 @@
 # Runs the suite of the Python frameworks with the oldest and the newest versions that clients/python/pyproject.toml
 # allows, and with each version of the OpenAI Agents SDK between them, whose private parts change with each one.
 # It uses the debug build, or HOLDFAST_PROGRAM. Arguments replace the suite: tests/frameworks/test_langgraph.py
+#
+# --short runs a few cells of each feature, and only with versions that the other tests lack (in `make test-slow`).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 directory="$PWD/.build/frameworks"
 HOLDFAST_PROGRAM="${HOLDFAST_PROGRAM:-$("${SWIFT:-swift}" build --show-bin-path)/holdfast}"
 export HOLDFAST_PROGRAM PYTHONPATH="$PWD/clients/python/src"
-export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE='' HOLDFAST_ALL_CELLS=1
+export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=''
 tests="$PWD/clients/python/tests/frameworks"
+# The words in the names of the chosen cells, further packages, and the versions that other tests cover.
+if [[ "${1:-}" == --short ]]; then
+    cells='plain_call or kill_in_a_call' further=() covered="$(<"$tests/requirements.txt")"
+    set -- "$tests/suite/test_table.py"
+else
+    cells='test' further=(llama-index-core llama-index-llms-openai) covered=''
+    export HOLDFAST_ALL_CELLS=1
+fi
 (($# > 0)) || set -- "$tests"/{suite,grid} "$tests"/test_{openai,pydantic,langgraph,other,provider}*.py
 
 # The packages, and the words in the names of their tests.
@@ -29,7 +39,7 @@ versions() {
 install() {
     uv venv --allow-existing --python python3 "$directory/$1"
     {
-        printf '%s\n' "$2" llama-index-core llama-index-llms-openai
+        printf '%s\n' "$2" "${further[@]}"
         sed -E '/^#/d; s/==.*//' clients/python/tests/requirements.txt clients/python/tests/frameworks/requirements.txt
     } | uv pip install --exact --upgrade --python "$directory/$1/bin/python" --requirement -
 }
@@ -38,9 +48,11 @@ oldest="$(versions lowest-direct)"
 newest="$(versions highest)"
 newer=()
 for package in "${!drivers[@]}"; do
-    version="$(grep "^$package==" <<<"$oldest")"
-    if grep -qxF "$version" <<<"$newest"; then
+    version="$(grep "^$package==" <<<"$newest")"
+    if grep -qxF "$version" <<<"$oldest"; then
         echo "$version is both the oldest and the newest version, so it is tested once."
+    elif grep -qxF "$version" <<<"$covered"; then
+        echo "$version is the newest version, and the other tests use it."
     else
         newer+=("$package")
     fi
@@ -50,7 +62,7 @@ done
 selection() {
     local words=''
     for package; do words+=" or ${drivers[$package]}"; done
-    echo "${words# or }"
+    echo "(${words# or }) and ($cells)"
 }
 
 status=0
@@ -59,7 +71,7 @@ test_with() {
     install "$1" "$2"
     (cd clients/python && "$directory/$1/bin/python" -m pytest --quiet "${@:3}") || status=1
 }
-test_with oldest "$oldest" "$@"
+test_with oldest "$oldest" -k "$cells" "$@"
 if ((${#newer[@]} > 0)); then
     test_with newest "$newest" -k "$(selection "${newer[@]}")" "$@"
 fi

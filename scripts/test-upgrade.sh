@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows the upgrade steps of CHANGELOG.md from the last release, with its real program and Python package.
+# Follows the upgrade steps of CHANGELOG.md from 0.2.0, with its real program and Python package.
 # It builds that program from git, which takes some minutes once, or uses RELEASED_PROGRAM.
 set -euo pipefail
 cd "$(dirname "$0")/.."

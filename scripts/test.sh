@@ -4,6 +4,7 @@
 #   scripts/test.sh                      the model and all tests but the slow ones (`make test`)
 #   scripts/test.sh --slow               the chaos battery, the slow tests, and other servers (`make test-slow`)
 #   scripts/test.sh --filter TidyTests   the tests that these arguments choose, as for `swift test`
+#   scripts/test.sh --suite NAME [...]   one suite, for which only the modules that it needs are built (`make test-core`)
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
@@ -20,6 +21,11 @@ case "${1:-}" in
     --slow)
         battery=slow
         make --no-print-directory --jobs=3 test-smoke test-slow-packages test-python-packages
+        ;;
+    --suite)
+        battery=chosen
+        HOLDFAST_SUITE="${2:?name a suite, such as HoldfastRunCoreTests}" scripts/build.sh --product holdfastPackageTests
+        shift 2
         ;;
     *)
         battery=chosen
@@ -58,8 +64,8 @@ finish() {
 
 # Most tests wait for servers, leases and timers, so several lanes at a time need little longer than one. The last lane
 # runs what no other lane takes, so that no test is forgotten.
-lanes=('HoldfastCommandsTests|HoldfastDocumentsTests|HoldfastRedisTests|HoldfastChaosTests|HoldfastAgentFilesTests'
-    'HoldfastLocksTests|HoldfastResourcesTests|HoldfastGatewayTests|ReleasedTests')
+lanes=('Holdfast(Commands|Chaos|AgentFiles|HTTP|MCP|Resources)Tests|TidyTests'
+    'Holdfast(Locks|Documents|Redis)Tests|ReleasedTests')
 # The lanes of the tags in Tests/Support/TestTags.
 sensitive=(slowLocks slowRuns slowJobs)
 busy=(slowLoads slowPeers)
@@ -76,6 +82,13 @@ reference_and_frameworks() {
     local status=0
     scripts/api-docs.sh --check || status=$?
     scripts/python-tests.sh -m slow "$PWD"/clients/python/tests/frameworks/test_*.py || status=$?
+    return "$status"
+}
+
+other_versions() {
+    local status=0
+    scripts/other-servers.sh short || status=$?
+    scripts/test-frameworks.sh --short || status=$?
     return "$status"
 }
 
@@ -98,7 +111,7 @@ case "$battery" in
         for tag in "${busy[@]}"; do start lane "$tag" --filter "${tagged[$tag]}"; done
         start reference_and_frameworks >"$output/api" 2>&1
         start scripts/python-tests.sh --slow --ignore-glob '*/frameworks/test_*' >"$output/python" 2>&1
-        start scripts/other-servers.sh short >"$output/servers" 2>&1
+        start other_versions >"$output/servers" 2>&1
         ;;
     chosen) lane 0 "$@" || status=$? ;;
 esac
