@@ -13,8 +13,6 @@ if [[ "$*" != package && "${1:-}" != install ]]; then
     sed -n '2,8s/^# \{0,1\}//p' "$0" >&2
     exit 2
 fi
-# shellcheck source=scripts/compiler-environment.sh
-source scripts/compiler-environment.sh
 
 cache="${HOLDFAST_CACHE-${XDG_CACHE_HOME:-${HOME:-.build}/.cache}/holdfast}"
 if [[ -z "$cache" ]] || ! mkdir -p "$cache/shipped" 2>/dev/null || [[ ! -w "$cache/shipped" ]]; then cache=.build; fi

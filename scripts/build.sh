@@ -7,8 +7,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
-# shellcheck source=scripts/compiler-environment.sh
-source scripts/compiler-environment.sh
+# SwiftPM compiles the manifests of all packages again when a variable changes, and these depend on the caller.
+unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES MFLAGS MAKE_TERMERR MAKE_TERMOUT OLDPWD SHLVL
+unset PYTHONDONTWRITEBYTECODE PYTHONPYCACHEPREFIX
 
 if [[ -n "${HOLDFAST_BUILD_FLAGS+set}" ]]; then
     read -ra flags <<<"$HOLDFAST_BUILD_FLAGS"
