@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks the types of the Python package, and runs its tests with the debug build or with HOLDFAST_PROGRAM.
-# --core runs the part of `make test`, and --slow the rest with the types.
-# Other arguments go to pytest, and leave out the types: scripts/python-tests.sh -k lock
+# --core runs the part of `make test`, --slow the rest, and --types no test.
+# Other arguments go to pytest: scripts/python-tests.sh -k lock
 set -euo pipefail
 cd "$(dirname "$0")/.."
 scripts/python-venv.sh
@@ -11,8 +11,9 @@ export HOLDFAST_PROGRAM PYTHONPATH="$PWD/clients/python/src"
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=
 cd clients/python
 # Here, and not in lint.sh, because only this environment has the frameworks and their types.
-[[ "${1:---slow}" != --slow ]] || "$python" -m mypy --no-error-summary
+[[ "${1:---types}" != --types ]] || "$python" -m mypy --no-error-summary
 case "${1:-}" in
+    --types) exit ;;
     --core) set -- -m "not slow" "${@:2}" ;;
     --slow) set -- -m slow "${@:2}" ;;
 esac

@@ -3,7 +3,8 @@
 # allows, and with each version of the OpenAI Agents SDK between them, whose private parts change with each one.
 # It uses the debug build, or HOLDFAST_PROGRAM. Arguments replace the suite: tests/frameworks/test_langgraph.py
 #
-# --short runs a few cells of each feature, and only with versions that the other tests lack (in `make test-slow`).
+# --short kills each feature once, with the oldest versions and those that are newer than the other tests have. It is a
+# part of `make test-slow`.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 directory="$PWD/.build/frameworks"
@@ -13,7 +14,7 @@ export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=''
 tests="$PWD/clients/python/tests/frameworks"
 # The words in the names of the chosen cells, further packages, and the versions that other tests cover.
 if [[ "${1:-}" == --short ]]; then
-    cells='plain_call or kill_in_a_call' further=() covered="$(<"$tests/requirements.txt")"
+    cells='kill_in_a_call' further=() covered="$(<"$tests/requirements.txt")"
     set -- "$tests/suite/test_table.py"
 else
     cells='test' further=(llama-index-core llama-index-llms-openai) covered=''
@@ -75,6 +76,8 @@ test_with oldest "$oldest" -k "$cells" "$@"
 if ((${#newer[@]} > 0)); then
     test_with newest "$newest" -k "$(selection "${newer[@]}")" "$@"
 fi
+# The short form leaves out the versions between.
+[[ -z "$covered" ]] || exit "$status"
 minor() { sed -nE 's/^openai-agents==0\.([0-9]+).*/\1/p' <<<"$1"; }
 for ((between = $(minor "$oldest") + 1; between < $(minor "$newest"); between++)); do
     test_with between "openai-agents==0.$between.*" -k "$(selection openai-agents)" "$@"

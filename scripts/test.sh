@@ -57,9 +57,10 @@ start() {
     jobs+=($!)
 }
 
+# Waits for all jobs, or for all but the first $1.
 finish() {
-    for job in "${jobs[@]}"; do wait "$job" || status=$?; done
-    jobs=()
+    for job in "${jobs[@]:${1:-0}}"; do wait "$job" || status=$?; done
+    jobs=("${jobs[@]:0:${1:-0}}")
 }
 
 # Most tests wait for servers, leases and timers, so several lanes at a time need little longer than one. The last lane
@@ -77,11 +78,11 @@ if [[ "$battery" != chosen ]]; then
     for tag in alone "${sensitive[@]}" "${busy[@]}"; do skipped+=(--skip "${tagged[$tag]}"); done
 fi
 
-# The slow Python tests would take twice as long as any lane, so half of them follow the short check of the reference.
-reference_and_frameworks() {
+# These checks have no time limits, so they take only the processor time that the tests leave.
+reference_and_types() {
     local status=0
-    scripts/api-docs.sh --check || status=$?
-    scripts/python-tests.sh -m slow "$PWD"/clients/python/tests/frameworks/test_*.py || status=$?
+    nice -n 19 scripts/api-docs.sh --check || status=$?
+    nice -n 19 scripts/python-tests.sh --types || status=$?
     return "$status"
 }
 
@@ -106,17 +107,19 @@ case "$battery" in
         start scripts/python-tests.sh --core >"$output/python" 2>&1
         ;;
     slow)
+        start reference_and_types >"$output/api" 2>&1
         for tag in "${sensitive[@]}"; do start lane "$tag" --filter "${tagged[$tag]}"; done
-        finish
+        finish 1
         for tag in "${busy[@]}"; do start lane "$tag" --filter "${tagged[$tag]}"; done
-        start reference_and_frameworks >"$output/api" 2>&1
+        # The slow Python tests would take twice as long as any lane, so they run in two halves.
+        start scripts/python-tests.sh --slow "$PWD"/clients/python/tests/frameworks/test_*.py >"$output/frameworks" 2>&1
         start scripts/python-tests.sh --slow --ignore-glob '*/frameworks/test_*' >"$output/python" 2>&1
         start other_versions >"$output/servers" 2>&1
         ;;
     chosen) lane 0 "$@" || status=$? ;;
 esac
 finish
-[[ "$battery" != slow ]] || cat "$output/api" "$output/servers"
+[[ "$battery" != slow ]] || cat "$output/api" "$output/frameworks" "$output/servers"
 [[ "$battery" == chosen ]] || cat "$output/python" "$output/times"
 
 # What failed, once more: where it happened is thousands of lines above.
