@@ -24,7 +24,11 @@ case "${1:-}" in
         ;;
     --suite)
         battery=chosen
-        HOLDFAST_SUITE="${2:?name a suite, such as HoldfastRunCoreTests}" scripts/build.sh --product holdfastPackageTests
+        if [[ "${2:-}" != *Tests ]] || ! compgen -G "Tests/*/$2" >/dev/null; then
+            echo "test.sh: there is no suite '${2:-}': 'ls -d Tests/*/*Tests' lists them" >&2
+            exit 2
+        fi
+        HOLDFAST_SUITE="$2" scripts/build.sh --product holdfastPackageTests
         shift 2
         ;;
     *)
