@@ -30,6 +30,12 @@ package struct PythonTool: Sendable {
             try await Self.call(name, in: pool, $0, $1, isLookUp: true).result()
         }
         for property in properties { rules.names.given.formats[property.name] = property.schema.json["format"]?.string }
+        if fields.flag("repeats") {
+            rules.repeater = { [name] tags, explains, context in
+                let event = context.fields(token: nil, repeating: tags, explains: explains)
+                return RepeatedRead.all(try await Self.send(event, to: name, in: pool, context).result())
+            }
+        }
         self.rules = rules
         timeLimit = try fields.span("timeout") ?? .seconds(60)
         self.pool = pool
@@ -47,10 +53,20 @@ package struct PythonTool: Sendable {
         _ name: String, in pool: WarmPool, _ arguments: JSONValue, _ context: ToolContext, isLookUp: Bool
     ) async throws -> Fields {
         var event: [String: JSONValue] = context.fields(token: context.token?.rawValue)
-        (event["event"], event["tool"], event["arguments"]) = ("tool", .string(name), arguments)
+        event["arguments"] = arguments
         if isLookUp { event["look_up"] = true }
+        return try await send(event, to: name, in: pool, context)
+    }
+
+    private static func send(
+        _ fields: [String: JSONValue], to name: String, in pool: WarmPool, _ context: ToolContext
+    ) async throws -> Fields {
+        let event = fields.merging(["event": "tool", "tool": .string(name)]) { $1 }
         do {
             return try await pool.call(.object(event)) { request in
+                if request["op"] == "call.check" {
+                    return .bool(context.allowsCommit(RepeatedRead.all(request["results"])))
+                }
                 guard request["op"] == "emit" else { throw BridgeError(.invalid, "a tool has no job") }
                 context.output?.emit(request)
                 return .null

@@ -175,6 +175,11 @@ package final class BridgeSession: Sendable {
         case "run.check": return .bool(try await executions.isOwner(fields))
         case "run.cancelled": return .bool(try await servers.runs().isCancelled(try fields.text("run")))
         case "run.checkpoints": return try await useCheckpoints(fields)
+        case "call.check":
+            guard let call = peer.openCall(try fields.integer("call")) else {
+                throw BridgeError(.leaseLost, "the attempt has ended, so its transaction must not commit")
+            }
+            return .bool(call.context.allowsCommit(RepeatedRead.all(fields["results"])))
         case "call.keep": return try await keepLocks(request)
         case "call.release":
             await peer.letGo(of: try fields.integer("call"))

@@ -69,6 +69,8 @@ struct StepContext: Sendable {
                 answer: answer, index: Int(index), size: Int(try step.integer("answer_size")))
         }
         if !step.isOfEarlierRun { order.author = try step.optionalText("author").map(Author.init) }
+        order.author?.predecessors = try step.texts("follows").map(Author.init)
+        if step.flag("repeats") { order.tool.rules.repeater = repeater { openRequest($0) ?? request } }
         order.readers = try readers(step, for: request)
         order.role = try step.optionalText("role").flatMap(StepRole.init(rawValue:))
         order.heldLocks = Set(try step.texts("held"))
@@ -99,6 +101,15 @@ struct StepContext: Sendable {
             let fields: [String: JSONValue] = context.fields(token: token).merging(more) { $1 }
             let call: Peer.Call = Peer.Call(context: context, arguments: .null, effect: .pure)
             return try await peer.attempt(for: request, fields.merging(["names": true]) { $1 }, call).object ?? [:]
+        }
+    }
+
+    /// Has the client repeat strict reads for the call at a place.
+    private func repeater(_ request: @escaping @Sendable (CallPlace) -> Int64) -> RepeatedRead.Repeater {
+        { tags, explains, context in
+            let fields = context.fields(token: token, repeating: tags, explains: explains)
+            let call = Peer.Call(context: context, arguments: .null, effect: .pure)
+            return RepeatedRead.all(try await peer.attempt(for: request(context.place), fields, call))
         }
     }
 
@@ -196,7 +207,13 @@ extension ToolContext {
         if access?.restsOnReads == true { fields["checked"] = true }
         if access?.isAgain == true { fields["again"] = true }
         fields["warning"] = access?.warning.map(JSONValue.string)
+        if !values.secrets.isEmpty { fields["secrets"] = .texts(values.secrets.keys.sorted()) }
         return fields
+    }
+
+    /// The fields that ask for the repetition of strict reads.
+    func fields(token: Int64?, repeating tags: [String: String], explains: Bool) -> [String: JSONValue] {
+        fields(token: token).merging(["repeat": JSONValue(texts: tags), "explains": .bool(explains)]) { $1 }
     }
 }
 

@@ -228,7 +228,10 @@ extension CallExecutor {
         context.generation = call.generation
         context.mayHaveActed = state.calls.mayHaveActed(index, order.tool)
         if state.calls.caller == .program { context.resultType = AttemptType() }
-        if order.tool.isDelegating { context.parent = state.request.map { RunParent($0, state.summary) } }
+        if order.tool.isDelegating, let request = state.request {
+            context.parent = RunParent(request, state.summary)
+            context.parent?.bequest.hasStrictReads = state.calls.mayHaveStrictReads(index, order, request)
+        }
         if order.tool.isDelegating, !order.tool.effect.isRepeatable {
             context.witness = host.workWitness?.witness(for: context)
         }

@@ -41,6 +41,7 @@ extension CallExecutor {
     /// Checks a call before a person is asked to permit it, and ends it if it is stale.
     /// - Returns: whether it has ended.
     mutating func refuseEarly(_ index: Int, _ order: CallOrder) async throws(RunError) -> Bool {
+        if try await refuseEarlyByTags(index, order) { return true }
         guard let found = try await check(of: index, order)?.early() else { return false }
         note(found.observation, index)
         guard let conflict = found.conflict else { return false }
@@ -49,7 +50,7 @@ extension CallExecutor {
     }
 
     /// Records what a check has learnt although the call does not begin. The claims of earlier attempts stay.
-    private mutating func note(_ learnt: CallObservation, _ index: Int) {
+    mutating func note(_ learnt: CallObservation, _ index: Int) {
         guard learnt != CallObservation() else { return }
         var observation: CallObservation = learnt
         observation.write = state.calls[index].observation?.write
@@ -58,7 +59,7 @@ extension CallExecutor {
 
     /// The access of an attempt that has no check. A pure call may use the locks of the run's turn.
     func access(of index: Int, _ order: CallOrder) async -> CallAccess? {
-        guard !order.tool.rules.names.isEmpty else { return nil }
+        guard !order.tool.rules.names.isEmpty || restsOnTags(index, order) else { return nil }
         var turn: KeptLease?
         if order.tool.effect == .pure, let locked = names(of: index, order)?.locked, !locked.isEmpty {
             turn = await host.locks.borrowTurn(locked, for: state.calls.place(index))
@@ -145,10 +146,9 @@ extension CallExecutor {
         guard order.tool.effect != .pure, let lease = attempt.context.access?.kept?.lease else { return nil }
         let isCompared: Bool = order.undoneStep == nil && !order.tool.rules.names.isCommutative
         let rechecked: [(name: LockName, read: NameRead)] = (names(of: index, order)?.writes ?? []).flatMap { name in
-            state.calls.reads(of: name.text, before: index, order).filter {
-                $0.isRechecked || isCompared && $0.prefix == nil
-            }
-            .map { (name, $0) }
+            let reads = state.calls.reads(of: name.text, before: index, order)
+            let others = reads.filter { isCompared && !$0.isRechecked && $0.prefix == nil }
+            return (reads.filter(\.isRechecked) + others.suffix(ReadSet.mostRepeatedSources)).map { (name, $0) }
         }
         guard !rechecked.isEmpty else { return nil }
         let rechecker: Rechecker = rechecker(for: index, order)
@@ -179,12 +179,13 @@ extension CallExecutor {
         }
     }
 
-    func rechecker(for index: Int, _ order: CallOrder) -> Rechecker {
+    func rechecker(for index: Int, _ order: CallOrder, tagged: [NameRead] = []) -> Rechecker {
         // A copy of all steps would make each later step copy them again.
         var steps: [String: Rechecker.Step] = [:]
         for name in names(of: index, order)?.locked ?? [] {
             for key in ReadSet.keys(of: name.text) { steps.merge(readingSteps[key] ?? [:]) { $1 } }
         }
+        for id in tagged.map({ $0.id(for: ReadSet.tagKey) }) { steps[id] = readingSteps[ReadSet.tagKey]?[id] }
         return Rechecker(
             steps: steps, tools: order.readers ?? [:], context: context(of: index, order), mask: mask, runtime: runtime)
     }

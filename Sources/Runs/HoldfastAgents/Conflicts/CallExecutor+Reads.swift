@@ -6,14 +6,14 @@ import Synchronization
 extension CallExecutor {
     /// Remembers a reading step of the code, so that a later write can repeat it.
     mutating func remember(reading order: CallOrder, _ call: CallTable.Call) {
-        guard order.tool.effect == .pure, !order.tool.rules.names.reads.isEmpty else { return }
+        guard order.tool.rules.isRead else { return }
         let names: CallNames? = try? CallNames(
             order.named(by: call.nameValues).tool.rules, order.arguments, host.context)
         // An earlier release has not recorded what a function gave.
         let keys: [String] = names?.readKeys ?? Array((call.observation?.reads ?? [:]).keys)
         let step: Rechecker.Step = Rechecker.Step(tool: order.tool, arguments: order.arguments)
         let source: String = NameRead.source(of: order.tool.name, order.arguments)
-        for key in keys {
+        for key in keys + (order.tool.rules.names.usesTags ? [ReadSet.tagKey] : []) {
             readingSteps[key, default: [:]]["\(source)\n\(key)"] = step
             readingSteps[key, default: [:]][key] = step
         }
@@ -31,6 +31,7 @@ extension CallExecutor {
             observation.write?.digests = end.digests
             observation.inherited.merge(found.inherited) { $1 }
             observation.writtenTags = masked(found.reported)
+            observation.refresh(found.refreshed)
         } else if !order.tool.isDelegating || earlier.reads.isEmpty {
             let hasRead: Bool = order.tool.isDelegating || found.sighting != nil
             observation.reads = hasRead ? reads(of: end.attempt, order, found) : [:]
@@ -93,7 +94,7 @@ extension CallExecutor {
         if order.tool.rules.names.usesTags, !order.tool.isDelegating {
             var tagged: NameRead = read
             tagged.source = NameRead.source(of: order.tool.name, order.arguments)
-            tagged.reported = ReadTags(masked(found.reported))
+            tagged.report(masked(found.reported))
             reads[ReadSet.tagKey] = [tagged]
         }
         // A tag belongs to one resource.

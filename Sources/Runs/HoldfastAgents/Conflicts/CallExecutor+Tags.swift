@@ -4,27 +4,64 @@ import HoldfastValues
 
 /// The executor's part in what a call finds out while it runs: its tags, and the names that a function gives.
 extension CallExecutor {
-    /// Nil for a call whose tool can check nothing.
+    /// Nil for a call whose tool can check nothing, and that rests on no strict read.
     func storeCheckedWrite(_ attempt: AgentLoop.PlannedCall, _ order: CallOrder) -> StoreCheckedWrite? {
         let index: Int = attempt.context.index
-        guard order.tool.effect != .pure, !order.tool.isDelegating, attempt.context.access != nil,
-            let request = state.request
-        else { return nil }
+        guard order.tool.effect != .pure, attempt.context.access != nil else { return nil }
         let call: CallTable.Call = state.calls[index]
-        let author: Author = state.calls.author(of: index)
+        let basis = taggedBasis(index, order)
+        // An interrupted attempt may have started its job already, and this one must find it.
+        if order.tool.isDelegating, basis == nil || call.wasInterrupted { return nil }
         let isCompared: Bool = order.undoneStep == nil && !call.isConflictAccepted
         let compared: Set<LockName> = isCompared ? names(of: index, order)?.compared ?? [] : []
         return StoreCheckedWrite(
-            store: store, locks: host.locks, nodes: order.tool.lockNodes ?? host.nodes, request: request, order: order,
-            place: state.calls.place(index),
-            basis: isCompared && order.tool.rules.names.usesTags
-                ? (call.basis ?? state.calls.reads).restricted(to: [ReadSet.tagKey], author) : nil,
-            author: author, answer: state.calls.answer(of: index, order.answer),
+            locks: host.locks, nodes: order.tool.lockNodes ?? host.nodes, order: order,
+            place: state.calls.place(index), basis: basis,
             declared: compared.flatMap { name in
                 state.calls.reads(of: name.text, before: index, order).map { (name, $0) }
             },
-            rechecker: rechecker(for: index, order),
+            rechecker: basis?.rechecker ?? rechecker(for: index, order),
             wait: min(order.tool.lockWait, runtime.now.duration(to: deadline)))
+    }
+
+    /// Whether the call is compared with tagged reads: by its own tool, or because they are strict.
+    func restsOnTags(_ index: Int, _ order: CallOrder) -> Bool {
+        guard order.tool.effect != .pure, order.undoneStep == nil, !state.calls[index].isConflictAccepted,
+            let request = state.request
+        else { return false }
+        return order.tool.rules.names.usesTags && !order.tool.isDelegating
+            || state.calls.mayHaveStrictReads(index, order, request) && state.calls.followsStrictRule(index, order)
+    }
+
+    private func taggedBasis(_ index: Int, _ order: CallOrder) -> TaggedBasis? {
+        guard restsOnTags(index, order), let request = state.request else { return nil }
+        let author = state.calls.author(of: index)
+        let reads = order.repeaters.isEmpty ? [] : state.calls.reads(of: ReadSet.tagKey, before: index, order)
+        return TaggedBasis(
+            store: store, request: request, order: order,
+            known: (state.calls[index].basis ?? state.calls.reads).restricted(to: [ReadSet.tagKey], author),
+            author: author, answer: state.calls.answer(of: index, order.answer),
+            rechecker: rechecker(for: index, order, tagged: reads))
+    }
+
+    /// Like ``refuseEarly(_:_:)``, for tagged reads. After an outage the person is asked, and the attempt is checked.
+    mutating func refuseEarlyByTags(_ index: Int, _ order: CallOrder) async throws(RunError) -> Bool {
+        guard let basis = taggedBasis(index, order) else { return false }
+        let (reads, inherited) = try await basis.reads()
+        if let conflict = Conflict(unreadAmong: reads, order.tool.rules.names, arguments: order.arguments) {
+            try await refuse(index, order, conflict)
+            return true
+        }
+        switch try? await basis.verdict(StrictRule(reads)) {
+        case _ where Task.isCancelled, .passes?, nil: return false
+        case .failed(let message)?: try await note(state.calls.end(index, order, .failed(message)), index)
+        case .refused(let conflict, let refreshed)?:
+            var observation = CallObservation(inherited: inherited)
+            observation.refresh(refreshed)
+            note(observation, index)
+            try await refuse(index, order, conflict)
+        }
+        return true
     }
 
     /// The order with the names that its function has given.

@@ -30,6 +30,11 @@ struct Rechecker: Sendable {
         return sightings
     }
 
+    /// Calls the tools of these reads under ``ReadSet/tagKey`` once more.
+    func repeatTagged(_ reads: [NameRead]) async {
+        for step in reads.compactMap({ step(for: $0, of: ReadSet.tagKey) }) { _ = await sighting(of: step, under: nil) }
+    }
+
     private func step(for read: NameRead, of name: String) -> Step? {
         guard let repetition = read.repetition else { return nil }
         if let step = steps[read.id(for: name)], step.tool.name == repetition.tool {

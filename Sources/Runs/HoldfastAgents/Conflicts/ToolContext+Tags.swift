@@ -22,6 +22,17 @@ extension ToolContext {
     /// one, and otherwise throw ``ToolError/stale(_:)``. There are none if the author has not read the name.
     public func tags(of name: String) -> [String] { Set(expectedTags.compactMap { $0[name] }).sorted() }
 
+    /// Judges what a transaction has got by repeating its author's strict reads. If it must not commit, it rolls back
+    /// and throws a conflict.
+    package func allowsCommit(_ results: [String: RepeatedRead]) -> Bool {
+        access?.findings.withLock { findings in
+            guard let rule = findings.strictRule else { return false }
+            let isAllowed = rule.allowsCommit(results, isVerified: findings.isVerified)
+            findings.changed = isAllowed ? nil : rule.changed(results)
+            return isAllowed
+        } ?? false
+    }
+
     /// The tags of each read on which the call rests.
     package var expectedTags: [[String: String]] { access?.findings.withLock { $0.expected } ?? [] }
 }

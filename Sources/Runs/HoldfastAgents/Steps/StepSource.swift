@@ -40,7 +40,7 @@ struct StepSource: CallSource {
     mutating func adopt(_ order: StepOrder, at place: CallPlace, _ executor: inout CallExecutor<StepState>) {
         purity[order.tool.name] = order.tool.effect == .pure && purity[order.tool.name] != false
         undos[place] = order.undo
-        if !order.tool.rules.names.reads.isEmpty {
+        if order.tool.rules.isRead {
             executor.remember(
                 reading: order.order(for: executor.state.calls[place].wanted), executor.state.calls[place])
         }

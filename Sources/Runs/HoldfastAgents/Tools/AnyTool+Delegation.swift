@@ -109,6 +109,7 @@ extension AnyTool {
             try await execute?.body(call, context)
             throw ToolWait.run(id)
         }
+        tool.rules.startsRun = true
         tool.isDelegating = true
         return tool
     }

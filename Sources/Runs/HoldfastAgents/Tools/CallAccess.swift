@@ -30,6 +30,13 @@ package final class CallAccess: CallLocking {
         var conflict: Conflict?
         /// Whether the tool has got what it may ask for; see ``ToolError/asksAgain``.
         var isAgain: Bool = false
+        /// The reads that a transaction repeats, and whether they have all passed just before it.
+        var strictRule: StrictRule?
+        var isVerified: Bool = false
+        /// Set if the transaction was told not to commit. It has the names of the reads that have changed.
+        var changed: Set<String>?
+        /// The reads whose new results the conflict shows.
+        var refreshed: [NameRead] = []
         /// For the programmer: why the check may not cover what they have meant it to.
         var warning: String?
     }

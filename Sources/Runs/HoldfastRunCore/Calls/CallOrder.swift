@@ -41,6 +41,11 @@ package struct CallOrder: Sendable {
         self.conclude = conclude
     }
 
+    /// The processes that can repeat strict reads: that of the tool, and those of its model's reading tools.
+    package var repeaters: [RepeatedRead.Repeater] {
+        [tool.rules.repeater].compactMap(\.self) + (readers ?? [:]).values.compactMap(\.rules.repeater)
+    }
+
     /// The order with the names that its ``NameArguments/function`` has given.
     package func named(by values: [String: JSONValue]?) -> CallOrder {
         guard let values else { return self }

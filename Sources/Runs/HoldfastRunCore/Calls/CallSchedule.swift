@@ -140,8 +140,8 @@ package struct CallSchedule: Sendable {
         }
         if readiness != .ready { return readiness == .notReady ? .notReady : .blocked(.otherRun) }
         if let names, overlapsEarlierCall(names) { return .blocked(.sharedName) }
-        if order.tool.rules.names.usesTags, let hasEffect = pass.taggers[table.author(of: index)],
-            hasEffect || order.tool.effect != .pure
+        if let writes = Self.writesTags(index, order, in: table), let hasEffect = pass.taggers[table.author(of: index)],
+            hasEffect || writes
         {
             return .blocked(.sharedName)
         }
@@ -215,11 +215,21 @@ package struct CallSchedule: Sendable {
     }
 
     private mutating func addTagged(_ index: Int, _ order: CallOrder, in table: CallTable) {
-        guard order.tool.rules.names.usesTags else { return }
+        guard let writes = Self.writesTags(index, order, in: table) else { return }
         // A person may take days, and most likely the other calls concern other data.
         if case .asking = table[index].stage { return }
         let author: Author = table.author(of: index)
-        pass.taggers[author] = pass.taggers[author] == true || order.tool.effect != .pure
+        pass.taggers[author] = pass.taggers[author] == true || writes
+    }
+
+    /// Nil if the call neither reads nor writes tags. A call that repeats strict reads before its effect reads them.
+    private static func writesTags(_ index: Int, _ order: CallOrder, in table: CallTable) -> Bool? {
+        if order.tool.rules.names.usesTags { return order.tool.effect != .pure }
+        guard !order.repeaters.isEmpty, table.followsStrictRule(index, order) else { return nil }
+        switch table[index].stage {
+        case .ready, .decided, .begun: return false
+        default: return nil
+        }
     }
 
     private func overlapsEarlierCall(_ names: CallNames) -> Bool {

@@ -40,7 +40,7 @@ package struct CallTable: Sendable {
         var firstAttempt: WallTime?
         var lastAttempt: WallTime?
         /// Whether a worker died or stopped in the middle of an attempt.
-        var wasInterrupted: Bool = false
+        package var wasInterrupted: Bool = false
         package var hadUnknownOutcome: Bool = false
         /// Whether a person or a look-up has allowed another attempt after the last of these doubts.
         var isCleared: Bool = false

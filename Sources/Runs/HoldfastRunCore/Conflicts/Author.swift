@@ -5,8 +5,14 @@ package struct Author: Sendable, Hashable {
 
     /// The names of the authors from below the root down to this one, with slashes between them.
     package let path: String
+    /// The branches that had ended when this one began, so that it may have been given what they have read.
+    package var predecessors: [Author] = []
 
     package init(_ path: String) { self.path = path }
+
+    package static func == (left: Author, right: Author) -> Bool { left.path == right.path }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(path) }
 
     /// This author, its parent, and so on up to the root.
     var lineage: [Author] {
@@ -14,6 +20,24 @@ package struct Author: Sendable, Hashable {
         return [self] + Author(String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])).lineage
     }
 
+    /// Whether this is a block of its parent's code, whose reads end with it. The name of a scope begins with a tilde.
+    var isScope: Bool { path.split(separator: "/").last?.first == "~" }
+
+    /// The authors for which a read of this one counts: its ``lineage`` up to the nearest scope.
+    var audience: [Author] {
+        let levels = lineage
+        return levels.firstIndex(where: \.isScope).map { Array(levels[...$0]) } ?? levels
+    }
+
     /// Whether the other one is this author, or lies below it.
     func contains(_ other: Author) -> Bool { path.isEmpty || other == self || other.path.hasPrefix(path + "/") }
+
+    /// Whether the two are in different branches, so that neither has seen what the other has written.
+    func isSibling(of other: Author) -> Bool {
+        let names = zip(path.split(separator: "/"), other.path.split(separator: "/"))
+        guard let (own, others) = names.first(where: { $0 != $1 }), own.first != "~", others.first != "~" else {
+            return false
+        }
+        return !predecessors.contains { $0.contains(other) && !$0.contains(self) }
+    }
 }

@@ -41,6 +41,13 @@ public struct CallObservation: Sendable, Hashable {
 
     package init(inherited: ReadSet.Reads = [:]) { self.inherited = inherited }
 
+    /// Takes the reads whose new results the conflict of this call shows.
+    package mutating func refresh(_ newer: [NameRead]) {
+        guard !newer.isEmpty else { return }
+        reads[ReadSet.tagKey] = newer
+        countsAfterFailure = true
+    }
+
     /// The names that the call has read, or needs unchanged.
     public var readNames: [String] { (ReadSet.names(ofKeys: reads.keys) + (write?.needs ?? [])).sorted() }
     public var writtenNames: [String] { write?.before.keys.sorted() ?? [] }

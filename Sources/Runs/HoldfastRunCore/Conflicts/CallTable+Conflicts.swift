@@ -13,6 +13,22 @@ extension CallTable {
             tools: Set((order.readers ?? [:]).keys))
     }
 
+    /// Whether the call's author has strict reads, or may have some from its thread or its parent.
+    package func mayHaveStrictReads(_ index: Int, _ order: CallOrder, _ request: RunRequest) -> Bool {
+        request.inherited?.hasStrictReads == true || request.thread != nil && !order.repeaters.isEmpty
+            || (self[index].basis ?? reads).hasStrictReads(for: author(of: index))
+    }
+
+    /// Whether a call without tags must wait for the repetition of strict reads. An undo and a cleanup cannot read
+    /// again, and a child is checked when it has an effect itself.
+    package func followsStrictRule(_ index: Int, _ order: CallOrder) -> Bool {
+        let (call, rules) = (self[index], order.tool.rules)
+        guard rules.effect != .pure, !rules.startsRun, !rules.names.isCommutative, !order.isQuestion else {
+            return false
+        }
+        return caller == .model || order.undoneStep == nil && !call.wanted.isCleanup && call.wanted.role == nil
+    }
+
     /// The entry for a call whose check has found a conflict. An earlier attempt that may have acted cannot be called
     /// "not done", and another one might overwrite what others wrote, so a person decides. So they do about an undo.
     package func event(after conflict: Conflict, _ index: Int, _ order: CallOrder) -> JournalEvent {
@@ -32,8 +48,7 @@ extension CallTable {
         guard order.undoneStep == nil, !order.tool.rules.names.isCommutative else { return nil }
         let author: Author = author(of: index)
         for name in write.before.keys.sorted() {
-            let isSibling: (Author) -> Bool = { !$0.contains(author) && !author.contains($0) }
-            if reads(of: name, before: index, order).contains(where: { $0.writer.map(isSibling) == true }) {
+            if reads(of: name, before: index, order).contains(where: { $0.writer.map(author.isSibling) == true }) {
                 return "\(order.tool.name) writes \(name.excerpt) on the strength of its parent's read, as another "
                     + "branch has done, so it may overwrite that branch's write. Let each branch read for itself"
             }

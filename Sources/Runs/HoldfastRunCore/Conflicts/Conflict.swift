@@ -29,6 +29,8 @@ public struct Conflict: Sendable, Hashable, CustomStringConvertible {
     var calls: [String]
     /// The names that have changed, or the prefix of a list.
     var subjects: [String]
+    /// The new results of stale reads, in words. Only the message of the call keeps them.
+    var results: [String] = []
 
     /// - Parameter names: Those to show, if they are not those of `stale`.
     package init(
@@ -49,8 +51,14 @@ public struct Conflict: Sendable, Hashable, CustomStringConvertible {
     /// The text for a model. It does not name the other run, which may belong to another customer.
     public var description: String {
         let them: String = subjects.count > 1 ? "them" : "it"
-        if cause == .unread { return "Not done: you have not read \(subject). Read \(them) first, then decide again." }
         let tools: String = calls.isEmpty ? "" : " with \(calls.joined(separator: " and "))"
+        if cause == .unread {
+            return "Not done: you have not read \(subject). Read \(them) first\(tools), then decide again."
+        }
+        if !results.isEmpty {
+            let next: String = calls.isEmpty ? "Decide again." : "Read the rest again\(tools), then decide again."
+            return (["Not done: the data changed after you read it."] + results + [next]).joined(separator: "\n")
+        }
         let fact: String = cause == .unknown ? "Holdfast cannot tell whether \(subject)" : subject
         return "Not done: \(fact) changed after you read \(them). Read \(them) again\(tools), then decide again."
     }

@@ -51,7 +51,10 @@ extension NameRead {
     }
 
     private static var flags: [(String, WritableKeyPath<NameRead, Bool>)] {
-        [("model", \.isByModel), ("error", \.isError), ("pinned", \.isPinned), ("late", \.isDigestLate)]
+        [
+            ("model", \.isByModel), ("error", \.isError), ("pinned", \.isPinned), ("late", \.isDigestLate),
+            ("strict", \.isStrict), ("partial", \.isPartial),
+        ]
     }
 }
 

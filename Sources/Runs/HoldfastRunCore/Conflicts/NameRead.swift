@@ -26,9 +26,11 @@ package struct NameRead: Sendable, Hashable {
 
     /// A name is seldom read at more addresses.
     private static let mostTags: Int = 8
+    /// The source of the reads that were merged at the bound.
+    static let mergedSource: String = "merged"
 
     /// Stands for the tool with its arguments. It is empty if any other read of the name replaces this one: for a
-    /// model's own write, for reads that were merged at the bound, and for those of earlier releases.
+    /// model's own write, and for the reads of earlier releases.
     package var source: String = ""
     /// Lost for a prefix, until the read is pinned to one name.
     package var version: NameVersion
@@ -50,6 +52,11 @@ package struct NameRead: Sendable, Hashable {
     package var tags: [EntityTag] = []
     /// Set for a read under ``ReadSet/tagKey``.
     package var reported: ReadTags?
+    /// Whether the ``StrictRule`` holds for it.
+    package var isStrict: Bool = false
+    /// Whether the result shows only one of the stores behind the name, as an invoice's row does not show its payment.
+    /// An equal result then excuses no write of the name.
+    var isPartial: Bool = false
 
     /// Set for a list or a search, with the moment before it.
     package var prefix: String?
@@ -110,6 +117,8 @@ package struct NameRead: Sendable, Hashable {
         // An error such as "busy" does not make its reader forget the data.
         if isError, !old.isError, old.refusals.isEmpty { return false }
         if source.isEmpty { return true }
+        // Nobody can repeat merged reads, so they count until their author was told to read again.
+        if old.source == Self.mergedSource { return !old.refusals.isEmpty }
         if old.source.isEmpty { return origin == .own || old.origin != .own }
         guard source == old.source else { return false }
         // A branch may yet write, which would bring its read up to date.
@@ -159,6 +168,7 @@ extension NameRead {
         digest = sighting.digest
         isError = sighting.isError
         isRechecked = rules.recheck != nil
+        isPartial = rules.usesTags && rules.declaresNames
     }
 
     /// The read as a run gets it from its thread or its parent.

@@ -11,11 +11,14 @@ extension ReadSet {
     /// - Parameter tools: Those with which the author can read again. Nil stands for all.
     func taggedReads(by author: Author, before answer: String, tools: Set<String>?) -> [NameRead] {
         var found: [NameRead] = []
+        // An author that reads for itself knows nothing of what its siblings have read.
+        var hasOwn: Bool = false
         for level in author.lineage {
             let seen: [NameRead] = (reads[Self.tagKey]?[level] ?? []).filter { $0.isSeen(before: answer) }
-            // An author that reads for itself knows nothing of what its siblings have read.
-            let hasOwn: Bool = !found.isEmpty
-            let ofRun: [NameRead] = seen.filter { !$0.origin.isInherited && (!hasOwn || $0.branch == nil) }
+            let ofRun: [NameRead] = seen.filter { read in
+                guard hasOwn, let branch = read.branch else { return !read.origin.isInherited }
+                return read.isStrict && author.predecessors.contains { $0.contains(branch) }
+            }
             // Code begins each run of a thread anew, while a model remembers its conversation.
             let isBlank: Bool = found.isEmpty && ofRun.isEmpty
             let ofThread: [NameRead] = seen.filter { read in
@@ -25,8 +28,21 @@ extension ReadSet {
             }
             found += Self.reads(ofThread + ofRun, beyond: found, for: level == author ? nil : author)
             found += Self.reads(seen.filter { $0.origin == .parent }, beyond: found, for: author)
+            if !level.isScope { hasOwn = !found.isEmpty }
         }
         return found
+    }
+
+    func hasStrictReads(for author: Author) -> Bool {
+        guard let lists = reads[Self.tagKey] else { return false }
+        return author.lineage.contains { lists[$0]?.contains(where: \.isStrict) == true }
+    }
+
+    /// The sources of those reads that a model has seen itself, or through its subagents. The reads of its parent have
+    /// led to its task, so newer results cannot replace them.
+    package func sources(rememberedBy author: Author, among counted: [NameRead]) -> Set<String> {
+        let own = (reads[Self.tagKey]?[author] ?? []).filter { $0.origin != .parent }
+        return Set((own + counted.filter { $0.origin == .thread }).filter(\.isByModel).map(\.source))
     }
 
     /// The parts of `farther` that the nearer reads do not replace.
@@ -62,13 +78,15 @@ extension ReadSet {
 
     private mutating func replace(_ old: [String: Set<String>], with new: [String: String], by author: Author) {
         guard !old.isEmpty else { return }
+        var branch: Author?
         for level in author.lineage {
+            // A scope writes as the code around it.
+            defer { if !level.isScope { branch = author } }
             guard var list = reads[Self.tagKey]?[level] else { continue }
             for index in list.indices {
                 let isOfParent: Bool = list[index].origin == .parent
                 for (name, tag) in list[index].reported?.current ?? [:] where old[name]?.contains(tag) == true {
-                    list[index].reported?.replace(
-                        name, with: new[name] ?? tag, by: level == author ? nil : author, isOfParent: isOfParent)
+                    list[index].reported?.replace(name, with: new[name] ?? tag, by: branch, isOfParent: isOfParent)
                 }
             }
             reads[Self.tagKey]?[level] = list
@@ -112,6 +130,7 @@ extension [NameRead] {
             kept.append(removeLast())
         }
         var rest: NameRead = .forgotten(isByModel: contains(where: \.isByModel))
+        rest.isStrict = contains(where: \.isStrict)
         // The copies of what branches have read mean nothing to the other branches.
         if allSatisfy({ $0.branch != nil }) { rest.branch = first?.branch }
         self = (allSatisfy { $0.replacedIn != nil } ? [] : [rest]) + kept.reversed()

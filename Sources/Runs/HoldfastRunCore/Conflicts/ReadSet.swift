@@ -8,7 +8,9 @@ public struct ReadSet: Sendable, Hashable {
     package typealias Reads = [String: [NameRead]]
 
     /// Beyond so many reads of a name, an author's oldest are merged.
-    static let mostSources: Int = 16
+    static let mostSources: Int = 256
+    /// A write repeats so many of the newest reads of its name. The older ones keep only their version.
+    package static let mostRepeatedSources: Int = 16
 
     var reads: [String: [Author: [NameRead]]]
     /// The keys for which the run has got the reads of its thread or its parent.
@@ -84,6 +86,7 @@ public struct ReadSet: Sendable, Hashable {
             }
             if seen.isEmpty { continue }
             let counted: [NameRead] = seen.filter { read in
+                if read.prefix == nil { return true }
                 let twins: [NameRead] = seen.filter { $0.isPinned != read.isPinned && $0.isOfSameList(as: read) }
                 // The pinned read stands for the list that it comes from, and a newer list replaces it.
                 return twins.isEmpty || twins.contains { $0.clock == read.clock } == read.isPinned
@@ -183,7 +186,7 @@ public struct ReadSet: Sendable, Hashable {
     }
 
     private mutating func add(_ new: NameRead, of key: String, _ author: Author) {
-        for level in author.lineage {
+        for level in author.audience {
             var read: NameRead = new
             if level != author {
                 read.origin = .child
@@ -267,13 +270,19 @@ extension [NameRead] {
         }
         append(read)
         let live: [Int] = indices.filter { self[$0].replacedIn == nil }
-        if live.count > ReadSet.mostSources {
+        if live.count > ReadSet.mostSources, let refused = live.first(where: { !self[$0].refusals.isEmpty }) {
+            // Its author knows that it is stale. Merged with a fresh read, it would cause conflicts without end.
+            self[refused].replacedIn = new.answer
+        } else if live.count > ReadSet.mostSources {
             let others: [Int] = live.filter { self[$0].origin != .own }
             let oldest: [Int] = others.count > 1 ? others : live
             self[oldest[0]] = self[oldest[0]].merged(with: self[oldest[1]])
+            self[oldest[0]].source = NameRead.mergedSource
             remove(at: oldest[1])
         }
-        if count > 2 * ReadSet.mostSources, let oldest = firstIndex(where: { $0.replacedIn != nil }) {
+        if count > 2 * ReadSet.mostSources,
+            let oldest = firstIndex(where: { $0.replacedIn ?? new.answer != new.answer })
+        {
             remove(at: oldest)
         }
     }

@@ -24,7 +24,7 @@ package struct ReadTags: Sendable, Hashable {
     /// The tags for an author below the holder. It has not seen what its siblings have written.
     func seen(by author: Author) -> [String: String] {
         var tags: [String: String] = current
-        for (name, old) in overwritten where !old.writer.contains(author) && !author.contains(old.writer) {
+        for (name, old) in overwritten where author.isSibling(of: old.writer) {
             tags[name] = old.tag
         }
         return tags

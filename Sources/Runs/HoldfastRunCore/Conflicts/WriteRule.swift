@@ -67,7 +67,7 @@ package struct WriteRule: Sendable {
             let isCurrent: Bool = isCurrent(read, of: name, states)
             let again: Sighting? = isCurrent || !read.isDigestLate ? repeated[read.id(for: name.text)] : nil
             let isEqual: Bool = again != nil && again?.digest == read.digest
-            if !isCurrent, !isEqual {
+            if !isCurrent, !isEqual || read.isPartial && isWritten(name, since: read, states) {
                 let isWritten: Bool = again != nil && read.digest != nil || isWritten(name, since: read, states)
                 stale.append((name, read, isWritten ? .changed : .unknown))
             } else if read.isRechecked, repeating == .all, !isEqual {

@@ -47,13 +47,15 @@ package struct RunInheritance: Sendable, Hashable {
     package var timeLimit: Duration?
     /// The conversation of the run at the top. The run does not continue it, but is erased with it.
     package var thread: String?
+    /// Whether the parent may have strict reads. Otherwise a call without names need not look at the parent's journal.
+    package var hasStrictReads: Bool = false
 }
 
 /// A run, as a tool needs it to start another one.
 package struct RunParent: Sendable, Hashable {
     package let labels: [String: String]
     package let startedBy: String?
-    package let bequest: RunInheritance
+    package var bequest: RunInheritance
 
     package init(_ request: RunRequest, _ summary: RunSummary) {
         (labels, startedBy) = (request.labels, request.startedBy)

@@ -41,8 +41,15 @@ extension ToolCall {
     }
 
     var author: Author {
-        get { Author(echo?["author"]?.string ?? "") }
-        set { mark("author", newValue == .root ? .none : .string(newValue.path)) }
+        get {
+            var author = Author(echo?["author"]?.string ?? "")
+            author.predecessors = echo?.texts("follows").map(Author.init) ?? []
+            return author
+        }
+        set {
+            mark("author", newValue == .root ? .none : .string(newValue.path))
+            if !newValue.predecessors.isEmpty { mark("follows", .texts(newValue.predecessors.map(\.path))) }
+        }
     }
 
     /// The names of the events of which the step waits for one.

@@ -20,10 +20,16 @@ extension ToolRules {
         approval.excludesStarter = try words.flag("starter_may_approve") == false
         names = SharedNames(
             reads: try words.names("reads"), writes: try words.names("writes"), locks: try words.names("locks"),
-            recheck: try words.recheck, mustRead: try words.flag("must_read") ?? false)
+            recheck: try words.recheck)
         names.turn = try words.span("turn") ?? names.turn
         names.isCommutative = try words.flag("commutative") ?? false
-        names.usesTags = try words.flag("tags") ?? false
+        names.isStrict = words["tags"] == "strict"
+        names.usesTags = names.isStrict ? true : try words.flag("tags") ?? false
+        if names.usesTags, words["must_read"]?.array != nil {
+            names.requiredReaders = try words.texts("must_read")
+        } else {
+            names.mustRead = try words.flag("must_read") ?? false
+        }
         retry = try words.retry
         keyLifetime = try words.span("key_lifetime") ?? keyLifetime
         onRepeat =
@@ -139,7 +145,7 @@ private struct RuleWords {
         try read(name, "0 to 1000000000 seconds") { $0.double.flatMap { (0...1e9).contains($0) ? .seconds($0) : nil } }
     }
 
-    private func texts(_ name: String) throws(Mistake) -> [String] {
+    func texts(_ name: String) throws(Mistake) -> [String] {
         try read(name, "a text or a list of texts") { value in
             let list: [JSONValue] = value.array ?? [value]
             return list.allSatisfy { $0.string != nil } ? list.compactMap(\.string) : nil

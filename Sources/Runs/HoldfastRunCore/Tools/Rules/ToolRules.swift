@@ -14,6 +14,10 @@ public struct ToolRules: Sendable {
     public var lookUp: LookUp?
     /// Whether the work may go on after the body has returned, and so needs `ToolContext.keptLease`.
     package var mayOutliveAttempt: Bool = false
+    /// Whether the call starts a child run, which gets its author's reads.
+    package var startsRun: Bool = false
+    /// Set if the process of the tool can repeat strict reads.
+    package var repeater: RepeatedRead.Repeater?
 
     public init(effect: ToolEffect) { self.effect = effect }
 
@@ -26,7 +30,7 @@ public struct ToolRules: Sendable {
         if names.recheck != nil, effect != .pure || names.reads.isEmpty {
             return "'recheck' repeats a read, so it belongs to a pure call with 'reads'"
         }
-        if names.mustRead, effect == .pure || names.writes.isEmpty && names.locks.isEmpty {
+        if names.mustRead, effect == .pure || names.writes.isEmpty && names.locks.isEmpty && !names.usesTags {
             return "'must_read' belongs to a call with 'writes'"
         }
         if names.isCommutative, names.mustRead || effect == .pure || names.writes.isEmpty && names.locks.isEmpty {
@@ -47,6 +51,7 @@ public struct ToolRules: Sendable {
         rules.names.reads = []
         rules.names.locks = []
         rules.names.usesTags = names.usesTags
+        rules.names.isStrict = names.isStrict
         rules.names.given.isOfUndoneStep = true
         return rules
     }
