@@ -8,6 +8,9 @@ from typing import Any
 
 Ending = Callable[[BaseException | None, bool], Awaitable[None]]
 """Is awaited after the function, with its exception, and with whether it may block."""
+Check = Callable[[Mapping[str, Any], bool], Awaitable[bool]]
+"""Gives the engine the results of repeated reads, and learns whether the transaction may commit. It is told whether it
+may block."""
 
 
 @dataclass
@@ -20,22 +23,26 @@ class Findings:
     """Whether the call rests on reads of its declared names."""
     is_again: bool = False
     """Whether the run has its turn, or the engine has repeated those reads because this attempt has asked for that."""
+    is_strict: bool = False
+    """Whether the call is itself a strict transaction."""
+    check: Check | None = None
     reported: dict[str, str] = field(default_factory=dict)
     ruling: dict[str, Any] | None = None
-    """The `error` of the answer, if PostgreSQL has shown that the attempt did nothing. A framework may wrap the
+    """The `error` of the answer, if PostgreSQL has shown how the attempt has ended. A framework may wrap the
     exception, so its class could not tell that."""
     endings: list[Ending] = field(default_factory=list)
 
     @classmethod
-    def of(cls, event: Mapping[str, Any], effect: str | None, uses_tags: bool | None) -> Findings:
-        return cls(effect, bool(uses_tags), event.get("tags", []), "checked" in event, "again" in event)
+    def of(cls, event: Mapping[str, Any], effect: str | None, tags: bool | str | None, check: Check) -> Findings:
+        expected = event.get("tags", [])
+        return cls(effect, bool(tags), expected, "checked" in event, "again" in event, tags == "strict", check)
 
     async def end(self, error: BaseException | None, blocks: bool) -> None:
         for ending in self.endings:
             await ending(error, blocks)
 
     def added_to(self, answer: dict[str, Any]) -> dict[str, Any]:
-        # A conflict counts even if a wrapper has made a result of it.
-        if self.ruling is not None and ("error" in answer or self.ruling["code"] == "conflict"):
+        # A conflict or an unknown outcome counts even if a wrapper has made a result of it.
+        if self.ruling is not None and ("error" in answer or self.ruling["code"] != "refused"):
             answer = {name: value for name, value in answer.items() if name != "ok"} | {"error": self.ruling}
         return answer | {"tags": self.reported} if self.reported else answer

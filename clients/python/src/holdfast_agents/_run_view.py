@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import AbstractContextManager
 from datetime import datetime, timezone
 from typing import Any, NoReturn
 
@@ -51,6 +52,15 @@ class _View:
             name: Names the change. Use another name for each change.
         """
         return self._execution.patched(name)
+
+    def read_scope(self) -> AbstractContextManager[None]:
+        """Return a `with` block whose reads count only until its end, such as those of one item in a loop.
+
+        The reads from before the block count inside it too. Do not base a later write on what the block has read.
+        """
+        if self._execution.event.get("framework"):
+            raise Invalid("run.read_scope is for workflows: an agent's model remembers all that it has read")
+        return self._execution.branches.scope()
 
     def continue_as_new(self, /, *args: Any, **kwargs: Any) -> NoReturn:
         """End this run, and start its workflow again with an empty journal. It leaves the code as an exception does.

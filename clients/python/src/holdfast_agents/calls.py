@@ -41,6 +41,8 @@ class Call:
     """Whether the call repeats a read to check a write. No model and no code gets its result."""
     _uses: dict[str, Iterator[int]] = field(default_factory=dict, repr=False, compare=False)
     _findings: Findings = field(default_factory=Findings, repr=False, compare=False)
+    _secrets: tuple[str, ...] = field(default=(), repr=False, compare=False)
+    """The names of the secrets in `context`."""
 
     def __getstate__(self) -> dict[str, Any]:
         """A copy in another process has no connection."""
@@ -110,6 +112,7 @@ class Call:
             _connect=connect,
             _is_repeat="recheck" in event or "reread" in event,
             _findings=findings,
+            _secrets=tuple(event.get("secrets", ())),
         )
 
 

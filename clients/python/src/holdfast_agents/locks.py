@@ -13,6 +13,7 @@ from ._bridge.connection import Request, result
 from ._durations import Seconds, in_seconds
 from ._execution import recording
 from ._values.encoding import from_text, to_text
+from ._strict_reads import refuse_in_transaction
 from .client import Client, default_client
 from .errors import Invalid, LeaseLost, LockBusy
 
@@ -155,6 +156,7 @@ class lock:
                 f"{call.name} holds the lock {min(own)} already, and would wait for itself: use hf.call().token, "
                 "or call postgres.guard without a lease"
             )
+        refuse_in_transaction("the release of hf.lock", "name the lock in its writes=…")
         connection = (self._client or default_client())._child.connection()
         request = connection.request("lock", names=self._names, ttl=self._ttl, wait=self._wait)
         try:

@@ -83,9 +83,9 @@ def open_shop(cluster, postgres_server, shop_database):
     shop_database.execute("INSERT INTO orders SELECT id, 100 FROM generate_series(1, 3) id")
     with ExitStack() as shops:
 
-        def open(kind, port=5432):
+        def open(kind, port=5432, **choices):
             url = f"postgresql://postgres@/shop?host={postgres_server.directory}&port={port}"
-            shops.callback((shop := Shop(kind, url, shop_database)).close)
+            shops.callback((shop := Shop(kind, url, shop_database, **choices)).close)
             return shop
 
         yield open

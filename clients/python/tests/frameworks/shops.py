@@ -195,12 +195,12 @@ async def connect_once(engine):
 class Shop:
     """Has the tools as attributes, and a connection for edits by hand."""
 
-    def __init__(self, kind, url, by_hand):
+    def __init__(self, kind, url, by_hand, **choices):
         self.kind, self.url, self.by_hand, self.engine = kind, url, by_hand, None
         if kind == "django":
-            functions, self.database = with_django(url), postgres.DjangoDatabase()
+            functions, self.database = with_django(url), postgres.DjangoDatabase(**choices)
         elif kind.startswith("psycopg"):
-            functions, self.database = WithPsycopg, postgres.Database(url)
+            functions, self.database = WithPsycopg, postgres.Database(url, **choices)
         else:
             options = {"connect_args": psycopg.conninfo.conninfo_to_dict(url) | {"prepare_threshold": None}}
             if kind == "sqlalchemy":
@@ -208,7 +208,7 @@ class Shop:
             else:
                 self.engine = create_async_engine("postgresql+psycopg://", poolclass=sa.NullPool, **options)
                 asyncio.run(connect_once(self.engine))
-            functions, self.database = WithSQLAlchemy, postgres.Database(self.engine)
+            functions, self.database = WithSQLAlchemy, postgres.Database(self.engine, **choices)
         for name, function in vars(functions).items():
             if inspect.isfunction(function) and not name.startswith("_"):
                 function.__doc__ = f"The tool {name}."

@@ -3,12 +3,13 @@
 import re
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from types import SimpleNamespace
 
 import psycopg
 import pytest
 import sqlalchemy as sa
 from sqlalchemy import orm
-from support import PATIENCE
+from support import PATIENCE, eventually, store, worker
 
 import holdfast_agents as hf
 from holdfast_agents import postgres
@@ -54,6 +55,7 @@ def shop(cluster, postgres_server, name):
         connection.execute("INSERT INTO orders SELECT id, 'open', 100 * id FROM generate_series(1, 3) id")
         yield names, connection
     engine.dispose()
+    store("DEL", "rq:hf:outbox:reports")
 
 
 def refunds(connection):
@@ -62,9 +64,14 @@ def refunds(connection):
 
 def test_runs_at_once_refund_each_order_once(shop):
     names, connection = shop
+    paid = {}
+    names["bank"] = SimpleNamespace(pay=lambda *payment, idempotency_key: paid.update({idempotency_key: payment}))
     with ThreadPoolExecutor(4) as threads:
-        list(threads.map(lambda _: names["refund_all"].run(), range(4), timeout=PATIENCE))
-    assert refunds(connection) == [(1, 100), (2, 200), (3, 300)]
+        list(threads.map(lambda _: names["refund_all"].run([1, 2, 3]), range(4), timeout=PATIENCE))
+    assert connection.execute("SELECT count(*) FROM holdfast.outbox").fetchone() == (3,)
+    with worker(names["payout"], names["shop"]):
+        eventually(lambda: len(paid) == 3)
+    assert refunds(connection) == sorted(paid.values()) == [(1, 100), (2, 200), (3, 300)]
 
 
 def test_a_crash_after_the_commit_and_an_edit_by_hand(shop, name):
@@ -77,10 +84,10 @@ def test_a_crash_after_the_commit_and_an_edit_by_hand(shop, name):
             connection.execute("UPDATE orders SET status = 'refunded' WHERE id = 3")
 
     with crash_at("refund"):
-        names["refund_all"].run(id=name)
+        names["refund_all"].run([1, 2, 3], id=name)
     remove = hf.add_step_hook(edit)
     try:
-        names["refund_all"].run(id=name)
+        names["refund_all"].run([1, 2, 3], id=name)
     finally:
         remove()
     assert refunds(connection) == [(1, 100), (2, 150)]

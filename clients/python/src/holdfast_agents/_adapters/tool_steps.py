@@ -17,6 +17,7 @@ from weakref import WeakKeyDictionary
 
 import holdfast_agents as hf
 
+from .. import _strict_reads
 from .._rules import CallRules
 from .._values.encoding import to_json
 from . import answers
@@ -115,7 +116,7 @@ class ToolStep:
     def _step(self, call: Callable[[], Any]) -> hf.Step:
         step = hf.Step(call).options(name=self.name, key=self.key, arguments=self.arguments)
         step._rules, step._wrap_found = self.rules, _found
-        if self.rules.shares_state:
+        if self.rules.shares_state or self.rules.effect != "pure" and _strict_reads.can_repeat():
             step = self._with_names(step)
         place = {"answer_index": self.place.index, "answer_size": len(self.place.ids)} if self.place else {}
         return step._with_fields(answer=self.answer, **place)

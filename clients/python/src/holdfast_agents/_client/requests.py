@@ -13,7 +13,8 @@ from .._durations import in_seconds
 from .._execution import recording
 from .._execution.request_keys import REQUESTS, key_in_step, lacks_key
 from .._execution.slots import slot_field
-from ..calls import current_call
+from .._strict_reads import open_transaction, refuse_in_transaction
+from ..calls import Call, current_call
 from ..errors import Invalid, NotFound
 from ..postgres import _outbox
 
@@ -21,6 +22,8 @@ OnBusy = Literal["reject", "queue", "interrupt", "replace"]
 Delay = float | timedelta | datetime
 Connect = Callable[[], Connection]
 H = TypeVar("H", bound="_Handle")
+_MOST_LABELS: int = 16
+_LONGEST_LABEL: int = 200
 
 
 class _Requests:
@@ -32,6 +35,8 @@ class _Requests:
     async def _call(self, op: str, /, **fields: Any) -> Any:
         fields = {name: in_seconds(value) for name, value in fields.items()}
         waits: bool = REQUESTS[op].waits
+        if REQUESTS[op].key is not None:
+            refuse_in_transaction(op.partition(".")[2], "use start or send with transaction=…")
 
         async def send(fields: Message) -> Message:
             connection = self._connect()
@@ -53,10 +58,20 @@ class _Requests:
         """Write the request into the outbox of the user's transaction. A worker sends it after the commit."""
         if recording.active() is not None:
             raise Invalid(f"{op.partition('.')[2]} takes a transaction only in a step, which a replay does not repeat")
+        if op == "run.start" and open_transaction.get() and (call := current_call()) and call._connect is not None:
+            fields |= _inherited(call, fields)
         await _outbox.write(transaction, op, fields, self._connect, self._blocks)
 
     def _twin_that(self, *, blocks: bool) -> _Requests:
         return _Requests(self._connect, blocks)
+
+
+def _inherited(call: Call, fields: Message) -> Message:
+    """A run that a strict transaction starts belongs to the same customer, and can be found by its starter."""
+    values = {name: value for name, value in call.context.items() if name not in call._secrets}
+    starter = call.run.encode()[:_LONGEST_LABEL].decode(errors="ignore")
+    labels = {"starter": starter} if len(fields["labels"]) < _MOST_LABELS else {}
+    return {"context": values | fields["context"], "labels": labels | fields["labels"]}
 
 
 class _RequestsAfterRelay(_Requests):

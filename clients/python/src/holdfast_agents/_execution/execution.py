@@ -10,7 +10,7 @@ import threading
 from collections.abc import Callable, Coroutine
 from typing import Any, NoReturn, TypeVar
 
-from .. import calls
+from .. import _strict_reads, calls
 from .._blocking import finish
 from .._bridge.connection import Message, Request, encode
 from .._process import close_old_connections, is_in_transaction
@@ -64,6 +64,7 @@ class Execution:
         # Functions that are called after their step has ended, with their arguments, by the id of that step.
         self._undos: dict[int, tuple[Step, Any]] = {}
         self._rechecks: dict[int, tuple[Step, Any]] = {}
+        self._kept_arguments = _strict_reads.kept[event["run"]] = _strict_reads.KeptArguments()
 
     @property
     def is_suspended(self) -> bool:
@@ -144,6 +145,7 @@ class Execution:
         """Stop the functions that still run."""
         self.state = self.state.reaching(Phase.CLOSED)
         self.owner.listen(self.number, None)
+        self._kept_arguments.clear()
         self.turns.close()
         if self._timers is not None:
             self._timers.close()
@@ -210,7 +212,7 @@ class Execution:
         for index, fields in enumerate(described):
             if "undo" in fields:
                 self._undos[requests[index].id] = (steps[index]._undo(), fields["arguments"])
-            if "repeatable" in fields and "reads" in fields:
+            if "repeatable" in fields:
                 self._rechecks[requests[index].id] = (steps[index], fields["arguments"])
         if len(steps) == 1:
             return [await self._complete(steps[0], described[0], requests[0], blocks)]
@@ -274,6 +276,10 @@ class Execution:
         """A child may read and write whatever its step declares."""
         self.has_read = self.has_read or bool(fields.get("reads") or fields.get("tags"))
         has_names = fields.get("kind") == "run" or any(map(fields.get, ("reads", "writes", "locks", "tags")))
+        if _strict_reads.can_repeat() and fields.get("effect") != "pure":
+            fields = fields | {"repeats": True, "follows": self.branches.predecessors()}
+            if not has_names:
+                return {"author": self.branches.known_path()} | fields
         if "author" in fields or not has_names:
             return fields
         identity = fields.get("key") or fields.get("identity") or fields.get("arguments")

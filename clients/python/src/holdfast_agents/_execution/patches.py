@@ -65,16 +65,18 @@ def _wrap_threads() -> None:
     def submit(pool: ThreadPoolExecutor, function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future[Any]:
         if (execution := _calling_execution()) is None:
             return plain_submit(pool, function, *args, **kwargs)
+        branch = None
         if recording.active() is not None:
             work: Callable[..., Any] = _for_thread(execution, function)
             context: contextvars.Context = contextvars.copy_context()
             # A single tool has no code of its own, so the code that has submitted it sees the result.
             if not isinstance(function, Tool):
-                context.run(branches.fork)
+                branch = context.run(branches.fork)
             function = functools.partial(context.run, work)
         # The threads that the pool starts for this also get the work of others.
         with recording.setting(runs.current, None):
             future: Future[Any] = plain_submit(pool, function, *args, **kwargs)
+        branches.attach(branch, future)
         execution.activity.add_thread(future)
         future.add_done_callback(execution.activity.remove_thread)
         return future
@@ -114,9 +116,10 @@ def _wrap_loop(loop: Any) -> None:
         step: types.FrameType | None = _only_step(work)
         is_cleanup: bool = _branching_off(execution)
         context: contextvars.Context = options.get("context") or contextvars.copy_context()
+        branch = None
         with contextlib.suppress(RuntimeError):  # Another task is running in that context.
             if step is None:
-                context.run(branches.fork)
+                branch = context.run(branches.fork)
             if is_cleanup:
                 context.run(cleanup.inherited.set, execution)
         create: Callable[..., asyncio.Task[Any]] = plain_create
@@ -127,6 +130,7 @@ def _wrap_loop(loop: Any) -> None:
         ):
             create = functools.partial(execution.receptions.create_task, loop)
         task = create(work, **options) if options.get("context") else context.run(create, work, **options)
+        branches.attach(branch, task)
         execution.activity.tasks.add(task)
         return task
 

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import functools
 import threading
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from .. import calls
@@ -14,12 +16,13 @@ from .._bridge.connection import Message, Request
 from .._collisions import warn
 from .._findings import Findings
 from ..calls import Call
-from ..errors import describe
+from ..errors import describe, to_answer
 from ..steps import Step
 from . import emitter, threads, turns
 from .arguments import watched_arguments
 from .attempts import Attempt
 from .recording import setting
+from .repetitions import repeat_reads
 
 if TYPE_CHECKING:
     from .execution import Execution
@@ -57,6 +60,10 @@ class StepRequest:
                 continue
             if "names" in message:
                 await self._name(message, blocks)
+            elif "repeat" in message and blocks:
+                await self._repeat(message, blocks)
+            elif "repeat" in message:
+                self._execution.start(self._repeat(message, blocks))
             elif blocks:
                 await self._call(message, blocks)
             else:
@@ -106,6 +113,24 @@ class StepRequest:
             raise
         connection.send({"op": "answer", "call": event["call"], **answer})
 
+    async def _repeat(self, event: Message, blocks: bool) -> None:
+        """Repeat the strict reads on which the step rests."""
+        connection, name = self.request.connection, self._fields["name"]
+        call = Call._of(name, event, self._fields.get("arguments"), False, Findings(), lambda: connection)
+        answer: Message
+        try:
+            with setting(calls.current, call), setting(turns.current, None):
+                answer = {"ok": await repeat_reads(name, event, blocks, self._execution.turns.loop)}
+        except Exception as error:
+            answer = {"error": to_answer(error)}
+        except BaseException:
+            self._unanswered = event["call"]
+            raise
+        connection.send({"op": "answer", "call": event["call"], **answer})
+
+    async def _check(self, number: int, results: Mapping[str, Any], blocks: bool) -> bool:
+        return bool(await self.request.connection.call(blocks, "call.check", call=number, results=results))
+
     async def _call_aside(self, event: Message) -> None:
         try:
             await self._call(event, blocks=False)
@@ -128,7 +153,7 @@ class StepRequest:
             warn(event["warning"])
         arguments = event.get("arguments", asked)
         is_checked = self._execution.revision > 0 and not step._rules.is_guarded
-        findings = Findings.of(event, step._rules.effect, step._rules.tags)
+        findings = Findings.of(event, step._rules.effect, step._rules.tags, functools.partial(self._check, number))
         call = Call._of(step.name, event, arguments, is_checked, findings, lambda: request.connection)
         is_own = step is self._step and not event.get("look_up") and not call._is_repeat
         if is_own:

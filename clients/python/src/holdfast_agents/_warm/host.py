@@ -8,10 +8,11 @@ import importlib.util
 import os
 import signal
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any
 
-from .. import calls
+from .. import _strict_reads, calls
+from .._blocking import finish
 from .._bridge.connection import Connection, Message, encode
 from .._execution import emitter
 from .._findings import Findings
@@ -61,7 +62,8 @@ class Host:
         for found in (value for module in modules for value in vars(module).values() if isinstance(value, Tool)):
             if self._tools.setdefault(found.name, found) is not found:
                 raise Invalid(f"there are two tools named {found.name}")
-        return {"tools": [found._describe() for found in self._tools.values()]}
+        repeats = {"repeats": _strict_reads.can_repeat()}
+        return {"tools": [found._describe() | repeats for found in self._tools.values()]}
 
     def _answer(self, event: Message) -> bytes:
         close_old_connections()
@@ -78,8 +80,8 @@ class Host:
     def _call_tool(self, event: Message) -> Message:
         if event["tool"] not in self._tools:
             return {"error": to_answer(Refused(f"the tool {event['tool']} no longer exists"))}
-        tool, arguments = self._tools[event["tool"]], event["arguments"]
-        findings = Findings.of(event, tool.effect, tool.tags)
+        tool, arguments = self._tools[event["tool"]], event.get("arguments", {})
+        findings = Findings.of(event, tool.effect, tool.tags, self._check)
         call = calls.Call._of(tool.name, event, arguments, not tool._rules.is_guarded, findings, _connection)
         calls.current.set(call)
         self._call = call
@@ -89,6 +91,8 @@ class Host:
             return {"ok": to_json(value, f"the result of {tool.name}")}
 
         try:
+            if "repeat" in event:
+                return {"ok": finish(_strict_reads.repeat(event, self._repeat))}
             if not event.get("look_up"):
                 return findings.added_to(record(self._result(tool, tool._keywords(arguments), findings)))
             if tool.look_up is None:
@@ -99,6 +103,13 @@ class Host:
         finally:
             with self._channel.asking:
                 self._call = None
+
+    async def _check(self, results: Mapping[str, Any], blocks: bool) -> bool:
+        return bool(self._channel.request("call.check", results=results))
+
+    async def _repeat(self, database: _strict_reads.Repeater, tags: Mapping[str, str], explains: bool) -> Any:
+        work = database.repeat(tags, explains)
+        return await work if database.blocks else self._channel.resolved(work)
 
     def _result(self, tool: Tool[..., Any], keywords: dict[str, Any], findings: Findings) -> Any:
         failure: Exception | None = None

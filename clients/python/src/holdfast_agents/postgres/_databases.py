@@ -4,28 +4,35 @@ from __future__ import annotations
 
 import functools
 import inspect
+import logging
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any, ClassVar, Concatenate, ParamSpec, Protocol, TypeVar, overload
 
+from .. import _strict_reads
 from .._blocking import finish
 from .._durations import Seconds
 from .._execution.recording import setting
-from .._rules import Approve, Names
+from .._rules import Approve, Names, Recheck
 from ..errors import Invalid
 from ..retries import Retry
 from ..tools import Tool
+from ._connections import Connections
 from ._drivers import is_of
+from ._isolation import MODES, Isolation
 from ._links import Driver
 from ._psycopg import PsycopgDriver
 from ._readers import Reader
+from ._strict import StrictReads
 from ._transactions import Transactions
 from ._writes import Writer
 
 P = ParamSpec("P")
 T = TypeVar("T")
+MustRead = bool | Tool[..., Any] | Sequence[Tool[..., Any]]
+_log: logging.Logger = logging.getLogger("holdfast_agents")
 _THIRTY_DAYS: float = 30 * 86_400.0
 _open: ContextVar[tuple[BaseDatabase, Any] | None] = ContextVar("holdfast_transaction", default=None)
 """The database whose function is running, and that function's connection or session."""
@@ -99,37 +106,62 @@ class _Declared:
 class BaseDatabase:
     _passes_handle: ClassVar[bool]
 
-    def __init__(self, driver: Driver) -> None:
+    def __init__(self, driver: Driver, strict: bool | None, setup: Callable[[Any], Any] | None) -> None:
         self._driver = driver
-        self._transactions = Transactions(driver)
+        self._strict = strict
         self._readers: dict[str, Reader] = {}
+        self._connections = Connections(driver, setup)
+        strict_reads = StrictReads(self._connections, self._readers)
+        self._transactions = Transactions(self._connections, strict_reads)
+        if strict:
+            _strict_reads.register(strict_reads)
+        if inspect.iscoroutinefunction(setup):
+            self._require_kind(setup, "setup")
 
-    def _read(self, function: Any, name: str | None, compare: Sequence[str], **rules: Any) -> Any:
+    def _read(self, function: Any, name: str | None, compare: Sequence[str], strict: bool | None, **rules: Any) -> Any:
         if function is None:
-            return functools.partial(self._read, name=name, compare=compare, **rules)
+            return functools.partial(self._read, name=name, compare=compare, strict=strict, **rules)
         name = name or function.__name__
+        if strict and not self._strict:
+            raise Invalid(f"the read {name} can be strict only if its database has strict=True")
         declared = self._declared(function, name)
         known = self._readers.get(name)
         if known is not None and _origin(known.function) != _origin(function):
             raise Invalid(f"this database has two reads named {name}: give one of them another name=…")
         compared = [compare] if isinstance(compare, str) else list(compare)
-        reader = self._readers[name] = Reader(name, function, declared.invoke, compared)
+        is_strict = bool(self._strict) and strict is not False
+        reader = self._readers[name] = Reader(name, function, declared.invoke, compared, is_strict)
         declared.transact = functools.partial(self._transactions.read, reader)
-        return Tool(declared.as_function(), name=name, effect="pure", tags=True, **rules)
+        return Tool(declared.as_function(), name=name, effect="pure", tags=_tags(is_strict), **rules)
 
-    def _write(self, function: Any, name: str | None, **rules: Any) -> Any:
+    def _write(
+        self, function: Any, name: str | None, must_read: MustRead, isolation: Isolation | None, **rules: Any
+    ) -> Any:
         if function is None:
-            return functools.partial(self._write, name=name, **rules)
+            return functools.partial(self._write, name=name, must_read=must_read, isolation=isolation, **rules)
         name = name or function.__name__
+        if isolation is not None and isolation not in MODES:
+            raise Invalid(f"the isolation of {name} must be one of {', '.join(map(repr, MODES))}, not {isolation!r}")
+        rules |= {"must_read": _required_readers(name, must_read), "tags": _tags(bool(self._strict))}
         declared = self._declared(function, name)
-        writer = Writer(name, function, declared.invoke, self._readers)
+        writer = Writer(name, function, declared.invoke, self._readers, bool(self._strict), isolation)
         declared.transact = functools.partial(self._transactions.write, writer)
         retry = _UntilAnswered(total_time=_THIRTY_DAYS)
-        return Tool(declared.as_function(), name=name, effect="idempotent", tags=True, retry=retry, **rules)
+        return Tool(declared.as_function(), name=name, effect="idempotent", retry=retry, **rules)
 
     def _declared(self, function: Callable[..., Any], name: str) -> _Declared:
         if isinstance(function, Tool):
             raise Invalid(f"{name} has @hf.tool already: give its rules to read or write instead")
+        self._require_kind(function, name)
+        if self._strict is None:
+            self._strict = False
+            _log.warning(
+                "a Database checks a read only if a write touches the same data. Give it strict=True to have every "
+                "read checked, or strict=False to keep this rule without the warning"
+            )
+        return _Declared(self, function, name)
+
+    def _require_kind(self, function: Callable[..., Any], name: str) -> None:
         blocks = not inspect.iscoroutinefunction(function)
         if self._driver.blocks is None:
             self._driver.blocks = blocks
@@ -137,15 +169,14 @@ class BaseDatabase:
         if self._driver.blocks != blocks:
             kind = "a plain function" if self._driver.blocks else "an async function"
             raise Invalid(f"{name} must be {kind}, because this database's connections are of that kind")
-        return _Declared(self, function, name)
 
     @contextmanager
     def _joined(self, connection: Any) -> Iterator[None]:
-        earlier, self._transactions.joined = self._transactions.joined, self._driver.link(connection)
+        earlier, self._connections.joined = self._connections.joined, self._driver.link(connection)
         try:
             yield
         finally:
-            self._transactions.joined = earlier
+            self._connections.joined = earlier
 
 
 class Database(BaseDatabase):
@@ -156,13 +187,16 @@ class Database(BaseDatabase):
     Args:
         source: For SQLAlchemy, an engine or a `sessionmaker`, blocking or async. For psycopg, a URL or a pool of
             `psycopg_pool`. With a URL, the first tool decides whether all are blocking or async.
+        strict: True checks every read of an author before each of its effects. False checks a read only if a write
+            touches the same rows or tables, and so does the default, with a warning.
+        setup: Gets the connection at the beginning of each transaction of a tool, to set a tenant or a role.
     """
 
     _passes_handle = True
 
-    def __init__(self, source: Any) -> None:
+    def __init__(self, source: Any, *, strict: bool | None = None, setup: Callable[[Any], Any] | None = None) -> None:
         if isinstance(source, str) or is_of(source, "psycopg_pool", "ConnectionPool", "AsyncConnectionPool"):
-            super().__init__(PsycopgDriver(source))
+            super().__init__(PsycopgDriver(source), strict, setup)
         elif (
             is_of(source, "sqlalchemy", "Engine")
             or is_of(source, "sqlalchemy.orm", "sessionmaker")
@@ -170,7 +204,7 @@ class Database(BaseDatabase):
         ):
             from ._sqlalchemy import SQLAlchemyDriver
 
-            super().__init__(SQLAlchemyDriver(source))
+            super().__init__(SQLAlchemyDriver(source), strict, setup)
         else:
             raise Invalid(
                 f"a Database needs a URL, a pool of psycopg, or an engine or a sessionmaker of SQLAlchemy, not a "
@@ -181,7 +215,14 @@ class Database(BaseDatabase):
     def read(self, function: Callable[Concatenate[Any, P], T], /) -> Tool[P, T]: ...
     @overload
     def read(
-        self, *, name: str | None = None, compare: Sequence[str] = (), timeout: Seconds | None = None, reads: Names = ()
+        self,
+        *,
+        name: str | None = None,
+        compare: Sequence[str] = (),
+        timeout: Seconds | None = None,
+        reads: Names = (),
+        recheck: Recheck = False,
+        strict: bool | None = None,
     ) -> _Declares: ...
     def read(
         self,
@@ -191,6 +232,8 @@ class Database(BaseDatabase):
         compare: Sequence[str] = (),
         timeout: Seconds | None = None,
         reads: Names = (),
+        recheck: Recheck = False,
+        strict: bool | None = None,
     ) -> Any:
         """Declare a pure tool that reads in one snapshot. A later write commits only if that is still true.
 
@@ -198,11 +241,14 @@ class Database(BaseDatabase):
             function: It returns plain data, and no objects of the ORM. It may be called again inside a write.
             name: The name that the model sees; the function's by default.
             compare: The fields of the result that count when the read is repeated; all by default. Leave out those
-                that differ each time, such as an age.
+                that differ each time, such as an age. In a list they are the fields of each item.
             timeout: The seconds after which an attempt is given up; 600 as a step.
             reads: Declared names, for a write of other stores that rests on this read.
+            recheck: Repeats this read before each write of those names. A strict read needs no such option.
+            strict: False for a read that only browses, such as a busy list. It is then checked only by a write that
+                touches the same rows or tables.
         """
-        return self._read(function, name, compare, timeout=timeout, reads=reads)
+        return self._read(function, name, compare, strict, timeout=timeout, reads=reads, recheck=recheck)
 
     @overload
     def write(self, function: Callable[Concatenate[Any, P], T], /) -> Tool[P, T]: ...
@@ -216,6 +262,8 @@ class Database(BaseDatabase):
         timeout: Seconds | None = None,
         turn: Seconds | None = None,
         writes: Names = (),
+        must_read: MustRead = False,
+        isolation: Isolation | None = None,
     ) -> _Declares: ...
     def write(
         self,
@@ -227,8 +275,10 @@ class Database(BaseDatabase):
         timeout: Seconds | None = None,
         turn: Seconds | None = None,
         writes: Names = (),
+        must_read: MustRead = False,
+        isolation: Isolation | None = None,
     ) -> Any:
-        """Declare a tool that commits once, and only if its author's reads of the data that it touches are still true.
+        """Declare a tool that commits once, and only if its author's reads are still true.
 
         An exception rolls the transaction back, and refuses the call.
 
@@ -240,9 +290,13 @@ class Database(BaseDatabase):
             timeout: The seconds after which another attempt begins; 600 as a step.
             turn: The seconds for which a run keeps the rows after a conflict, to read and write again; 60 by default.
             writes: Declared names that the call changes too, for tools that read them in another way.
+            must_read: The reads that the author must have made, with the write's values for the arguments that they
+                share. True accepts any read, or with `writes` a read of those names.
+            isolation: The level of the transaction; "serializable" by default. In a strict database, a function that
+                takes locks runs at the connection's own level.
         """
         rules = {"approve": approve, "approve_within": approve_within, "timeout": timeout, "turn": turn}
-        return self._write(function, name, writes=writes, **rules)
+        return self._write(function, name, must_read, isolation, writes=writes, **rules)
 
     @contextmanager
     def joined(self, connection: Any) -> Iterator[None]:
@@ -267,21 +321,32 @@ class DjangoDatabase(BaseDatabase):
 
     Args:
         using: The database's alias in the settings.
+        strict: Whether every read is checked, as for `Database`.
+        setup: Gets Django's connection at the beginning of each transaction of a tool, to set a tenant or a role.
     """
 
     _passes_handle = False
 
-    def __init__(self, using: str = "default") -> None:
+    def __init__(
+        self, using: str = "default", *, strict: bool | None = None, setup: Callable[[Any], Any] | None = None
+    ) -> None:
         from ._django import DjangoDriver
 
         self._django = DjangoDriver(using)
-        super().__init__(self._django)
+        super().__init__(self._django, strict, setup)
 
     @overload
     def read(self, function: Callable[P, T], /) -> Tool[P, T]: ...
     @overload
     def read(
-        self, *, name: str | None = None, compare: Sequence[str] = (), timeout: Seconds | None = None, reads: Names = ()
+        self,
+        *,
+        name: str | None = None,
+        compare: Sequence[str] = (),
+        timeout: Seconds | None = None,
+        reads: Names = (),
+        recheck: Recheck = False,
+        strict: bool | None = None,
     ) -> _DeclaresPlain: ...
     def read(
         self,
@@ -291,9 +356,11 @@ class DjangoDatabase(BaseDatabase):
         compare: Sequence[str] = (),
         timeout: Seconds | None = None,
         reads: Names = (),
+        recheck: Recheck = False,
+        strict: bool | None = None,
     ) -> Any:
         """Like `Database.read`."""
-        return self._read(function, name, compare, timeout=timeout, reads=reads)
+        return self._read(function, name, compare, strict, timeout=timeout, reads=reads, recheck=recheck)
 
     @overload
     def write(self, function: Callable[P, T], /) -> Tool[P, T]: ...
@@ -307,6 +374,8 @@ class DjangoDatabase(BaseDatabase):
         timeout: Seconds | None = None,
         turn: Seconds | None = None,
         writes: Names = (),
+        must_read: MustRead = False,
+        isolation: Isolation | None = None,
     ) -> _DeclaresPlain: ...
     def write(
         self,
@@ -318,16 +387,32 @@ class DjangoDatabase(BaseDatabase):
         timeout: Seconds | None = None,
         turn: Seconds | None = None,
         writes: Names = (),
+        must_read: MustRead = False,
+        isolation: Isolation | None = None,
     ) -> Any:
         """Like `Database.write`."""
         rules = {"approve": approve, "approve_within": approve_within, "timeout": timeout, "turn": turn}
-        return self._write(function, name, writes=writes, **rules)
+        return self._write(function, name, must_read, isolation, writes=writes, **rules)
 
     @contextmanager
     def joined(self) -> Iterator[None]:
         """For tests only: in this block, all steps are savepoints of this thread's transaction, as in a `TestCase`."""
         with self._django.shared_connection() as connection, self._joined(connection):
             yield
+
+
+def _tags(is_strict: bool) -> Any:
+    """The rule `tags` in the words of the protocol."""
+    return "strict" if is_strict else True
+
+
+def _required_readers(name: str, must_read: MustRead) -> bool | list[str]:
+    if isinstance(must_read, bool):
+        return must_read
+    tools = must_read if isinstance(must_read, Sequence) else [must_read]
+    if not all(isinstance(tool, Tool) and tool.effect == "pure" and tool.tags for tool in tools):
+        raise Invalid(f"must_read of {name} takes True, or functions that have the decorator `read`")
+    return [tool.name for tool in tools]
 
 
 def _origin(function: Callable[..., Any]) -> tuple[str, str]:

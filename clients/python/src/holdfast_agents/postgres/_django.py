@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import importlib
 from collections.abc import AsyncIterator, Iterator
-from contextlib import AbstractAsyncContextManager, asynccontextmanager, contextmanager
+from contextlib import AbstractAsyncContextManager, ExitStack, asynccontextmanager, contextmanager
 from contextvars import ContextVar
 from typing import Any
 
 from .._execution.recording import setting
-from ._links import Body, Driver, Link, Mode, entered, setting_up
+from .._strict_reads import open_transaction
+from . import _statements
+from ._links import Body, Driver, Link, Mode, entered
 from ._watch import Watch
 
 _db: Any = importlib.import_module("django.db")
@@ -17,13 +19,38 @@ _transaction: Any = importlib.import_module("django.db.transaction")
 _made: ContextVar[list[Any] | None] = ContextVar("holdfast_django_objects", default=None)
 
 
+class _PrimaryRouter:
+    """Lets a strict transaction read where it would write, because a replica is outside of it."""
+
+    def db_for_read(self, model: Any, **hints: Any) -> str | None:
+        return None if open_transaction.get() is None else str(_db.router.db_for_write(model, **hints))
+
+
+_PRIMARY = _PrimaryRouter()
+
+
 class DjangoLink(Link):
+    @property
+    def driver_connection(self) -> Any:
+        return self.connection.connection
+
+    async def set_up(self, setup: Body) -> None:
+        with _using(self.connection):
+            setup(self.connection)
+
     def savepoint(self) -> AbstractAsyncContextManager[Any]:
         return entered(self._atomic())
 
     async def call(self, body: Body, watch: Watch | None, writes: bool) -> Any:
-        if watch is None:
-            return body(None)
+        if open_transaction.get() is not None and (routers := _db.router.routers) and _PRIMARY not in routers:
+            _db.router.routers = [_PRIMARY, *routers]
+        with _using(self.connection), ExitStack() as wrappers:
+            for connection in _db.connections.all():
+                if connection.vendor == "postgresql":
+                    wrappers.enter_context(connection.execute_wrapper(_note_statement))
+            return body(None) if watch is None else self._call_watched(body, watch)
+
+    def _call_watched(self, body: Body, watch: Watch) -> Any:
         made: list[Any] = []
 
         def note_rows() -> None:
@@ -76,7 +103,8 @@ class DjangoDriver(Driver):
             if is_taken:
                 connection.set_autocommit(True)
             async with (link := DjangoLink(connection, blocks=True)).savepoint():
-                await link.query(setting_up(mode))
+                await link.set_level(mode)
+                connection.on_commit(lambda: setattr(link, "has_committed", True))
                 yield link
         finally:
             if is_taken or connection.errors_occurred and connection.connection and not connection.is_usable():
@@ -105,6 +133,11 @@ def _using(connection: Any) -> Iterator[None]:
         yield
     finally:
         _db.connections[usual.alias] = usual
+
+
+def _note_statement(execute: Any, text: Any, parameters: Any, many: bool, context: Any) -> Any:
+    _statements.note(text, context["connection"].connection)
+    return execute(text, parameters, many, context)
 
 
 def _note_object(instance: Any, **_: Any) -> None:

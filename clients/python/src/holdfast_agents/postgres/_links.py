@@ -6,14 +6,20 @@ import inspect
 import json
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Callable
-from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext, suppress
 from typing import Any, Literal
 
 from ._drivers import Statement, call_of, querying
 from ._watch import Watch
 
-Mode = Literal["read", "write", "plain"]
-LEVELS: dict[Mode, str] = {"read": "REPEATABLE READ", "write": "SERIALIZABLE", "plain": "READ COMMITTED"}
+Mode = Literal["read", "write", "snapshot", "plain", "own"]
+LEVELS: dict[Mode, str] = {
+    "read": "REPEATABLE READ",
+    "write": "SERIALIZABLE",
+    "snapshot": "REPEATABLE READ",
+    "plain": "READ COMMITTED",
+}
+"""The mode "own" leaves a connection at its own level."""
 Body = Callable[[Any], Any]
 """The user's function with its arguments. It takes the connection or the session."""
 
@@ -24,6 +30,21 @@ class Link(ABC):
     def __init__(self, connection: Any, blocks: bool) -> None:
         self.connection, self.blocks = connection, blocks
         self.query = querying(connection, blocks)
+        self.checker: Link | None = None
+        """A second connection in a reading transaction, which has no snapshot until its first query."""
+        self.has_committed: bool = False
+        """Is set before the application's commit hooks are called."""
+
+    @property
+    @abstractmethod
+    def driver_connection(self) -> Any: ...
+
+    async def set_up(self, setup: Body) -> None:
+        await self._returned(setup(self.connection))
+
+    def commit_hooks(self) -> AbstractAsyncContextManager[None]:
+        """A block that ends after the transaction does."""
+        return nullcontext()
 
     async def ask(self, function: str, **arguments: object) -> Any:
         return json.loads(await self.query(call_of(function, **arguments)) or "null")
@@ -44,6 +65,17 @@ class Link(ABC):
                 yield
                 raise _Discard
 
+    @asynccontextmanager
+    async def read_only(self) -> AsyncIterator[None]:
+        async with self.discarded():
+            await self.query(Statement("SET LOCAL transaction_read_only = on"))
+            yield
+
+    async def set_level(self, mode: Mode) -> None:
+        if mode != "own":
+            access = ", READ ONLY" if mode == "read" else ""
+            await self.query(Statement(f"SET TRANSACTION ISOLATION LEVEL {LEVELS[mode]}{access}"))
+
     async def _returned(self, value: Any) -> Any:
         return await value if not self.blocks and inspect.isawaitable(value) else value
 
@@ -63,10 +95,6 @@ class Driver(ABC):
 
 class _Discard(Exception):
     pass
-
-
-def setting_up(mode: Mode) -> Statement:
-    return Statement(f"SET TRANSACTION ISOLATION LEVEL {LEVELS[mode]}{', READ ONLY' * (mode == 'read')}")
 
 
 @asynccontextmanager

@@ -2,24 +2,32 @@
 
 from __future__ import annotations
 
+import functools
 import importlib
+import inspect
 import os
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from typing import Any
 
+from . import _statements
 from ._drivers import is_of
-from ._links import Body, Driver, Link, Mode, entered, setting_up
+from ._links import Body, Driver, Link, Mode, entered
 from ._watch import Watch
 
 _MOST_IDLE: int = 8
 
 
 class PsycopgLink(Link):
+    @property
+    def driver_connection(self) -> Any:
+        return self.connection
+
     def savepoint(self) -> AbstractAsyncContextManager[Any]:
         return entered(self.connection.transaction())
 
     async def call(self, body: Body, watch: Watch | None, writes: bool) -> Any:
+        _watch_cursors()
         return await self._returned(body(self.connection))
 
 
@@ -37,7 +45,7 @@ class PsycopgDriver(Driver):
     async def transaction(self, mode: Mode) -> AsyncIterator[Link]:
         own = self._connection() if isinstance(self._source, str) else entered(self._source.connection())
         async with own as connection, (link := self.link(connection)).savepoint():
-            await link.query(setting_up(mode))
+            await link.set_level(mode)
             yield link
 
     def link(self, connection: Any) -> Link:
@@ -71,3 +79,25 @@ class PsycopgDriver(Driver):
                 idle.append(connection)
             else:
                 connection.pgconn.finish()
+
+
+@functools.cache
+def _watch_cursors() -> None:
+    """psycopg has no hook for statements. Outside the function of a transaction, the wrappers only pass calls on."""
+    psycopg = importlib.import_module("psycopg")
+    for kind in (psycopg.Cursor, psycopg.ServerCursor, psycopg.AsyncCursor, psycopg.AsyncServerCursor):
+        for name in vars(kind).keys() & {"execute", "executemany", "stream", "copy"}:
+            setattr(kind, name, _watching(vars(kind)[name]))
+
+
+def _watching(method: Callable[..., Any]) -> Callable[..., Any]:
+    def call(cursor: Any, /, *args: Any, **kwargs: Any) -> Any:
+        if _statements.are_watched():
+            query = args[0] if args else kwargs.get("query", kwargs.get("statement"))
+            _statements.note(query, cursor.connection)
+        return method(cursor, *args, **kwargs)
+
+    async def call_async(cursor: Any, /, *args: Any, **kwargs: Any) -> Any:
+        return await call(cursor, *args, **kwargs)
+
+    return functools.wraps(method)(call_async if inspect.iscoroutinefunction(method) else call)

@@ -14,12 +14,14 @@ from typing import Any
 
 from .._values.encoding import Mismatch, hints, to_json
 from .._values.results import record, replay
-from ..errors import NotStorable
+from ..errors import Invalid, NotStorable, storable
 from ._check import Sighting
+from ._comparing import compared, differing_field, has_unnamed_items
 from ._drivers import is_of, sqlstate
 from ._errors import is_outage, is_race
 from ._links import Link
 from ._reads import MOST_ROWS, Note, digest, read_name, row_tag
+from ._statements import Escaped, Statements
 from ._watch import Watch
 
 _LONGEST_ARGUMENTS: int = 2048
@@ -36,17 +38,21 @@ class Outcome:
 
 
 class Reader:
-    def __init__(self, name: str, function: Callable[..., Any], invoke: Invoke, compared: list[str]) -> None:
-        self.name, self.function, self._invoke, self._compared = name, function, invoke, compared
+    def __init__(
+        self, name: str, function: Callable[..., Any], invoke: Invoke, paths: list[str], is_strict: bool
+    ) -> None:
+        self.name, self.function, self._invoke, self._paths = name, function, invoke, paths
+        self.is_strict = is_strict
         self._kept: OrderedDict[str, Mapping[str, Any]] = OrderedDict()
         self._lock: threading.Lock = threading.Lock()
 
-    async def call(self, link: Link, arguments: Mapping[str, Any], watch: Watch) -> Outcome:
+    async def call(self, link: Link, arguments: Mapping[str, Any], watch: Watch | None) -> Outcome:
         """An error such as "not found" is something that the caller learns. An outage is not."""
         try:
-            return Outcome(await link.call(lambda handle: self._invoke(handle, arguments), watch, writes=False))
+            with Statements(self.name, link.driver_connection, is_strict=self.is_strict, writes=False).watched():
+                return Outcome(await link.call(lambda handle: self._invoke(handle, arguments), watch, writes=False))
         except Exception as error:
-            if is_outage(error) or is_race(error):
+            if is_outage(error) or is_race(error) or isinstance(error, Escaped):
                 raise
             return Outcome(error=error)
 
@@ -68,10 +74,10 @@ class Reader:
         for keys, look in zip(loaded.values(), seen["looks"], strict=True) if is_by_rows else ():
             for key, state in zip(keys, look["rows"], strict=True):
                 rows.update([row_tag(store, (look["table"], key), state[0])])
-        stored = self._stored(arguments)
+        stored = self.stored(arguments, _LONGEST_ARGUMENTS)
         is_complete = len(stored) == len(arguments)
         kept = self._keep(arguments) if may_have_secrets or not is_complete else None
-        result = self._digest(outcome)
+        result = self.digest(outcome)
         note = Note(
             self.name, stored, digest(stored), kept, is_complete, tables if are_known else None, is_by_rows, result
         )
@@ -83,13 +89,15 @@ class Reader:
         if (arguments := self._restored(note, of_write)) is None:
             return None
         watch = Watch()
-        async with link.discarded():
+        async with link.read_only():
             outcome = await self.call(link, arguments, watch)
         tables = {_short(table): table for table in note.tables or ()}
         names = {table: tables.get(_short(table)) for table in watch.rows}
         is_by_rows = not watch.unshown and None not in names.values()
         rows = {(names[table] or "", key) for table, keys in watch.rows.items() for key in keys}
-        return Sighting(self._digest(outcome), rows if is_by_rows else None)
+        # Release 0.4.0 has compared each list as a whole, whatever `compare` said.
+        is_same_whole = self._paths and outcome.error is None and note.digest == digest({"result": self._json(outcome)})
+        return Sighting(str(note.digest) if is_same_whole else self.digest(outcome), rows if is_by_rows else None)
 
     @staticmethod
     async def _inspect(link: Link, wanted: list[dict[str, Any]]) -> Any:
@@ -101,17 +109,35 @@ class Reader:
                 raise
             return {"store": "", "tables": [], "looks": []}
 
-    def _digest(self, outcome: Outcome) -> str:
+    def digest(self, outcome: Outcome) -> str:
         if outcome.error is not None:
             return digest({"error": [type(outcome.error).__name__, str(outcome.error)]})
-        result = to_json(outcome.value, f"the result of {self.name}")
-        with contextlib.suppress(KeyError, TypeError):  # A result without one of the fields is compared as a whole.
-            result = [_field(result, path) for path in self._compared] or result
-        return digest({"result": result})
+        result = self._json(outcome)
+        if self.is_strict and self._paths and has_unnamed_items(result):
+            raise Invalid(f"{self.name} has compare, but the items of its list have no fields: return dicts or models")
+        return digest({"result": compared(result, self._paths)})
 
-    def _stored(self, arguments: Mapping[str, Any]) -> dict[str, Any]:
+    def text(self, outcome: Outcome) -> str:
+        if outcome.error is not None:
+            return storable(f"{type(outcome.error).__name__}: {outcome.error}".partition("\n")[0])
+        return json.dumps(self._json(outcome), ensure_ascii=False)
+
+    def difference(self, first: Outcome, second: Outcome) -> str:
+        return differing_field(self._json(first), self._json(second), self._paths)
+
+    def _json(self, outcome: Outcome) -> Any:
+        return to_json(outcome.value, f"the result of {self.name}")
+
+    def restored(self, stored: Mapping[str, Any]) -> dict[str, Any] | None:
+        """None if the arguments no longer fit the function's hints."""
+        known = hints(self.function)
+        try:
+            return {name: replay(one[0], one[1], known.get(name, Any)) for name, one in stored.items()}
+        except Mismatch:
+            return None
+
+    def stored(self, arguments: Mapping[str, Any], room: int) -> dict[str, Any]:
         stored: dict[str, Any] = {}
-        room = _LONGEST_ARGUMENTS
         for name, value in arguments.items():
             # Such as the context that a framework gives its tools.
             with contextlib.suppress(NotStorable, RecursionError):
@@ -132,12 +158,7 @@ class Reader:
         is_unmasked = digest(note.arguments) == note.check
         if not (is_unmasked and note.is_complete) and (kept := self._kept.get(note.kept or "")) is not None:
             return kept
-        if not is_unmasked:
-            return None
-        known = hints(self.function)
-        try:
-            arguments = {name: replay(one[0], one[1], known.get(name, Any)) for name, one in note.arguments.items()}
-        except Mismatch:
+        if not is_unmasked or (arguments := self.restored(note.arguments)) is None:
             return None
         if note.is_complete:
             return arguments
@@ -148,9 +169,3 @@ class Reader:
 
 def _short(table: str) -> str:
     return table.rpartition(".")[2].strip('"')
-
-
-def _field(value: Any, path: str) -> Any:
-    for name in [path] if path in value else path.split("."):
-        value = value[name]
-    return value

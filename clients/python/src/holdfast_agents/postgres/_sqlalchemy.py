@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from typing import Any
 
 import sqlalchemy
 from sqlalchemy import event, orm
 
+from .._strict_reads import open_transaction
 from ..errors import Invalid
+from . import _statements
 from ._drivers import is_of
 from ._links import LEVELS, Body, Driver, Link, Mode, entered
+from ._session_hooks import SessionHooks
 from ._watch import Watch
 
 
@@ -20,6 +23,24 @@ class SQLAlchemyLink(Link):
     def __init__(self, connection: Any, blocks: bool, sessions: Any) -> None:
         super().__init__(connection, blocks)
         self._sessions = sessions
+        self._blocking: Any = connection if blocks else connection.sync_connection
+        self._hooks: list[SessionHooks] = []
+
+    @property
+    def driver_connection(self) -> Any:
+        return self._blocking.connection.driver_connection
+
+    @asynccontextmanager
+    async def commit_hooks(self) -> AsyncIterator[None]:
+        self.has_committed = False
+        self._hooks = sessions = []
+        try:
+            yield
+            self.has_committed = True
+        finally:
+            for hooks in sessions:
+                if hooks.are_pending:
+                    await self._run(functools.partial(hooks.fire, self.has_committed))
 
     def savepoint(self) -> AbstractAsyncContextManager[Any]:
         return entered(self.connection.begin_nested())
@@ -28,7 +49,7 @@ class SQLAlchemyLink(Link):
         # With a savepoint, the session's own commit and rollback cannot end the step's transaction. A read has none,
         # because its locks must outlast the session.
         mode = "create_savepoint" if writes else "rollback_only"
-        connection = self.connection if self.blocks else self.connection.sync_connection
+        connection = self._blocking
         async with entered(self._sessions(bind=self.connection, join_transaction_mode=mode)) as session:
             if watch is None:
                 return await self._call(body, session, writes)
@@ -52,12 +73,27 @@ class SQLAlchemyLink(Link):
                 watch.has_lost_locks |= not transaction.is_active
 
     async def _call(self, body: Body, session: Any, writes: bool) -> Any:
+        blocking = session if self.blocks else session.sync_session
+        if open_transaction.get() is not None and type(blocking).get_bind is not orm.Session.get_bind:
+            blocking.get_bind = functools.partial(self._bind, blocking.get_bind)
+        if writes:
+            self._hooks.append(SessionHooks(blocking))
         value = await self._returned(body(session))
+        if writes and self._hooks[-1].are_pending:
+            await self._run(self._hooks[-1].reload)
         # The result may have objects that the commit would expire.
-        (session if self.blocks else session.sync_session).expire_on_commit = False
+        blocking.expire_on_commit = False
         # For a read this raises if the function has changed an object, which would be lost in silence.
         await self._returned(session.commit() if writes else session.flush())
         return value
+
+    def _bind(self, choose: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
+        """A routing session that chooses the database's own engine stays in the transaction."""
+        bind = choose(*args, **kwargs)
+        return self._blocking if bind is self._blocking.engine else bind
+
+    async def _run(self, function: Callable[[], None]) -> None:
+        await self._returned(function() if self.blocks else sqlalchemy.util.greenlet_spawn(function))
 
 
 class SQLAlchemyDriver(Driver):
@@ -68,6 +104,7 @@ class SQLAlchemyDriver(Driver):
         self._engine = source if is_engine else source.kw.get("bind")
         if not hasattr(self._engine, "pool") or not is_engine and source.kw.get("binds"):
             raise Invalid("a Database needs a sessionmaker that is bound to one engine")
+        _watch_engines()
         self.blocks = not is_of(self._engine, "sqlalchemy.ext.asyncio", "AsyncEngine")
         self._sessions: Any = orm.Session if is_engine else source
         if is_engine and not self.blocks:
@@ -79,7 +116,8 @@ class SQLAlchemyDriver(Driver):
     async def transaction(self, mode: Mode) -> AsyncIterator[Link]:
         async with entered(self._engine.connect()) as connection:
             link = self.link(connection)
-            options = {"isolation_level": LEVELS[mode]} | ({"postgresql_readonly": True} if mode == "read" else {})
+            level = LEVELS.get(mode) or _own_level(connection if self.blocks else connection.sync_connection)
+            options = {"isolation_level": level} | ({"postgresql_readonly": True} if mode == "read" else {})
             await link._returned(connection.execution_options(**options))
             await link._returned(connection.begin())
             yield link
@@ -89,6 +127,19 @@ class SQLAlchemyDriver(Driver):
         if not hasattr(connection, "begin_nested") or hasattr(connection, "flush"):
             raise Invalid("joined takes the Connection to which the test's session is bound")
         return SQLAlchemyLink(connection, bool(self.blocks), self._sessions)
+
+
+def _own_level(connection: Any) -> str:
+    level = connection.get_execution_options().get("isolation_level") or connection.default_isolation_level
+    return "READ COMMITTED" if level == "AUTOCOMMIT" else str(level)
+
+
+@functools.cache
+def _watch_engines() -> None:
+    @event.listens_for(sqlalchemy.Engine, "before_cursor_execute")
+    def note(connection: Any, cursor: Any, text: str, *_: Any) -> None:
+        if _statements.are_watched() and connection.dialect.name == "postgresql":
+            _statements.note(text, connection.connection.driver_connection)
 
 
 @functools.lru_cache(1000)

@@ -1,81 +1,92 @@
-"""Makes the transaction of a step, repeats it after a race, and tells the engine for certain how it has ended."""
+"""Makes the transaction of a step, and tells the engine for certain how it has ended."""
 
 from __future__ import annotations
 
-import logging
-import random
-import threading
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
-from contextlib import asynccontextmanager
-from typing import Any, TypeVar
+from collections.abc import Mapping
+from typing import Any, NoReturn
 
-from .._blocking import pause
-from ..calls import current_call
-from ..errors import Conflict, Unavailable, to_answer
+from ..calls import Call, current_call
+from ..errors import Conflict, Invalid, Unavailable, to_answer
+from ._connections import Connections
 from ._drivers import KeyReused
-from ._errors import is_outage, is_race
 from ._guards import guard_statement
-from ._links import Driver, Link, Mode
+from ._links import Link
 from ._readers import Outcome, Reader
 from ._reads import Read, digest
+from ._statements import TransactionEnded, warn_once
+from ._strict import StrictRead, StrictReads, strict_tags
+from ._validation import Unconfirmed, Validation
 from ._watch import Watch
-from ._writes import Contended, Unprepared, Write, Writer
-
-T = TypeVar("T")
-_log: logging.Logger = logging.getLogger("holdfast_agents")
-# After these tries the engine repeats the step, with longer pauses.
-_MOST_TRIES: int = 12
+from ._writes import Contended, Write, Writer
 
 
 class Transactions:
-    def __init__(self, driver: Driver) -> None:
-        self._driver = driver
-        self.joined: Link | None = None
-        """The transaction of a test, in which each step is only a savepoint."""
-        self._joining: threading.Lock = threading.Lock()
+    def __init__(self, connections: Connections, strict_reads: StrictReads) -> None:
+        self._connections = connections
+        self._strict_reads = strict_reads
 
     async def read(self, reader: Reader, arguments: Mapping[str, Any]) -> Any:
         call = current_call()
-        # No author sees the result of a plain call, of a read inside a write, or of one that the engine repeats.
-        is_seen = call is not None and call._findings.uses_tags and call._findings.effect == "pure"
-        reporting = call if call is not None and is_seen and not call._is_repeat else None
+        if call is not None and call._findings.effect == "pure" and call._skips_rules and reader.is_strict:
+            _refuse(
+                call,
+                f"the read {reader.name} would not count inside the step {call.name}: call it between steps, or give "
+                f"{call.name} tags=True",
+            )
+        # No author sees the result of a plain call, or of a read inside a write.
+        seen = call if call is not None and call._findings.uses_tags and call._findings.effect == "pure" else None
 
         async def make(link: Link) -> None:
-            outcome = await reader.call(link, arguments, watch := Watch())
-            if reporting is not None:
-                tags = await reader.tags(link, arguments, outcome, watch, may_have_secrets=bool(reporting.context))
-                reporting._findings.reported.update(tags)
-            raise _Finished(outcome)
+            tags: dict[str, str] = {}
+            if seen is not None and reader.is_strict:
+                # The engine repeats a whole call to have its arguments kept again.
+                read = StrictRead.of(seen, reader, arguments, await link.ask("identity"))
+                outcome = await reader.call(link, arguments, None)
+                tags = read.tags(seen, reader.digest(outcome))
+            else:
+                outcome = await reader.call(link, arguments, watch := Watch())
+                if seen is not None and not seen._is_repeat:
+                    tags = await reader.tags(link, arguments, outcome, watch, may_have_secrets=bool(seen.context))
+            raise _Finished(outcome, tags)
 
         try:
-            await self._persistently("read", make)
+            await self._connections.transact("read", make)
         except _Finished as finished:
-            outcome = finished.outcome
-        if outcome.error is None:
-            return outcome.value
-        if reporting is not None:
-            reporting._findings.ruling = to_answer(outcome.error) | {"code": "refused"}
-        raise outcome.error
+            outcome, tags = finished.outcome, finished.tags
+        if seen is not None and not seen._is_repeat:
+            seen._findings.reported.update(tags)
+            if outcome.error is not None:
+                seen._findings.ruling = to_answer(outcome.error) | {"code": "refused"}
+        if outcome.error is not None:
+            raise outcome.error
+        return outcome.value
 
     async def write(self, writer: Writer, arguments: Mapping[str, Any]) -> Any:
         # A job that repeats by its schedule keeps its key, so only a step has one here.
         if (call := current_call()) is None or call._connect is None:
-            return (await self._persistently("write", Write(writer, arguments).make))[0]
+            return (await Write(writer, arguments, self._connections).commit())[0]
         findings = call._findings
         findings.ruling = None  # It was about an earlier transaction, whose error the step has caught.
         number = call._count("postgres.transaction")
+        _check_place(call, writer, number)
         write = Write(
             writer,
             arguments,
+            self._connections,
             key=f"{call.key}/transaction {number}",
             attempt=call.attempt,
             reads=[read for tags in findings.expected for read in Read.parse(tags)],
             fences=[guard_statement(name, call.token, None, None) for name in sorted(call.locks)],
             has_turn=findings.is_again or number > 0,
         )
+        if writer.is_strict and findings.check is not None and (strict := strict_tags(findings.expected)):
+            write.validation = Validation(writer.name, self._strict_reads, strict, findings.check)
         try:
-            value, tags = await self._persistently("write", write.make)
+            value, tags = await write.commit()
         except Unavailable:
+            raise
+        except TransactionEnded as error:
+            findings.ruling = to_answer(error) | {"cause": "permanent"}
             raise
         except Exception as error:
             if (stored := await self._settle(write, error)) is None:
@@ -95,63 +106,46 @@ class Transactions:
         """Return the stored result if the step has committed after all. Otherwise it never will."""
         if isinstance(error, (Contended, KeyReused)):
             return None
-        # The error may come from a callback after the commit, and an earlier attempt may still be under way.
+        # An earlier attempt, or a try whose connection was lost, may still be under way.
         key = write.key if write.attempt > 1 or write.has_stored else None
         names = sorted(map(digest, error.names)) if isinstance(error, Conflict) else []
         if key is None and not names:
             return None
+        # The engine may ask for this attempt again, so only the earlier ones end here.
+        attempt = write.attempt - 1 if isinstance(error, Unconfirmed) else write.attempt
 
         async def refuse(link: Link) -> Any:
-            return await link.ask("refuse_step", key=key, request=write.writer.name, attempt=write.attempt, names=names)
+            return await link.ask("refuse_step", key=key, request=write.writer.name, attempt=attempt, names=names)
 
-        stored = await self._persistently("plain", refuse)
+        stored = await self._connections.transact("plain", refuse)
         return None if stored is None or "refused" in stored else stored
-
-    async def _persistently(self, mode: Mode, make: Callable[[Link], Awaitable[T]]) -> T:
-        """Raises `Unavailable` if another attempt may succeed. Then it is not known whether this one has committed."""
-        has_reconnected = False
-        for tries in range(1, _MOST_TRIES + 1):
-            has_begun = False
-            try:
-                async with self._transaction(mode) as link:
-                    has_begun = True
-                    return await make(link)
-            except Unprepared:
-                continue
-            except Exception as error:
-                if is_race(error):
-                    await pause(random.uniform(0, min(0.2, 0.001 * 2**tries)), self._driver.blocks is not False)
-                elif not is_outage(error) and (has_begun or not isinstance(error, OSError)):
-                    raise
-                elif has_reconnected:
-                    reason = str(error).partition("\n")[0]
-                    _log.warning("PostgreSQL does not answer: %s", reason)
-                    raise Unavailable(f"PostgreSQL does not answer: {reason}") from error
-                else:
-                    # A connection from a pool may have been closed long ago.
-                    has_reconnected = True
-        raise Unavailable(f"the transaction has lost {_MOST_TRIES} races with others")
-
-    @asynccontextmanager
-    async def _transaction(self, mode: Mode) -> AsyncIterator[Link]:
-        if (link := self.joined) is None:
-            async with self._driver.transaction(mode) as link:
-                yield link
-            return
-        while not self._joining.acquire(blocking=False):
-            await pause(0.001, link.blocks)
-        try:
-            async with link.savepoint():
-                yield link
-        finally:
-            self._joining.release()
 
 
 class _Finished(Exception):
     """Ends a read with a rollback, which also works after a statement has failed."""
 
-    def __init__(self, outcome: Outcome) -> None:
+    def __init__(self, outcome: Outcome, tags: dict[str, str]) -> None:
         self.outcome = outcome
+        self.tags = tags
+
+
+def _check_place(call: Call, writer: Writer, number: int) -> None:
+    """Another tool's effects cannot be rolled back, so a conflict of a transaction inside it would come too late."""
+    findings = call._findings
+    message = (
+        f"the transaction {writer.name} cannot be checked inside the step {call.name}: make it the step itself, and "
+        "start other work from it with start(…, transaction=…)"
+    )
+    if writer.is_strict and (not findings.is_strict or findings.effect == "pure" or number > 0):
+        _refuse(call, message)
+    if not findings.uses_tags:
+        warn_once(message)
+
+
+def _refuse(call: Call, message: str) -> NoReturn:
+    """The step may have done other things before, and another attempt would end in the same way."""
+    call._findings.ruling = {"code": "failed", "cause": "permanent", "message": message}
+    raise Invalid(message)
 
 
 def _ruling(error: Exception) -> dict[str, Any]:

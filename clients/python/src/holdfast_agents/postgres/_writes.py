@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Collection, Mapping
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -11,12 +12,19 @@ from .._values.encoding import hints
 from .._values.results import record, replay
 from ..errors import Conflict, Invalid, LeaseLost
 from ._check import Check, Footprint, Sighting
-from ._drivers import Statement
+from ._connections import Connections
+from ._drivers import Statement, sqlstate
+from ._errors import sqlstates, timeouts_as_outages
 from ._footprints import AuthorsRows
+from ._isolation import MODES, Isolation, Level
 from ._links import Link
 from ._readers import Invoke, Reader
 from ._reads import Read, digest
+from ._statements import Escaped, Statements, TransactionEnded, warn_once
+from ._validation import Validation
 from ._watch import Watch
+
+_OTHER_TRANSACTION: str = "2D000"
 
 
 @dataclass
@@ -25,8 +33,17 @@ class Writer:
     function: Callable[..., Any]
     invoke: Invoke
     readers: Mapping[str, Reader]
+    is_strict: bool
+    isolation: Isolation | None
+    takes_locks: bool = False
+    """Whether the function has taken locks in its last call. That saves work, and decides nothing."""
     tables: Footprint | None = None
     """The tables that the function has used in this process so far. That saves work, and decides nothing."""
+
+    def first_level(self) -> Level:
+        if self.isolation is not None:
+            return Level(MODES[self.isolation], is_final=True)
+        return Level("own" if self.takes_locks else "write", is_final=not self.is_strict)
 
     def remember(self, write: Footprint) -> None:
         known = self.tables or Footprint()
@@ -43,7 +60,7 @@ class Writer:
 
 
 class Unprepared(Exception):
-    """The function has used more tables than expected, so it must run again after further reads were repeated."""
+    """The function must run again: at another level, or after further reads were repeated."""
 
 
 class Contended(Conflict):
@@ -54,9 +71,13 @@ class Contended(Conflict):
 class Write:
     writer: Writer
     arguments: Mapping[str, Any]
+    connections: Connections
     key: str | None = None
     attempt: int = 1
     reads: list[Read] = field(default_factory=list)
+    """The author's reads that are not strict."""
+    validation: Validation | None = None
+    """Set if the author has strict reads."""
     fences: list[Statement] = field(default_factory=list)
     has_turn: bool = True
     has_stored: bool = False
@@ -64,35 +85,105 @@ class Write:
     doubted: set[Read] = field(default_factory=set)
     """The reads that earlier tries have found to be in doubt."""
 
-    async def make(self, link: Link) -> tuple[Any, dict[str, str]]:
-        """Return the result, and the tags that the write has changed. Each exception must roll the transaction back."""
+    async def commit(self) -> tuple[Any, dict[str, str]]:
+        """Return the result, and the tags that the write has changed."""
+        level = self.writer.first_level()
+        level.is_final |= self.connections.joined is not None
+        while True:
+            has_checker = self.validation is not None or bool(self.reads) and level.mode != "write"
+            with suppress(Unprepared):
+                return await self.connections.transact(level.mode, lambda link: self._try(link, level), has_checker)
+
+    async def _try(self, link: Link, level: Level) -> tuple[Any, dict[str, str]]:
+        """Each exception must roll the transaction back."""
         rows = AuthorsRows(self.reads)
         request, wanted = self.writer.name, rows.wanted
-        began = await link.ask("begin_step", key=self.key, request=request, attempt=self.attempt, wanted=wanted)
-        if began["taken"] is not None:
-            return self.writer.result_of(began["taken"])
-        for fence in self.fences:
-            await link.query(fence)
+        with timeouts_as_outages() if link.checker else nullcontext():
+            began = await link.ask("begin_step", key=self.key, request=request, attempt=self.attempt, wanted=wanted)
+            if began["taken"] is not None:
+                return self.writer.result_of(began["taken"])
+            for fence in self.fences:
+                await link.query(fence)
+            if self.validation is not None:
+                await self.validation.before_function(link, began["identity"])
         check = rows.check(began["store"], began["looks"])
         repeated = await self._repeat(link, self.doubted.union(check.likely_doubts(self.writer.tables)))
 
         watch = Watch() if check.reads else None
-        value = await link.call(lambda handle: self.writer.invoke(handle, self.arguments), watch, writes=True)
+        value = await self._call(link, level, watch)
         data, shape = record(value, hints(self.writer.function).get("return", Any), f"the result of {self.writer.name}")
+        if link.checker is not None:
+            # Deferred triggers may change what was read, and the commit must not wait for a row after the last check.
+            await link.query(Statement("SET CONSTRAINTS ALL IMMEDIATE"))
 
         tags: dict[str, str] = {}
+        write = Footprint()
         if check.reads:
             write = await rows.footprint(link, watch or Watch())
             self.writer.remember(write)
             tags = await self._judge(link, check, write, repeated)
-        names = {} if self.has_turn else {digest(name): name for name in tags}
-        # As a text, the result keeps the order of its keys and the spelling of its numbers.
-        result = {"returned": json.dumps([data, shape, tags])}
-        contended = await link.ask("end_step", key=self.key, began=began["transaction"], result=result, names=[*names])
-        if contended:
-            raise Contended(names=[names[name] for name in contended])
+        with timeouts_as_outages() if link.checker else nullcontext():
+            if self.validation is not None:
+                tags |= await self.validation.after_function(link)
+            # As a text, the result keeps the order of its keys and the spelling of its numbers.
+            await self._store(link, began["transaction"], json.dumps([data, shape, tags]), tags)
+            if link.checker is not None:
+                await link.ask("lock_commit")
+                await self._check_committed(link.checker, check, None if level.mode == "write" else write)
         self.has_stored = True
         return value, tags
+
+    async def _call(self, link: Link, level: Level, watch: Watch | None) -> Any:
+        writer = self.writer
+        statements = Statements(writer.name, link.driver_connection, is_strict=writer.is_strict, writes=True)
+        try:
+            with statements.watched():
+                value = await link.call(lambda handle: writer.invoke(handle, self.arguments), watch, writes=True)
+        except (Escaped, TransactionEnded):
+            raise
+        except Exception as error:
+            if not level.may_explain(sqlstates(error), statements.takes_locks):
+                raise
+        else:
+            if await self._fits(link, level, statements.takes_locks):
+                return value
+        raise Unprepared
+
+    async def _fits(self, link: Link, level: Level, shows_locks: bool) -> bool:
+        writer = self.writer
+        if shows_locks and not writer.is_strict and writer.isolation is None:
+            warn_once(
+                f"{writer.name} takes locks of its own, but at SERIALIZABLE its snapshot is older than they are: give "
+                'it isolation="read committed", or give its database strict=True'
+            )
+        if level.is_final:
+            return True
+        writer.takes_locks = takes_locks = shows_locks or await link.ask("has_own_locks")
+        return level.fits(takes_locks)
+
+    async def _store(self, link: Link, transaction: int, returned: str, tags: Mapping[str, str]) -> None:
+        names = {} if self.has_turn else {digest(name): name for name in tags}
+        result = {"returned": returned}
+        try:
+            contended = await link.ask("end_step", key=self.key, began=transaction, result=result, names=[*names])
+        except Exception as error:
+            if sqlstate(error) == _OTHER_TRANSACTION:
+                raise TransactionEnded(self.writer.name) from None
+            raise
+        if contended:
+            raise Contended(names=[names[name] for name in contended])
+
+    async def _check_committed(self, checker: Link, check: Check, write: Footprint | None) -> None:
+        """`write` is None at SERIALIZABLE, where its snapshot protects the reads that are not strict."""
+        await self.connections.set_up(checker)
+        await checker.ask("begin_check")
+        if self.validation is not None:
+            await self.validation.before_commit(checker)
+        if write is not None and check.reads:
+            rows = AuthorsRows(check.reads)
+            latest = rows.check(check.store, await checker.ask("look", wanted=rows.wanted))
+            if stale := latest.stale_names(write, await self._repeat(checker, latest.doubts(write))):
+                raise Conflict("the data has changed since it was read", names=stale)
 
     async def _judge(
         self, link: Link, check: Check, write: Footprint, repeated: dict[Read, Sighting | None]

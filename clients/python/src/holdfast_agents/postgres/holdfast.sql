@@ -114,6 +114,11 @@ IF to_regprocedure('holdfast.store()') IS NULL THEN
         format('SELECT %L', left(encode(sha256(convert_to(random() || clock_timestamp()::text, 'UTF8')), 'hex'), 8)));
 END IF;
 
+-- Also tells apart the copies of one database, and the tenants that have a schema each.
+CREATE OR REPLACE FUNCTION holdfast.identity() RETURNS jsonb LANGUAGE sql STABLE AS $$
+    SELECT to_jsonb(concat_ws('/', holdfast.store(), current_database(), current_schema()))
+$$;
+
 -- The digests of names that have had a conflict lately. Their writers take turns.
 CREATE UNLOGGED TABLE IF NOT EXISTS holdfast.contended (
     name text COLLATE "C" PRIMARY KEY,
@@ -228,6 +233,12 @@ BEGIN
     taken := coalesce(first.result, '{}');
 END $$;
 
+-- A commit evaluates each open cursor WITH HOLD. With one over this function, only the step itself can commit.
+CREATE OR REPLACE FUNCTION holdfast.refuse_commit() RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    RAISE USING ERRCODE = 'HF004', MESSAGE = 'a transaction step must not commit its transaction itself';
+END $$;
+
 -- Begins a transaction step. The look leaves no locks behind, because holdfast.inspect must see only those of the step.
 CREATE OR REPLACE FUNCTION holdfast.begin_step(key text, request text, attempt int, wanted jsonb) RETURNS jsonb
 LANGUAGE plpgsql AS $$
@@ -243,7 +254,11 @@ BEGIN
     END IF;
     answer := jsonb_build_object(
         'taken', CASE WHEN key IS NOT NULL THEN holdfast.claim(key, request, attempt, NULL) END,
-        'store', holdfast.store(), 'transaction', txid_current(), 'looks', '[]'::jsonb);
+        'store', holdfast.store(), 'identity', holdfast.identity(), 'transaction', txid_current(),
+        'looks', '[]'::jsonb);
+    IF answer -> 'taken' = 'null' THEN
+        EXECUTE 'DECLARE holdfast_step CURSOR WITH HOLD FOR SELECT holdfast.refuse_commit()';
+    END IF;
     IF wanted <> '[]' THEN
         BEGIN
             answer := answer || jsonb_build_object('looks', holdfast.look(wanted));
@@ -262,6 +277,10 @@ BEGIN
     IF txid_current() <> began THEN
         RAISE invalid_transaction_termination USING MESSAGE = 'a transaction step must not end its transaction itself';
     END IF;
+    -- The step may have begun before this file was loaded.
+    IF EXISTS (SELECT FROM pg_cursor() c WHERE c.name = 'holdfast_step') THEN
+        EXECUTE 'CLOSE holdfast_step';
+    END IF;
     IF key IS NOT NULL THEN
         INSERT INTO holdfast.keys VALUES (key) ON CONFLICT ON CONSTRAINT keys_pkey DO UPDATE SET result = result;
     END IF;
@@ -270,6 +289,69 @@ BEGIN
     END IF;
     RETURN (
         SELECT coalesce(jsonb_agg(c.name), '[]') FROM holdfast.contended c WHERE c.until > now() AND names ? c.name);
+END $$;
+
+-- Whether this transaction holds a lock that its function has asked for. The check of a foreign key leaves the same
+-- RowShareLock as FOR UPDATE. Where a foreign key explains that lock, the client looks at its statements, and this looks
+-- for a stored function that locks rows and names the table.
+CREATE OR REPLACE FUNCTION holdfast.has_own_locks() RETURNS jsonb LANGUAGE plpgsql SET jit = off AS $$
+DECLARE
+    held record;
+    root oid;
+    written oid[] := '{}';
+    locked oid[] := '{}';
+BEGIN
+    FOR held IN
+        SELECT locktype, relation, mode FROM pg_lock_status() WHERE pid = pg_backend_pid()
+            AND locktype IN ('relation', 'advisory') AND mode NOT IN ('SIReadLock', 'AccessShareLock')
+    LOOP
+        IF held.locktype = 'advisory' THEN
+            RETURN 'true';
+        END IF;
+        SELECT coalesce(pg_partition_root(oid), oid) INTO root FROM pg_class
+        WHERE oid = held.relation AND relkind IN ('r', 'p', 'f') AND relpersistence <> 't'
+            AND relnamespace NOT IN ('pg_catalog'::regnamespace, 'holdfast'::regnamespace);
+        CONTINUE WHEN NOT FOUND;
+        CASE held.mode
+            WHEN 'RowExclusiveLock' THEN written := written || root;
+            WHEN 'RowShareLock' THEN locked := locked || root;
+            ELSE RETURN 'true';
+        END CASE;
+    END LOOP;
+    FOREACH root IN ARRAY locked LOOP
+        IF NOT EXISTS (
+            SELECT FROM pg_constraint WHERE contype = 'f'
+                AND (conrelid = ANY (written) AND confrelid = root OR conrelid = root AND confrelid = ANY (written))
+        ) OR EXISTS (
+            -- PostgreSQL's own functions have smaller ids.
+            SELECT FROM pg_proc p JOIN pg_class c ON c.oid = root
+            WHERE p.oid >= 16384 AND p.pronamespace <> 'holdfast'::regnamespace
+                AND CASE WHEN p.prosrc = '' THEN pg_get_functiondef(p.oid) ELSE p.prosrc END
+                    ~* ALL (ARRAY['***=' || c.relname, '\mFOR\s+(NO\s+KEY\s+|KEY\s+)?(UPDATE|SHARE)\M'])
+        ) THEN
+            RETURN 'true';
+        END IF;
+    END LOOP;
+    RETURN 'false';
+END $$;
+
+-- Keeps other checked steps from committing between this step's last check and its commit. Steps at SERIALIZABLE share
+-- the lock, because they have repeated their reads inside, and so PostgreSQL puts them in order.
+CREATE OR REPLACE FUNCTION holdfast.lock_commit() RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    IF current_setting('transaction_isolation') = 'serializable' THEN
+        PERFORM pg_advisory_xact_lock_shared(hashtext('holdfast.commit'));
+    ELSE
+        PERFORM pg_advisory_xact_lock(hashtext('holdfast.commit'));
+    END IF;
+END $$;
+
+-- Begins the repetition of reads on committed data. PostgreSQL cannot see the deadlock if these reads wait behind a
+-- migration that waits for their step's other connection, so they give up soon.
+CREATE OR REPLACE FUNCTION holdfast.begin_check() RETURNS jsonb LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM set_config('lock_timeout', '1s', true), set_config('idle_in_transaction_session_timeout', '10s', true);
+    RETURN holdfast.identity();
 END $$;
 
 -- Ends a step that was rolled back: notes the names of its conflict, and keeps earlier attempts that may still be under

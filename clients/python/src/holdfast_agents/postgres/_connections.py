@@ -1,0 +1,109 @@
+"""Opens the transactions of one database, and repeats them after a race or a lost connection."""
+
+from __future__ import annotations
+
+import logging
+import os
+import random
+import threading
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import AsyncExitStack, asynccontextmanager
+from typing import Any, TypeVar
+
+from .._blocking import pause
+from ..calls import current_call
+from ..errors import Unavailable
+from ._drivers import Statement
+from ._errors import is_outage, is_race, was_cut_off
+from ._links import Driver, Link, Mode
+
+T = TypeVar("T")
+_log: logging.Logger = logging.getLogger("holdfast_agents")
+# After these tries the engine repeats the step, with longer pauses.
+_MOST_TRIES: int = 12
+_IDLE: str = "idle_in_transaction_session_timeout"
+_BOUND_WAIT = Statement(f"SELECT set_config('{_IDLE}', '10s', true) WHERE current_setting('{_IDLE}') = '0'")
+# The second connection has no snapshot and no lock while it waits for the function.
+_ALLOW_WAIT = Statement(f"SET LOCAL {_IDLE} = 0")
+
+
+class Connections:
+    def __init__(self, driver: Driver, setup: Callable[[Any], Any] | None) -> None:
+        self.joined: Link | None = None
+        """The transaction of a test, in which each step is only a savepoint."""
+        self._driver = driver
+        self._setup = setup
+        # A forked process must not wait for a thread of its parent.
+        self._locks: dict[int, threading.Lock] = {}
+
+    @property
+    def blocks(self) -> bool:
+        return self._driver.blocks is not False
+
+    async def transact(self, mode: Mode, make: Callable[[Link], Awaitable[T]], has_checker: bool = False) -> T:
+        """Raises `Unavailable` if another attempt may succeed. Then it is not known whether this one has committed."""
+        has_reconnected = False
+        for tries in range(1, _MOST_TRIES + 1):
+            link: Link | None = None
+            is_made = False
+            try:
+                async with self._transaction(mode, has_checker) as link:
+                    value = await make(link)
+                    is_made = True
+                return value
+            except Exception as error:
+                if is_made and link is not None and link.has_committed:
+                    if (call := current_call()) is None or call._connect is None:
+                        raise
+                    _log.exception("%s has committed, but one of its commit hooks has failed", call.name)
+                    return value
+                if is_race(error):
+                    await pause(random.uniform(0, min(0.2, 0.001 * 2**tries)), self.blocks)
+                elif is_made and was_cut_off(error):
+                    continue  # The worker was paused just before its commit.
+                elif not is_outage(error) and (link is not None or not isinstance(error, OSError)):
+                    raise
+                elif has_reconnected:
+                    reason = str(error).partition("\n")[0]
+                    _log.warning("PostgreSQL does not answer: %s", reason)
+                    raise Unavailable(f"PostgreSQL does not answer: {reason}") from error
+                else:
+                    # A connection from a pool may have been closed long ago.
+                    has_reconnected = True
+        raise Unavailable(f"the transaction has lost {_MOST_TRIES} races with others")
+
+    async def set_up(self, link: Link) -> None:
+        if self._setup is not None:
+            await link.set_up(self._setup)
+
+    @asynccontextmanager
+    async def _transaction(self, mode: Mode, has_checker: bool) -> AsyncIterator[Link]:
+        async with AsyncExitStack() as hooks, AsyncExitStack() as stack, AsyncExitStack() as opening:
+            if (link := self.joined) is not None:
+                await stack.enter_async_context(self._alone())
+                await stack.enter_async_context(link.savepoint())
+            else:
+                if has_checker:
+                    # Steps that each held one connection and waited for another could use up the pool between them.
+                    await opening.enter_async_context(self._alone())
+                link = await stack.enter_async_context(self._driver.transaction(mode))
+            await hooks.enter_async_context(link.commit_hooks())
+            await self.set_up(link)
+            if has_checker and link is not self.joined:
+                # These statements also make PgBouncer assign its connections now.
+                await link.query(_BOUND_WAIT)
+                link.checker = await stack.enter_async_context(self._driver.transaction("read"))
+                await link.checker.query(_ALLOW_WAIT)
+            await opening.aclose()
+            yield link
+
+    @asynccontextmanager
+    async def _alone(self) -> AsyncIterator[None]:
+        """A lock of asyncio would serve only one event loop."""
+        lock = self._locks.setdefault(os.getpid(), threading.Lock())
+        while not lock.acquire(blocking=self.blocks):
+            await pause(0.002, blocks=False)
+        try:
+            yield
+        finally:
+            lock.release()

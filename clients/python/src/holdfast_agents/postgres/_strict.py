@@ -1,0 +1,132 @@
+"""Records strict reads as tags, and repeats them. The engine says which reads count, and judges the results."""
+
+from __future__ import annotations
+
+import json
+import textwrap
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from .. import _strict_reads
+from .._strict_reads import Results
+from ..calls import Call, call
+from ._connections import Connections
+from ._drivers import Statement
+from ._errors import timeouts_as_outages, was_cut_off
+from ._links import Link
+from ._readers import Outcome, Reader
+from ._reads import digest
+
+_PREFIX: str = "strict\t"
+_LONGEST_ARGUMENTS: int = 8192
+_LONGEST_SHOWN: int = 32 << 10
+
+
+@dataclass(frozen=True)
+class StrictRead:
+    """How to repeat a read. In its tag this follows the digest of the result."""
+
+    id: str
+    database: str
+    tool: str
+    arguments: dict[str, Any]
+    """Those that can be stored, each with its shape."""
+    check: str | None
+    """The digest of `arguments`, which differs if the engine has masked a secret. None if they are not all there."""
+    run: str | None
+    """The run whose execution keeps the real arguments, if these may not suffice."""
+    is_direct: bool
+    """False if another tool has made the read, and may have kept a part of the result from the model."""
+
+    @classmethod
+    def of(cls, call: Call, reader: Reader, arguments: Mapping[str, Any], database: str) -> StrictRead:
+        stored = reader.stored(arguments, _LONGEST_ARGUMENTS)
+        is_complete = len(stored) == len(arguments)
+        id = digest([database, reader.name, stored if is_complete else [call.arguments, call._count("postgres.read")]])
+        kept = None if is_complete and not call._secrets else _strict_reads.kept.get(call.run)
+        if kept is not None:
+            kept[id] = arguments
+        check = digest(stored) if is_complete else None
+        return cls(id, database, reader.name, stored, check, call.run if kept else None, call._findings.is_strict)
+
+    @classmethod
+    def parse(cls, tag: str) -> StrictRead:
+        return cls(**json.loads(tag.partition(" ")[2]))
+
+    def tags(self, call: Call, result: str) -> dict[str, str]:
+        """People and models see only what follows the last tab of the name."""
+        given = call.arguments if isinstance(call.arguments, dict) else {}
+        shown = textwrap.shorten(", ".join(f"{name}={json.dumps(value)}" for name, value in given.items()), 150)
+        return {f"{_PREFIX}{self.id}\t{call.name}({shown})": f"{result} {json.dumps(vars(self))}"}
+
+    def restored(self, reader: Reader) -> Mapping[str, Any] | None:
+        """None if the arguments are lost."""
+        if self.check == digest(self.arguments):
+            return reader.restored(self.arguments)
+        owners = (_strict_reads.kept.get(run) for run in (call().run, self.run or ""))
+        return next((kept[self.id] for kept in owners if kept and self.id in kept), None)
+
+
+class StrictReads:
+    """The repetitions of one database."""
+
+    def __init__(self, connections: Connections, readers: Mapping[str, Reader]) -> None:
+        self._connections = connections
+        self._readers = readers
+
+    @property
+    def blocks(self) -> bool:
+        return self._connections.blocks
+
+    def knows(self, tags: Mapping[str, str]) -> bool:
+        return any(StrictRead.parse(tag).tool in self._readers for tag in tags.values())
+
+    async def repeat(self, tags: Mapping[str, str], explains: bool) -> Results:
+        """Repeat the reads in a transaction of their own."""
+
+        async def make(link: Link) -> Results:
+            database = await link.ask("begin_check")
+            own = {name: tag for name, tag in tags.items() if StrictRead.parse(tag).database == database}
+            return await self._explained(link, own) if explains else await self.results(link, own)
+
+        with timeouts_as_outages():
+            return await self._connections.transact("read", make, has_checker=explains)
+
+    async def results(self, link: Link, tags: Mapping[str, str]) -> Results:
+        outcomes = await self._outcomes(link, tags)
+        return {name: {"digest": reader.digest(outcome)} for name, (reader, outcome) in outcomes.items()}
+
+    async def _explained(self, link: Link, tags: Mapping[str, str]) -> Results:
+        if link.checker is not None:
+            # A second transaction has another now(), and with this snapshot it has the same data.
+            snapshot = await link.query(Statement("SELECT pg_export_snapshot()", {}))
+            await link.checker.query(Statement(f"SET TRANSACTION SNAPSHOT '{snapshot}'"))
+            await self._connections.set_up(link.checker)
+            await link.checker.ask("begin_check")
+        second = await self._outcomes(link.checker or link, tags)
+        results: Results = {}
+        for name, (reader, outcome) in (await self._outcomes(link, tags)).items():
+            results[name] = {"digest": reader.digest(outcome)}
+            if results[name]["digest"] != reader.digest(other := second[name][1]):
+                results[name] = {"unstable": reader.difference(outcome, other)}
+            elif StrictRead.parse(tags[name]).is_direct and len(text := reader.text(outcome)) <= _LONGEST_SHOWN:
+                results[name]["text"] = text
+        return results
+
+    async def _outcomes(self, link: Link, tags: Mapping[str, str]) -> dict[str, tuple[Reader, Outcome]]:
+        outcomes: dict[str, tuple[Reader, Outcome]] = {}
+        for name, tag in tags.items():
+            read = StrictRead.parse(tag)
+            if (reader := self._readers.get(read.tool)) is None or (arguments := read.restored(reader)) is None:
+                continue
+            async with link.discarded():
+                outcome = await reader.call(link, arguments, None)
+            if outcome.error is not None and was_cut_off(outcome.error):
+                raise outcome.error
+            outcomes[name] = (reader, outcome)
+        return outcomes
+
+
+def strict_tags(expected: list[dict[str, str]]) -> dict[str, str]:
+    return {name: tag for tags in expected for name, tag in tags.items() if name.startswith(_PREFIX)}
