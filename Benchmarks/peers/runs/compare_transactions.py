@@ -83,7 +83,7 @@ def main() -> None:
         cluster = stack.enter_context(local_servers.holdfast(options.holdfast))
         url = stack.enter_context(local_servers.postgresql()).replace("postgresql:", "postgresql+psycopg:")
         client = stack.enter_context(hf.Client(cluster.nodes, cluster.store, program=options.holdfast))
-        bank = postgres.Database(engine := create_tables(url))
+        bank = postgres.Database(engine := create_tables(url), strict=True)
         stack.callback(engine.dispose)
         write, read, read_all = bank.write(add), bank.read(get), bank.read(total)
 
@@ -94,15 +94,28 @@ def main() -> None:
 
             return float(hf.run_sync("transactions", code, client=client))
 
+        def loop(orders: int) -> float:
+            def handle(run: Any, id: int) -> None:
+                with run.read_scope():
+                    read(id)
+                    write(id)
+
+            def code(run: Any) -> float:
+                return milliseconds(lambda count: [handle(run, id) for id in range(count)], orders)
+
+            return float(hf.run_sync("transactions", code, client=client))
+
         peer = with_dbos(url, stack)
+        short = max(1, options.steps // 2)
         works: dict[str, Callable[[], float]] = {
             f"DBOS {version('dbos')}: a write": lambda: milliseconds(peer, options.steps),
             "a write": lambda: timed(lambda: write(0)),
             "a read of one row": lambda: timed(lambda: read(0)),
             "a write after a read of its row": lambda: timed(lambda: write(0), lambda: read(0)),
-            "a write after 1,000 reads": lambda: timed(lambda: write(0), lambda: list(map(read, range(1000))), 20),
+            "a write after five reads": lambda: timed(lambda: write(0), lambda: list(map(read, range(5))), 2),
             "a write after a read of 1,000 rows": lambda: timed(lambda: write(0), lambda: read_all(1000), 20),
-            "a write after a read of 10,000 rows": lambda: timed(lambda: write(0), lambda: read_all(ROWS), 40),
+            f"a read and a write, in a loop of {short:,}": lambda: loop(short),
+            f"a read and a write, in a loop of {10 * short:,}": lambda: loop(10 * short),
         }
         rounds = [{name: work() for name, work in works.items()} for _ in range(options.rounds)]
     table = [["step", "time"], *([name, f"{statistics.median(one[name] for one in rounds):.1f} ms"] for name in works)]
