@@ -1,0 +1,44 @@
+"""The build continues the transaction steps and the outbox of each release, with the application's database."""
+
+import psycopg
+import pytest
+import releases
+from released_transactions import CASES, TABLES
+from test_released_postgres import database, restore, write_dump  # noqa: F401
+from test_released_runs import opened, servers
+
+from holdfast_agents import postgres
+
+NAME = "transactions.tar.gz"
+DUMP = "shop.sql.gz"
+
+
+def finish_all(archive, directory, url):
+    with opened(archive, directory) as ids:
+        restore(directory / DUMP, url, directory)
+        # The upgrade steps load the schema again.
+        with psycopg.connect(url) as connection:
+            postgres.install(connection)
+        assert ids
+        for id in ids:
+            CASES[id].finish(id, url)
+
+
+@pytest.mark.parametrize("archive", releases.files(NAME))
+def test_released_transactions_reach_their_ends(archive, database, tmp_path):  # noqa: F811
+    finish_all(archive, tmp_path / "sample", database())
+
+
+def test_transactions_of_today_could_be_continued(database, tmp_path):  # noqa: F811
+    url = database()
+    with psycopg.connect(url) as connection:
+        postgres.install(connection)
+        connection.execute(TABLES)
+    made = tmp_path / "made"
+    made.mkdir()
+    (made / "cases").write_text("\n".join(CASES))
+    with servers(made, NAME):
+        for id, case in CASES.items():
+            case.store(id, url)
+    write_dump(made / DUMP, url)
+    finish_all(releases.pack(made, NAME, otherwise=tmp_path), tmp_path / "sample", database())
