@@ -1,7 +1,4 @@
-"""An application that works with both releases: shop.py serve, or shop.py EXPRESSION, whose value it prints.
-
-With the new release, shop.py relay also serves the outbox.
-"""
+"""An application that works with both releases: shop.py serve, or shop.py EXPRESSION, whose value it prints."""
 
 import json
 import os
@@ -14,6 +11,7 @@ import psycopg
 from holdfast_agents import postgres
 
 FOLDER = Path(os.environ["SHOP"])
+database = postgres.Database(os.environ["SHOP_DATABASE"])
 
 
 def note(line: str) -> None:
@@ -29,6 +27,26 @@ def pack(order: str) -> None:
     note(f"pack {order}")
 
 
+@database.read
+def stock(db, order: str) -> int:
+    return db.execute("SELECT count FROM stock WHERE item = %s", [order]).fetchone()[0]
+
+
+@database.write
+def set_stock(db, order: str, count: int) -> None:
+    db.execute("UPDATE stock SET count = %s WHERE item = %s", [count, order])
+
+
+def take_one(run, order: str, asks: bool) -> None:
+    count = stock(order)
+    assert not asks or run.ask("take", {"order": order})
+    try:
+        set_stock(order, count - 1)
+    except hf.Conflict:
+        run.step(note, f"conflict {order}")
+        set_stock(order, stock(order) - 1)
+
+
 @hf.workflow
 def buy(run, order: str, waits_for: str) -> str:
     run.step(note, f"reserve {order}")
@@ -38,6 +56,8 @@ def buy(run, order: str, waits_for: str) -> str:
         run.receive("paid")
     elif waits_for == "child":
         run.child("buy", {"order": f"{order}-part", "waits_for": "person"})
+    elif waits_for in ("read", "stale", "transaction"):
+        take_one(run, order, asks=waits_for != "transaction")
     elif waits_for == "packing":
         run.step(pack, order)
     run.step(note, f"ship {order}")
@@ -55,7 +75,6 @@ def is_first(key: str) -> bool:
 
 
 def buy_in_transaction(order: str) -> None:
-    """Only the new release has an outbox."""
     with psycopg.connect(os.environ["SHOP_DATABASE"]) as connection:
         buy.start(order, "nothing", id=order, transaction=connection)
 
@@ -64,8 +83,6 @@ if __name__ == "__main__":
     import shop
 
     if sys.argv[1] == "serve":
-        hf.serve(shop.buy)
-    elif sys.argv[1] == "relay":
-        hf.serve(shop.buy, postgres.Database(os.environ["SHOP_DATABASE"]))
+        hf.serve(shop.buy, shop.database)
     else:
         print(json.dumps(eval(sys.argv[1], vars(shop) | {"client": hf.default_client()}), default=str))

@@ -1,4 +1,4 @@
-"""Follows "Upgrade from 0.3.0" in CHANGELOG.md step by step, with runs that wait and with clients of both releases."""
+"""Follows "Upgrade from 0.4.0" in CHANGELOG.md step by step, with runs that wait and with clients of both releases."""
 
 import json
 import os
@@ -12,7 +12,7 @@ import pytest
 from support import PATIENCE, eventually
 
 HERE = Path(__file__).parent
-WAITING = ["person", "event", "child", "packing"]
+WAITING = ["person", "event", "child", "read", "stale", "packing"]
 
 
 class Release:
@@ -34,8 +34,8 @@ class Release:
         return json.loads(self.output(sys.executable, HERE / "shop.py", expression))
 
     @contextmanager
-    def worker(self, command="serve"):
-        with subprocess.Popen([sys.executable, HERE / "shop.py", command], env=self.variables) as process:
+    def worker(self):
+        with subprocess.Popen([sys.executable, HERE / "shop.py", "serve"], env=self.variables) as process:
             try:
                 yield process
             finally:
@@ -43,7 +43,7 @@ class Release:
 
 
 class Installation:
-    """A shop on 0.3.0. The methods in `STEPS` upgrade it, and check what the changelog says about their step."""
+    """A shop on 0.4.0. The methods in `STEPS` upgrade it, and check what the changelog says about their step."""
 
     def __init__(self, folder, postgres, stack, has_lock_nodes, has_archive):
         self.folder = folder
@@ -64,7 +64,7 @@ class Installation:
         }
         self.old = Release(released, os.environ["RELEASED_PACKAGE"], self.servers)
         self.new = Release(os.environ["HOLDFAST_PROGRAM"], os.environ["PYTHONPATH"], self.servers)
-        assert self.old.holdfast("--version").startswith("0.3.0")
+        assert self.old.holdfast("--version").startswith("0.4.0")
 
     def database(self, name, role="postgres"):
         with self.postgres.connect() as connection:
@@ -81,7 +81,9 @@ class Installation:
         """Leaves an ended run, runs that wait, a step that is under way, a token and an idempotency key."""
         self.psql(self.old.output(sys.executable, "-m", "holdfast_agents.postgres"))
         self.psql("CREATE ROLE shop LOGIN; GRANT USAGE ON SCHEMA holdfast TO shop")
-        self.psql("GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA holdfast TO shop")
+        self.psql("GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA holdfast TO shop")
+        self.psql("CREATE TABLE stock (item text PRIMARY KEY, count int); GRANT ALL ON stock TO shop")
+        self.psql("INSERT INTO stock VALUES ('read', 5), ('stale', 5), ('between', 5)")
         assert self.old.python("is_first('deposit')")
         self.tokens = [self.old.python("token()")]
         self.old.python("buy.run('ended', 'nothing', id='ended')")
@@ -89,7 +91,7 @@ class Installation:
             self.move_to_archive(self.old)
         self.old_worker = self.stack.enter_context(self.old.worker())
         self.old.python(f"[buy.start(kind, kind, id=kind) for kind in {WAITING}]")
-        eventually(lambda: self.old.python("len(client.runs(status='waiting'))") == 4)
+        eventually(lambda: self.old.python("len(client.runs(status='waiting'))") == 6)
         eventually((self.folder / "packing").exists)
 
     def move_to_archive(self, release):
@@ -111,7 +113,8 @@ class Installation:
             assert "ended" in self.new.output(*dump)
 
     def adapt(self):
-        self.new.variables["HOLDFAST_AUDIT"] = str(self.folder / "audit")
+        """The shop needs no change, and the new package must load it without a warning."""
+        self.new.output(sys.executable, "-W", "error", "-c", "import shop")
 
     def check_code(self):
         self.new.output(sys.executable, "-m", "holdfast_agents.replay", "shop")
@@ -124,66 +127,50 @@ class Installation:
         self.psql("GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA holdfast TO shop")
         for release in (self.old, self.new):
             assert release.python("is_first('deposit')") is False
-
-    def stop_if_archived(self):
-        if self.has_archive:
-            self.stop_old_worker()
-        self.old.python("buy.start('queued', 'nothing', id='queued')")
+        # The old worker goes on with the new schema.
+        assert self.old.python("buy.start('between', 'transaction', id='between').result(60)") == "between"
 
     def install(self):
         with pytest.raises(AssertionError, match="VersionMismatch"):
             Release(self.old.program, os.environ["PYTHONPATH"], self.servers).python("client.info('person')")
 
-    def start(self):
+    def replace(self):
+        """A worker and the web application are still of the old release for a while."""
         self.stack.enter_context(self.new.worker())
-        # Without an archive, a worker and the web application are still of the old release for a while.
-        application = self.new if self.has_archive else self.old
-        self.tokens += [release.python("token()") for release in (self.new, application, self.new)]
-        application.python("buy.start('late', 'nothing', id='late'), buy.start('person', 'person', id='person')")
-        assert application.python("client.handle('late').result(60)") == "late"
-        if not self.has_archive:
-            self.stop_old_worker()
-        application.python("[client.approve(one) for one in client.questions()], client.send('event', 'paid')")
-        orders = [*WAITING, "queued", "ended"]
+        self.tokens += [release.python("token()") for release in (self.new, self.old, self.new)]
+        self.old.python("buy.start('late', 'nothing', id='late'), buy.start('person', 'person', id='person')")
+        assert self.old.python("client.handle('late').result(60)") == "late"
+        self.stop_old_worker()
+        self.psql("UPDATE stock SET count = 9 WHERE item = 'stale'")
+        self.old.python("[client.approve(one) for one in client.questions()], client.send('event', 'paid')")
+        self.old.python("buy_in_transaction('relayed')")
+        eventually(lambda: self.new.python("client.info('relayed') is not None"))
+        orders = [*WAITING, "relayed", "ended"]
         assert self.new.python(f"[client.handle(id).result(60) for id in {orders}]") == orders
-
-    def limit_secrets(self):
-        if not self.has_archive:
-            return
-        assert "--keep-secrets-for" in self.doctor()
-        self.new.holdfast("agent", "archive", "--keep-secrets-for", "30d")
-        self.move_to_archive(self.new)
-        assert self.archived_runs() >= {"ended", *WAITING}
-        with pytest.raises(AssertionError, match="has upgraded the archive"):
-            self.old.python("client.info('ended')")
-
-    def doctor(self):
-        return self.new.holdfast("cluster", "doctor", "--fail-on", "error")
+        assert self.new.python("[stock(item) for item in ('read', 'stale', 'between')]") == [4, 8, 4]
+        if self.has_archive:
+            self.move_to_archive(self.new)
+            assert self.archived_runs() >= set(orders)
+            assert self.old.python("client.handle('person').result(60)") == "person"
 
     def examine(self):
-        assert "--keep-secrets-for" not in self.doctor()
-        self.stack.enter_context(self.new.worker("relay"))
-        self.new.python("buy_in_transaction('relayed')")
-        eventually(lambda: self.new.python("client.info('relayed') is not None"))
-        assert self.new.python("client.handle('relayed').result(60)") == "relayed"
+        self.new.holdfast("cluster", "doctor", "--fail-on", "error")
 
 
 STEPS = {
     "Back up your data": Installation.back_up,
-    "Adapt your code and your set-up": Installation.adapt,
+    "Adapt your code": Installation.adapt,
     "Check your code against the runs that wait": Installation.check_code,
     "Load the schema `holdfast` again": Installation.load_schema,
-    "If you have an archive, stop all processes of 0.3.0": Installation.stop_if_archived,
     "Install the program, and then the Python package": Installation.install,
-    "Start all processes with the new release": Installation.start,
-    "If you have an archive, say how long it keeps secrets": Installation.limit_secrets,
+    "Replace the processes one by one": Installation.replace,
     "Run `holdfast cluster doctor`": Installation.examine,
 }
 
 
 def steps_in_changelog():
     text = (HERE.parents[2] / "CHANGELOG.md").read_text()
-    section = text.partition("### Upgrade from 0.3.0")[2].partition("###")[0]
+    section = text.partition("### Upgrade from 0.4.0")[2].partition("###")[0]
     return re.findall(r"^\d+\. \*\*(.+?)\.?\*\*", section, re.MULTILINE)
 
 
@@ -201,9 +188,7 @@ def test_runs_that_wait_go_on_and_tokens_grow(has_lock_nodes, has_archive, postg
             STEPS[title](shop)
 
     assert shop.tokens == sorted(set(shop.tokens))
-    orders = [*WAITING, "child-part", "ended", "queued", "late", "relayed"]
+    orders = [*WAITING, "child-part", "ended", "between", "late", "relayed"]
     effects = [f"{step} {order}" for step in ("reserve", "ship") for order in orders]
-    assert sorted((tmp_path / "ledger").read_text().splitlines()) == sorted([*effects, "pack packing"])
-    if has_archive:
-        # Otherwise the old release has answered the questions, and it writes no audit lines.
-        assert "person" in (tmp_path / "audit").read_text()
+    ledger = (tmp_path / "ledger").read_text().splitlines()
+    assert sorted(ledger) == sorted([*effects, "pack packing", "conflict stale"])
