@@ -19,14 +19,15 @@ RUN apt-get update \
         libssl-dev librabbitmq-dev python3 \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
+# SwiftPM needs the folder of every target, also of those that it does not build.
 COPY Package.swift ./
 COPY Sources Sources
 COPY Benchmarks Benchmarks
 COPY Examples Examples
 COPY Tests Tests
+COPY chaos chaos
 RUN swift build --configuration release --product holdfast
 COPY LICENSE ./
-COPY chaos chaos
 COPY clients/python/src clients/python/src
 COPY packaging packaging
 COPY scripts scripts

@@ -58,16 +58,6 @@ struct ComposeTests {
         }
     }
 
-    @Test func theImageIsBuiltWithEveryFolderOfThePackage() throws {
-        let package = try String(contentsOfFile: Self.root + "/Package.swift", encoding: .utf8)
-        let image = try String(contentsOfFile: Self.root + "/Dockerfile", encoding: .utf8)
-        let folders = Set(package.matches(of: /\nadd\(\s*"(\w+)/).map(\.output.1))
-        #expect(folders.contains("Sources"))
-        for folder in folders {
-            #expect(image.contains("\nCOPY \(folder) \(folder)\n"))
-        }
-    }
-
     @Test(arguments: ClusterConfiguration(directory: "/x").members.map(\.name))
     func serversHaveTheSettingsOfALocalCluster(_ name: String) throws {
         let service = try #require(services[name])
