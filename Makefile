@@ -11,7 +11,7 @@ FSYNC ?= never
 PREFIX ?= /usr/local
 DESTDIR ?=
 # `make` lists these first.
-EVERYDAY := demo build test-core test-quick test test-python format lint docs package
+EVERYDAY := demo build check test-core test-quick test test-python format docs package
 # Of make test-quick: the beginnings of the names of its tests.
 QUICK := TidyTests ParserTests Holdfast(Digest|History|JSON|Metrics|RunCore|Runtime|YAML)Tests HoldfastTests \
 	Holdfast(Agents|AgentFiles|Workflows)Tests\.GuideTests HoldfastAgentsTests\.RunStoreTests \
@@ -105,7 +105,7 @@ test-frameworks: setup ## the suite of the Python frameworks, on the oldest and 
 	@scripts/test-frameworks.sh
 
 .PHONY: test-upgrade
-test-upgrade: setup ## follow the upgrade steps from 0.3.0 with its own program, which it builds
+test-upgrade: setup ## follow the upgrade steps from 0.4.0 with its own program, which it builds
 	@scripts/build.sh --product holdfast
 	@scripts/test-upgrade.sh
 
@@ -184,9 +184,23 @@ api-docs: setup-program ## the API reference of the Swift libraries, by DocC; fa
 format: ## format the sources in place
 	$(SWIFT) format --in-place --recursive --parallel $(FORMATTED)
 
-lint: setup-lint ## fail on anything that `make format` would change, and on what linters find in scripts
+.PHONY: check check-format check-scripts check-tidy check-types check-dockerfile
+check: setup-lint ## the linters, the tidy rules, Python's types, the links and the Dockerfile; builds no product
+	@$(MAKE) --no-print-directory --jobs=4 --keep-going --output-sync check-types check-tidy lint docs check-dockerfile
+
+lint: check-format check-scripts ## fail on what `make format` would change, and on what linters find in scripts
+
+check-format:
 	$(SWIFT) format lint --strict --recursive --parallel $(FORMATTED)
+
+check-scripts: setup-lint
 	@scripts/lint.sh
+
+check-types:
+	@scripts/python-tests.sh --types
+
+check-tidy check-dockerfile:
+	@scripts/$@.sh
 
 install: setup-tools ## install the program, its manual, completions and services below PREFIX (/usr/local)
 	@scripts/build-shipped.sh install "$(PREFIX)" "$(DESTDIR)"

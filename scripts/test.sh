@@ -82,14 +82,6 @@ if [[ "$battery" != chosen ]]; then
     for tag in alone "${sensitive[@]}" "${busy[@]}"; do skipped+=(--skip "${tagged[$tag]}"); done
 fi
 
-# These checks have no time limits, so they take only the processor time that the tests leave.
-reference_and_types() {
-    local status=0
-    nice -n 19 scripts/api-docs.sh --check || status=$?
-    nice -n 19 scripts/python-tests.sh --types || status=$?
-    return "$status"
-}
-
 other_versions() {
     local status=0
     scripts/other-servers.sh short || status=$?
@@ -119,7 +111,8 @@ case "$battery" in
         start scripts/python-tests.sh --core >"$output/python" 2>&1
         ;;
     slow)
-        start reference_and_types >"$output/api" 2>&1
+        # This check has no time limit, so it takes only the processor time that the tests leave.
+        start nice -n 19 scripts/api-docs.sh --check >"$output/api" 2>&1
         for tag in "${sensitive[@]}"; do start lane "$tag" --filter "${tagged[$tag]}"; done
         finish 1
         start lane slowLoads --filter "${tagged[slowLoads]}"
