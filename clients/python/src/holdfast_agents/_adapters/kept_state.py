@@ -7,18 +7,19 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import itertools
 import json
 import logging
 import threading
-import weakref
 from collections import OrderedDict
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
 import holdfast_agents as hf
 
 from .._values.encoding import is_model
+from .._values.references import Reference, weak_reference
 from .._values.results import record, replay
 from .._values.snapshots import Path, Snapshot
 from .conversation import masked
@@ -30,7 +31,7 @@ _LARGEST_CHANGE: int = 256 << 10
 _REMEMBERED: int = 1000
 _log: logging.Logger = logging.getLogger("holdfast_agents")
 # The objects of this process that have a change already. Runs may share one, and a replay must not turn it back.
-_changed: OrderedDict[tuple[str, str, Path], Callable[[], Any]] = OrderedDict()
+_changed: OrderedDict[tuple[str, str, Path], Reference] = OrderedDict()
 _changed_lock: threading.Lock = threading.Lock()
 
 
@@ -49,15 +50,14 @@ class KeptState:
         """Encloses a tool's function. The yielded dictionary then has the members for the call's envelope."""
         members: dict[str, str] = {}
         before: Snapshot = Snapshot.of(self.root)
-        self._shared_paths(run, before)
+        self._shared_objects(run, before)
         yield members
         after: Snapshot = Snapshot.of(self.root)
-        shared: list[Path] = self._shared_paths(run, after)
+        shared: dict[int, Any] = self._shared_objects(run, after)
         changes: list[Any] = []
-        for path, owner, new in before.changes(after):
-            if (common := _overlap(shared, path)) is not None:
-                _warn_of_sharing(f"the tool {tool}", ".".join(map(str, (self.name, *common))))
-                continue
+        for path in before.changed_among(shared, after):
+            _warn_of_sharing(f"the tool {tool}", ".".join(map(str, (self.name, *path))))
+        for path, owner, new in before.changes(after, ignored=shared):
             if (written := [] if new is None else _written(run, new)) is None:
                 _warn_of_loss(tool, ".".join(map(str, (self.name, *path))))
                 continue
@@ -68,23 +68,22 @@ class KeptState:
             members[STATE] = json.dumps({"key": key, "callers": self.is_callers, "changes": changes})
 
     def restore(self, run: hf.Run, text: str) -> None:
-        self._restore(run.id, text, self._shared_paths(run, Snapshot.of(self.root)))
+        self._restore(run.id, text, self._shared_objects(run, Snapshot.of(self.root)))
 
-    def _shared_paths(self, run: hf.Run, snapshot: Snapshot) -> list[Path]:
-        objects: list[tuple[Path, Any]] = list(snapshot.objects())
-        shared: set[int] = claim(run, self.root, (value for _, value in objects))
-        return [path for path, value in objects if id(value) in shared]
+    def _shared_objects(self, run: hf.Run, snapshot: Snapshot) -> dict[int, Any]:
+        """Those that other runs can reach, by their ids. A place that refers to one can still be the run's own."""
+        objects: dict[int, Any] = {id(value): value for value in snapshot.objects()}
+        return {key: objects[key] for key in claim(run, self.root, objects.values())}
 
-    def _restore(self, run: str, text: str, shared: list[Path]) -> None:
+    def _restore(self, run: str, text: str, shared: dict[int, Any]) -> None:
         state: dict[str, Any] = json.loads(text)
         for path, is_in_place, *written in state["changes"]:
-            if (common := _overlap(shared, tuple(path))) is not None:
-                _warn_of_sharing("a replayed tool", ".".join(map(str, (self.name, *common))))
-                continue
             try:
-                owner: Any = functools.reduce(_part, path if is_in_place else path[:-1], self.root)
-                if _remember((run, state["key"], tuple(path)), owner):
-                    _change(owner, None if is_in_place else path[-1], written)
+                owners = list(itertools.accumulate(path if is_in_place else path[:-1], _part, initial=self.root))
+                if depths := [depth for depth, owner in enumerate(owners) if id(owner) in shared]:
+                    _warn_of_sharing("a replayed tool", ".".join(map(str, (self.name, *path[: depths[0]]))))
+                elif _remember((run, state["key"], tuple(path)), owners[-1]):
+                    _change(owners[-1], None if is_in_place else path[-1], written)
             except (AttributeError, LookupError, TypeError, ValueError) as error:
                 place: str = ".".join(map(str, (self.name, *path)))
                 _log.warning("the run %r cannot bring a tool's change of %s back: %r", run, place, error)
@@ -92,17 +91,12 @@ class KeptState:
     def restore_all(self, run: str, journal: list[dict[str, Any]]) -> None:
         """For an agent that does not ask for its finished calls again."""
         current: hf.Run | None = hf.current_run()
-        shared: list[Path] = [] if current is None else self._shared_paths(current, Snapshot.of(self.root))
+        shared: dict[int, Any] = {} if current is None else self._shared_objects(current, Snapshot.of(self.root))
         for entry in journal:
             result: Any = entry["data"].get("result") if entry["kind"] == "ended" else None
             has_changes: bool = isinstance(result, dict) and result.keys() >= {"$returned", STATE}
             if has_changes and json.loads(result[STATE])["callers"]:
                 self._restore(run, result[STATE], shared)
-
-
-def _overlap(shared: list[Path], path: Path) -> Path | None:
-    """The outermost shared object that has the changed place in it, or lies in the new value."""
-    return next((each for each in shared if each[: len(path)] == path[: len(each)]), None)
 
 
 @functools.lru_cache(1000)
@@ -142,10 +136,7 @@ def _remember(change: tuple[str, str, Path], owner: Any) -> bool:
     with _changed_lock:
         if change in _changed and _changed[change]() is owner:
             return False
-        try:
-            _changed[change] = weakref.ref(owner)
-        except TypeError:  # Dictionaries and lists allow no weak references.
-            _changed[change] = lambda: owner
+        _changed[change] = weak_reference(owner)
         if len(_changed) > _REMEMBERED:
             _changed.popitem(last=False)
         return True

@@ -16,16 +16,17 @@ from typing import Any
 import holdfast_agents as hf
 
 from .._execution.state import Phase
+from .._values.references import Reference, release_unused, weak_reference
 
-# Dictionaries and lists allow no weak references, so the oldest claims are dropped. A run renews its own at each call.
+# The oldest claims are dropped. A run renews its own at each call.
 _MOST_CLAIMS: int = 10_000
 
 
 @dataclass
 class _Claim:
-    value: Any
-    """Keeps the object's id from being given to another."""
-    root: int
+    value: Reference
+    """Tells the object from a later one with the same id."""
+    root: Reference
     run: str
     thread: str | None
     execution: weakref.ref[Any]
@@ -38,7 +39,7 @@ class _Claim:
         if execution is not None and execution.state.phase < Phase.ENDED:
             return False
         # Without threads, only the same object around it shows that a run goes on with the other's conversation.
-        return self.thread == later.thread and (self.thread is not None or self.root == later.root)
+        return self.thread == later.thread and (self.thread is not None or self.root() is later.root())
 
 
 _claims: OrderedDict[int, _Claim] = OrderedDict()
@@ -49,10 +50,14 @@ def claim(run: hf.Run, root: Any, objects: Iterable[Any]) -> set[int]:
     """Note that the run can reach these objects through `root`. Returns the ids of those that others can reach too."""
     shared: set[int] = set()
     execution: weakref.ref[Any] = weakref.ref(run._execution)
+    release_unused()
+    around: Reference = weak_reference(root)
     with _lock:
         for value in objects:
-            new: _Claim = _Claim(value, id(root), run.id, run.thread, execution)
-            if (old := _claims.pop(id(value), None)) is not None and (old.is_shared or not old.passes_to(new)):
+            if (old := _claims.pop(id(value), None)) is not None and old.value() is not value:
+                old = None
+            new = _Claim(weak_reference(value) if old is None else old.value, around, run.id, run.thread, execution)
+            if old is not None and (old.is_shared or not old.passes_to(new)):
                 new.is_shared = True
                 shared.add(id(value))
             _claims[id(value)] = new

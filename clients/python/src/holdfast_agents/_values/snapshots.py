@@ -10,7 +10,7 @@ import sys
 import sysconfig
 import types
 from collections import deque
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -74,34 +74,53 @@ class Snapshot:
     def has_secret(self) -> bool:
         return self.is_secret or any(part.has_secret for part in self.parts.values())
 
-    def objects(self, path: Path = ()) -> Iterator[tuple[Path, Any]]:
-        """Yields this value and those in it that can be changed, with their paths."""
+    def objects(self) -> Iterator[Any]:
+        """Yields this value and those in it that can be changed."""
         is_fixed: bool = _is_scalar(self.value) or isinstance(self.value, (tuple, frozenset))
         if not is_fixed and (self.parts or self.has_names or isinstance(self.value, (dict, deque, *COLLECTIONS))):
-            yield path, self.value
-        for name, part in self.parts.items():
-            yield from part.objects((*path, name))
+            yield self.value
+        for part in self.parts.values():
+            yield from part.objects()
 
-    def changes(self, later: Snapshot, path: Path = ()) -> Iterator[tuple[Path, Any, Snapshot | None]]:
-        """Yields the path, the object around it and the new value of each change. None stands for a deletion."""
+    def changed_among(self, ids: Container[int], later: Snapshot, path: Path = ()) -> Iterator[Path]:
+        """Yields the paths of the outermost objects with these ids whose content has changed."""
+        if self.value is not later.value:
+            return
+        if id(self.value) not in ids:
+            for name in self.parts.keys() & later.parts.keys():
+                yield from self.parts[name].changed_among(ids, later.parts[name], (*path, name))
+        elif not self._equals(later):
+            yield path
+
+    def changes(
+        self, later: Snapshot, path: Path = (), ignored: Container[int] = ()
+    ) -> Iterator[tuple[Path, Any, Snapshot | None]]:
+        """Yields the path, the object around it and the new value of each change. None stands for a deletion.
+
+        `ignored` has the ids of objects whose content does not count.
+        """
+        if id(later.value) in ignored:
+            return
         if not (self.has_names and later.has_names and self.value is later.value) or later.is_secret:
-            if not self._equals(later):
+            if not self._equals(later, ignored):
                 yield path, later.value, later
             return
         for name in self.parts.keys() - later.parts.keys():
             yield (*path, name), later.value, None
         for name, part in later.parts.items():
             if name in self.parts and self.parts[name].value is part.value:
-                yield from self.parts[name].changes(part, (*path, name))
+                yield from self.parts[name].changes(part, (*path, name), ignored)
             elif name not in self.parts or not self.parts[name]._equals(part):
                 yield (*path, name), later.value, part
 
-    def _equals(self, other: Snapshot) -> bool:
+    def _equals(self, other: Snapshot, ignored: Container[int] = ()) -> bool:
         one, two = self.value, other.value
+        if one is two and id(one) in ignored:
+            return True
         is_same: bool = one is two or type(one) is type(two) and _is_scalar(one) and one == two
         if not is_same or self.size != other.size or self.parts.keys() != other.parts.keys():
             return False
-        return all(part._equals(other.parts[name]) for name, part in self.parts.items())
+        return all(part._equals(other.parts[name], ignored) for name, part in self.parts.items())
 
 
 def _is_scalar(value: Any) -> bool:

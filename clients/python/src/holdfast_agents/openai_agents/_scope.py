@@ -15,6 +15,7 @@ import holdfast_agents as hf
 from .._adapters.authors import conversation_path
 from .._adapters.conversation import Streaming
 from .._adapters.tool_steps import digest, last_numbered, numbered
+from .._values.references import Reference, weak_reference
 from ._states import plain_input
 from ._table import Table
 
@@ -44,8 +45,17 @@ class Scope:
     """Whether `needs_approval` interrupts the SDK's run, and does not ask through Holdfast."""
     has_hooks: bool = False
     """Whether the run has hooks, which get the results of tools."""
-    context: Any = None
-    """The object that the runner's caller has given."""
+    _callers_context: Reference = lambda: None
+    """It is weak, because timers and connections keep a scope in their context variables after its run."""
+
+    @property
+    def context(self) -> Any:
+        """The object that the runner's caller has given."""
+        return self._callers_context()
+
+    @context.setter
+    def context(self, context: Any) -> None:
+        self._callers_context = weak_reference(context)
 
     def key(self, *identity: object) -> str:
         return numbered(self.run, digest([self.name, *identity]))

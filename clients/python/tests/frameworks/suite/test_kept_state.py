@@ -1,8 +1,11 @@
 """What a tool changes in its `context` or `deps` comes back after an approval, or is reported as lost."""
 
+import asyncio
+import gc
 import json
 import sqlite3
 import uuid
+import weakref
 from dataclasses import dataclass, field
 from types import SimpleNamespace
 
@@ -146,6 +149,86 @@ def test_the_runs_of_a_conversation_hand_an_object_on(threads, has_same_root, is
     first._execution.state = State(Phase.CLOSED)
     later = root if has_same_root else dict(root)
     assert (watch(later, lambda deps: deps["cart"].append("book"), run=second)[1] is not None) == is_kept
+
+
+@dataclass
+class Plan:
+    name: str
+
+
+@pytest.mark.parametrize(
+    "choose",
+    [
+        lambda deps, plan: deps.update(plan=plan),
+        lambda deps, plan: deps.update(order={"plan": plan}),
+        lambda deps, plan: deps["seen"].append(plan),
+        lambda deps, plan: deps.pop("plan"),
+    ],
+)
+def test_each_run_keeps_its_choice_among_shared_objects(choose, caplog):
+    free, pro = Plan("free"), Plan("pro")
+    for _ in range(3):
+        first, replayed, untouched = ({"plan": free, "seen": [free]} for _ in range(3))
+        KeptState("deps", replayed).restore(*watch(first, lambda deps: choose(deps, pro)))
+        assert replayed == first != untouched
+    assert (free, pro, caplog.text) == (Plan("free"), Plan("pro"), "")
+
+
+def test_a_change_of_a_shared_object_is_none_of_the_list_around_it(caplog):
+    watch({"plans": [plan := Plan("free")]}, lambda deps: None)
+    assert watch({"plans": [plan]}, lambda deps: setattr(plan, "name", "basic"))[1] is None
+    assert "deps.plans.0 has changed" in caplog.text
+
+
+def with_circle(upload):
+    deps = {"files": [upload]}
+    upload.owner = lambda: deps
+    return deps
+
+
+@pytest.mark.parametrize("make", [lambda upload: {"files": [upload]}, with_circle])
+def test_the_objects_of_an_ended_run_are_freed(make):
+    upload = Cart()
+    watch(make(upload), lambda deps: deps.update(is_read=True))
+    upload = weakref.ref(upload)
+    for _ in range(2):
+        gc.collect()
+    assert upload() is None
+
+
+def test_they_are_freed_without_a_full_collection():
+    uploads = weakref.WeakValueDictionary()
+    gc.disable()
+    try:
+        for number in range(300):
+            watch({"files": [uploads.setdefault(number, Cart())]}, lambda deps: deps.update(is_read=True))
+    finally:
+        gc.enable()
+    assert len(uploads) < 100
+
+
+def test_a_shared_dictionary_is_known_after_its_first_run_is_freed():
+    shop = {"carts": {}}
+    watch({"shop": shop}, lambda deps: None)
+    gc.collect()
+    assert watch({"carts": shop["carts"]}, lambda deps: deps["carts"].update(bob="book"))[1] is None
+
+
+@in_loop
+async def test_a_finished_agent_keeps_no_deps(kind, scripted, client, name):  # noqa: F811
+    scripted(TWO_PAYMENTS[1:])
+    chat = kind(name, {})
+    chat.pay = lambda shop: shop.visits.append(1) or "receipt"
+    shops = weakref.WeakValueDictionary()
+    for id in (f"{name}-{number}" for number in range(4)):
+        await chat.call("run", "Pay.", id, id=id, **{chat.context: shops.setdefault(id, Shop(database=None))})
+    if chat.context == "deps":
+        # Pydantic AI's own context variable stays in cancelled timers, until the loop has over 100 and drops them.
+        for _ in range(101):
+            asyncio.get_running_loop().call_later(3600, print).cancel()
+        await asyncio.sleep(0)
+    gc.collect()
+    assert list(shops) == []
 
 
 def test_a_tool_that_only_uses_its_connection_has_no_changes(caplog):
