@@ -10,9 +10,6 @@ from .._adapters.versions import PYDANTIC_AI as _FRAMEWORK
 
 with _FRAMEWORK.importing():
     from ._durability import HoldfastDurability
-    from ._durability import check_hooks as _check_hooks
     from ._run import run, run_sync, served, start, start_sync
-
-    _check_hooks()
 
 __all__ = ["HoldfastDurability", "run", "run_sync", "served", "start", "start_sync"]

@@ -227,12 +227,6 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         return _Delegation(self._table) if delegates else None
 
 
-def check_hooks() -> None:
-    for name in ("_model_request_operation", "_model_request_stream_operation", "_model_stream_event_handler"):
-        if not hasattr(BaseDurabilityCapability, name):
-            raise ImportError(f"its durable engines have no {name}")
-
-
 async def _save_turn(context: RunContext[Any]) -> None:
     if (turn := scope().turn) is not None:
         await turn.save([message for message in context.messages if message.run_id == context.run_id])

@@ -7,7 +7,6 @@ that agent. All calls of an answer pass `_call_tool_stamped`, outside of the hoo
 from __future__ import annotations
 
 import functools
-import inspect
 from collections.abc import Callable
 from contextlib import nullcontext
 from contextvars import ContextVar
@@ -25,8 +24,6 @@ supplier: ContextVar[Supplier | None] = ContextVar("holdfast_pydantic_ai_supplie
 """Gives the capabilities to add to a run. It is set only while a tool delegates."""
 
 _iter: Callable[..., Any] = Agent.iter
-if "capabilities" not in inspect.signature(_iter).parameters:
-    raise ImportError("its Agent.iter takes no capabilities, so inner agents would run unrecorded")
 
 
 @functools.wraps(_iter)
