@@ -199,6 +199,23 @@ import Testing
         #expect(position.schedule.nextPass(position.table, now: Self.second(0)) == Self.second(1))
     }
 
+    @Test func aQuestionWaitsOnlyBrieflyForAnotherThatIsHeldBack() throws {
+        var position = Position([Call.write.waiting.at(0, of: 2)], .program, after: [Self.asked(0)])
+        position.schedule.reports["a"] = AnswerReport(coming: [0, 1], mayAsk: [0, 1])
+        #expect(try position.pass() == [.notReady])
+        #expect(position.schedule.nextPass(position.table, now: Self.second(0)) == Self.second(5))
+        #expect(try position.pass(at: 5) == [.notReady])
+        #expect(position.schedule.nextPass(position.table, now: Self.second(5)) == nil)
+    }
+
+    @Test(arguments: [(0, CallSchedule.Stage.begins), (1, .blocked(.missingCall))])
+    func anApprovedCallWaitsOnlyForEarlierOnes(index: Int, stage: CallSchedule.Stage) throws {
+        let approval = [Self.asked(0), Self.decided(0, .approve(arguments: nil))]
+        var position = Position([Call.write.at(index, of: 2)], .program, after: approval)
+        position.schedule.reports["a"] = AnswerReport(coming: [0, 1], mayAsk: [0, 1])
+        #expect(try position.pass() == [stage])
+    }
+
     @Test func aLaterExecutionAwaitsNoMissingCall() throws {
         var position = Position([Call.write.at(0, of: 2)], .program)
         position.schedule = CallSchedule(position.table, now: Self.second(0))

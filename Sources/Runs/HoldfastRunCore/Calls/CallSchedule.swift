@@ -74,13 +74,16 @@ package struct CallSchedule: Sendable {
     /// A call is left out after it has waited so long for one that is coming. Middleware may hold the other one back
     /// until this one has ended.
     static let longestWait: Duration = .seconds(60)
+    /// A run with a question stays on its worker so long for further questions of the same answer. No effect depends on
+    /// this: a call that comes later is asked about later.
+    static let questionWait: Duration = .seconds(5)
     /// A framework that makes one call at a time gives each a position of its own.
     private static let mostPositions: Int = 64
 
     /// Until when the calls of each answer wait for those that no report names.
     private var deadlines: [String: Instant] = [:]
-    /// Until when each call waits for those that are coming.
-    private var limits: [AnswerPlace: Instant] = [:]
+    /// Since when each call has waited for those that are coming.
+    private var waitingSince: [AnswerPlace: Instant] = [:]
     private var pass: Pass = Pass()
     /// The newest report about each answer.
     package var reports: [String: AnswerReport] = [:]
@@ -189,10 +192,14 @@ package struct CallSchedule: Sendable {
         else { return .none }
         let report: AnswerReport = reports[place.answer] ?? AnswerReport()
         let mindsQuestions: Bool = order.tool.effect != .pure || answer.isAsking
-        let matters: (Int) -> Bool = { $0 < place.index || mindsQuestions && report.mayAsk.contains($0) }
+        let isAsking: Bool = if case .asking = table[index].stage { true } else { false }
+        // A denial of another call leaves out neither a pure call nor an approved one.
+        let mindsLaterCalls: Bool = isAsking || order.tool.effect != .pure && !table[index].isApproved
+        let matters: (Int) -> Bool = { $0 < place.index || mindsLaterCalls && report.mayAsk.contains($0) }
         if report.coming.subtracting(answer.arrived).contains(where: matters) {
-            let end: Instant = limits[place] ?? now.advanced(by: Self.longestWait)
-            limits[place] = end
+            let start: Instant = waitingSince[place] ?? now
+            waitingSince[place] = start
+            let end: Instant = start.advanced(by: isAsking ? Self.questionWait : Self.longestWait)
             return waits(until: end, now: now) ? .awaited : .overdue
         }
         let known: Set<Int> = answer.arrived.union(report.coming).union(report.dropped)

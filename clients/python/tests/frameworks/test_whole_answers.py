@@ -129,6 +129,32 @@ def test_calls_that_are_rejected_or_wait_for_a_thread_hold_up_no_other(client, s
     assert effects == list(range(40))
 
 
+class OneAtATime(AgentMiddleware):
+    def __init__(self):
+        self.turn = asyncio.Lock()
+
+    async def awrap_tool_call(self, request, handler):
+        async with self.turn:
+            return await handler(request)
+
+
+@pytest.mark.parametrize(("rules", "asked"), [({"approve": True}, ["mail", "pay"]), ("pure", ["pay"])])
+def test_a_middleware_may_hold_a_question_behind_a_call_that_no_denial_stops(client, scripted, name, rules, asked):
+    def ask():
+        graph = durable(create_agent(model(), tools, middleware=[OneAtATime()]), TABLE | {"mail": rules})
+        asyncio.run(graph.ainvoke(*arguments(name), id=name))
+
+    scripted(answer(mail(1), PAY))
+    tools = tools_for(effects := [])
+    for tool in asked:
+        with pytest.raises(hf.RunWaiting) as waiting:
+            ask()
+        assert [question.tool for question in waiting.value.questions] == [tool]
+        client.approve(*waiting.value.questions)
+    ask()
+    assert effects == [1, "pay"]
+
+
 def test_a_node_that_makes_one_call_at_a_time_does_not_wait_for_a_later_question(client, scripted, name):
     scripted(answer(mail(1), PAY, mail(2)))
     ask = one_node(tools_for(effects := []), name, max_concurrency=1)
