@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 scripts/python-venv.sh
 python="$PWD/.build/python-venv/bin/python"
-HOLDFAST_PROGRAM="${HOLDFAST_PROGRAM:-$("${SWIFT:-swift}" build --show-bin-path)/holdfast}"
+[[ "${1:-}" == --types ]] || HOLDFAST_PROGRAM="${HOLDFAST_PROGRAM:-$("${SWIFT:-swift}" build --show-bin-path)/holdfast}"
 export HOLDFAST_PROGRAM PYTHONPATH="$PWD/clients/python/src"
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=
 cd clients/python

@@ -6,7 +6,11 @@ enum Repository {
     static let root = Checkout.root
 
     /// Our own sources: Swift and C under `Sources` and `Tests`, in path order.
-    static func sources() throws -> [SourceFile] {
+    static func sources() throws -> [SourceFile] { try readOnce.get() }
+
+    private static let readOnce = Result { try readSources() }
+
+    private static func readSources() throws -> [SourceFile] {
         var files: [SourceFile] = []
         for top in ["Sources", "Tests"] {
             let directory = root.appending(path: top)

@@ -3,7 +3,7 @@ import Foundation
 extension Rule {
     /// Every Lua script is documented like a function, directly above its constant.
     static let script = Rule(name: "script") { file in
-        guard file.isSwift, file.module != nil else { return [] }
+        guard file.isSwift, file.module != nil, file.contains("RedisScript") else { return [] }
         return file.lines.enumerated().compactMap { index, line in
             guard startsScript(line, after: index > 0 ? file.lines[index - 1] : "") else { return nil }
             let comment = documentation(above: index, in: file)

@@ -10,7 +10,7 @@ struct SourceFile {
     init(path: String, text: String) {
         self.path = path
         self.text = text
-        var lines = text.split(separator: "\n", omittingEmptySubsequences: false)
+        var lines = text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).map(Substring.init)
         if lines.last == "" { lines.removeLast() }
         self.lines = lines
     }
