@@ -10,6 +10,8 @@ FSYNC ?= never
 # Of make install.
 PREFIX ?= /usr/local
 DESTDIR ?=
+# Of make test-release. test-install makes the packages.
+PARTS ?= test-upgrade test-pythons test-frameworks other-locks test-service test-costs test-install test-docker
 # `make` lists these first.
 EVERYDAY := demo build check test-core test-quick test test-python format docs package
 # Of make test-quick: the beginnings of the names of its tests.
@@ -108,6 +110,19 @@ test-frameworks: setup ## the suite of the Python frameworks, on the oldest and 
 test-upgrade: setup ## follow the upgrade steps from 0.4.0 with its own program, which it builds
 	@scripts/build.sh --product holdfast
 	@scripts/test-upgrade.sh
+
+.PHONY: test-release test-docker test-pythons
+test-release: ## all that CI leaves out, before a release (hours); needs root, buildah, debootstrap and micromamba
+	@failed=; for part in $(PARTS); do $(MAKE) --no-print-directory $$part || failed+=" $$part"; done; \
+		[[ -z "$$failed" ]] || { echo "To repeat what has failed: make test-release PARTS='$${failed# }'"; exit 1; }
+	@echo "These have passed: $(PARTS)"
+
+test-docker: setup-tools ## execute the Dockerfile and the commands of docker-compose.yml, without an engine
+	@scripts/test-docker.sh
+
+test-pythons: setup ## the core tests of the Python package on the oldest and the newest Python
+	@scripts/build.sh --product holdfast
+	@scripts/test-pythons.sh
 
 .PHONY: test-service
 test-service: setup ## build the Swift guide's service outside the checkout, from a git URL, and test it
