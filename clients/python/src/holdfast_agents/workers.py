@@ -5,6 +5,9 @@ from __future__ import annotations
 import asyncio
 import signal
 import threading
+from collections.abc import Iterator
+from concurrent.futures import Future, ThreadPoolExecutor, wait
+from contextlib import AbstractContextManager, contextmanager
 
 from ._blocking import refuse_running_loop
 from ._durations import Seconds
@@ -97,6 +100,8 @@ def serving(
 ) -> Serving:
     """Like `serve`, beside an application: `FastAPI(lifespan=hf.serving(agent))`, or `async with hf.serving(agent):`.
 
+    In blocking code, such as a test, `with hf.serving(agent):` runs the worker in a thread.
+
     Args:
         *workflows: Workflows, and durable agents of the frameworks. Their names must differ. For a
             `postgres.Database` among them, the worker relays the starts and events of its transactions.
@@ -113,11 +118,12 @@ def serving(
 
 
 class Serving:
-    """The result of `serving`: an asynchronous context manager, and the lifespan of an ASGI application."""
+    """The result of `serving`: a context manager of both kinds, and the lifespan of an ASGI application."""
 
     def __init__(self, worker: Worker) -> None:
         self._worker = worker
         self._running: list[tuple[asyncio.Event, asyncio.Task[None]]] = []
+        self._threads: list[AbstractContextManager[None]] = []
 
     def __call__(self, application: object, /) -> Serving:
         return Serving(self._worker)
@@ -139,3 +145,31 @@ class Serving:
         stop, task = self._running.pop()
         stop.set()
         await task
+
+    def __enter__(self) -> None:
+        thread = self._in_thread()
+        thread.__enter__()
+        self._threads.append(thread)
+
+    def __exit__(self, *_: object) -> None:
+        self._threads.pop().__exit__(None, None, None)
+
+    @contextmanager
+    def _in_thread(self) -> Iterator[None]:
+        started: Future[None] = Future()
+        stopped: Future[None] = Future()
+
+        async def work() -> None:
+            async with Serving(self._worker):
+                started.set_result(None)
+                await asyncio.wrap_future(stopped)
+
+        with ThreadPoolExecutor(1, "holdfast") as pool:
+            ended = pool.submit(asyncio.run, work())
+            try:
+                wait([started, ended], return_when="FIRST_COMPLETED")
+                if started.done():
+                    yield
+            finally:
+                stopped.set_result(None)
+            ended.result()
