@@ -23,7 +23,9 @@ extension CallExecutor {
         let successor: Successor? = end.next.flatMap { state.successor(of: run, $0) }
         if let successor { (end.successor, end.reason) = (successor.id, "continued as \(successor.id)") }
         end.unused = wanted.unused + (successor == nil ? state.unread : []) + state.calls.unusedApprovals
-        if end.status != .completed, state.request?.parent != nil { end.effects = state.calls.effects(isPure: isPure) }
+        if end.status != .completed, state.request?.parent != nil {
+            end.effects = state.calls.effects(isPure: isPure, undone: state.undone)
+        }
         if end.status == .failed, end.effects != nil, state.calls.caller == .program {
             end.conflict = state.calls.current.lazy.compactMap(\.refusal).first
         }

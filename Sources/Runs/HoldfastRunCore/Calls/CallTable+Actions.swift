@@ -45,7 +45,8 @@ extension CallTable {
             default: return .record(end(index, order, .decided(decision)))
             }
         case .begun:
-            if order.tool.isDelegating || order.tool.effect.isRepeatable { return start(index, order, now) }
+            let mayRepeat: Bool = order.tool.effect.isRepeatable && !order.isExhausted(byInterruptionOf: call)
+            if order.tool.isDelegating || mayRepeat { return start(index, order, now) }
             return .record(inquire(index, order, "the worker ended or lost the run while the call was made"))
         case .lookingUp(let plan): return action(for: index, order, plan, now: now)
         case .uncertain(let message): return .record(ask(index, order, .unknownOutcome(message)))

@@ -41,6 +41,8 @@ package struct CallTable: Sendable {
         var lastAttempt: WallTime?
         /// Whether a worker died or stopped in the middle of an attempt.
         var wasInterrupted: Bool = false
+        /// The number of these attempts since a person last decided.
+        var interruptions: Int = 0
         package var hadUnknownOutcome: Bool = false
         /// Whether a person or a look-up has allowed another attempt after the last of these doubts.
         var isCleared: Bool = false
@@ -112,6 +114,7 @@ package struct CallTable: Sendable {
     package private(set) var reads: ReadSet = ReadSet()
     package private(set) var writes: OwnWrites = OwnWrites()
     private(set) var nearNames: NearNames = NearNames()
+    private(set) var origins = CallOrigins()
     /// Whether the store has lost calls of this run. A key may then have been used for two different calls.
     private(set) var hasLostCalls: Bool = false
     /// Whether a failure in the journal proves that nothing happened. Otherwise a step that is repeated after it must
@@ -236,12 +239,15 @@ package struct CallTable: Sendable {
             change(place) { [caller] call in call.apply(decision, endsCall: caller == .model) }
         case .ended(let place, let outcome, let spent):
             delegated += spent
+            if isOpen(place), let details { origins.add(outcome, details, nextCall: self.place(current.count)) }
             change(place) {
                 ($0.stage, $0.details) = (.ended(outcome), details ?? CallDetails(mayHaveTakenEffect: true))
             }
         case .cancelled(let reason, _): cancellation = reason
         case .reopened: reopen(sparing: [])
-        case .created(let request): (areFailuresProven, reads) = (!request.isOfEarlierRelease, request.reads)
+        case .created(let request):
+            (areFailuresProven, reads) = (!request.isOfEarlierRelease, request.reads)
+            origins = CallOrigins(request)
         case .begun, .answered, .planned, .said, .waiting, .forgot, .shortened, .carried, .marked, .finished: break
         case .reported, .sent, .requested: break
         }
@@ -293,6 +299,7 @@ package struct CallTable: Sendable {
 extension CallTable.Call {
     fileprivate mutating func begin(_ number: Int, at time: WallTime) {
         if stage == .begun { (wasInterrupted, isCleared) = (true, false) }
+        if stage == .begun { interruptions += 1 }
         lookUp.sender = lookUp.nextSender.take()
         lookUp.hasEarlierDoubt = (hadUnknownOutcome || wasInterrupted) && !isCleared
         (stage, attempt, isAbandoned, blockage) = (.begun, number, false, nil)
@@ -311,6 +318,7 @@ extension CallTable.Call {
             (isConflictAccepted, conflict) = (conflict != nil, nil)
             guard case .unknownOutcome = question.reason else { return }
             (isCleared, failures, firstAttempt, lookUp.absences) = (true, 0, nil, 0)
+            interruptions = 0
             generation += 1
         case .deny(let reason) where endsCall:
             let refusal: String = hadUnknownOutcome ? "to repeat the call, which may have taken effect" : "the call"

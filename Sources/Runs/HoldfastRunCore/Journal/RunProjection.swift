@@ -9,6 +9,8 @@ package protocol RunProjection: Sendable {
     var progress: EmitLedger.Progress { get }
     /// What lists show of the run, and what it has used of its limits.
     var summary: RunSummary { get }
+    /// The calls whose undos have succeeded. Only a workflow has any.
+    var undone: Set<CallPlace> { get }
 
     mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails?)
     /// The run that would continue this one now. Only a workflow has one.
@@ -16,6 +18,8 @@ package protocol RunProjection: Sendable {
 }
 
 extension RunProjection {
+    package var undone: Set<CallPlace> { [] }
+
     package func successor(of run: String, _ order: Successor.Order) -> Successor? { nil }
 
     package mutating func apply(_ entry: RunEntry) { apply(entry.event, at: entry.at, details: entry.details) }

@@ -115,6 +115,21 @@ package struct StepState: RunProjection {
         }
         return found.reversed()
     }
+
+    package var undone: Set<CallPlace> {
+        var places: Set<CallPlace> = []
+        for (step, undo) in zip(undoable, calls.steps[firstUndo...]) {
+            if case .succeeded? = undo[0].outcome { places.insert(step.place) }
+        }
+        return places
+    }
+
+    /// Whether the run takes back, or has taken back, any of what its first positions have done.
+    package func takesBack(positions: Int) -> Bool {
+        guard positions > 0, undoing != nil || calls.cancellation != nil else { return false }
+        // Nothing shows which steps a cleanup belongs to.
+        return firstUndo > forward.count || undoable.contains { $0.place.step <= positions }
+    }
 }
 
 /// How far the steps of a run were undone. After the first undo, the run never goes forward again.
@@ -129,10 +144,7 @@ extension [RunEntry] {
         var state: StepState = StepState()
         for entry in self { state.apply(entry) }
         guard state.undoing != nil else { return .notBegun }
-        let undone: Int = state.calls.steps[state.firstUndo...].joined().count { call in
-            if case .succeeded? = call.outcome { true } else { false }
-        }
-        return undone < state.undoable.count ? .unfinished : .finished
+        return state.undone.count < state.undoable.count ? .unfinished : .finished
     }
 
     package var haveUndoableSteps: Bool { haveSteps(where: \.isUndoable) }

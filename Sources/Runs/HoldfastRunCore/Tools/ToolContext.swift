@@ -28,6 +28,8 @@ public struct ToolContext: Sendable, Hashable {
     package var witness: (any CallWitness)?
     /// Set for an attempt of a workflow's step.
     package var resultType: AttemptType?
+    /// Set for an attempt with an effect in a durable run.
+    package var origin: CallOrigin?
     /// Set for an attempt in a durable run.
     package var output: StreamPart?
     package var stop: RunStop?

@@ -48,6 +48,15 @@ extension ToolRules {
 }
 
 extension CallOrder {
+    /// Whether the attempt that has lost its worker was the last one that the call's own policy allows.
+    func isExhausted(byInterruptionOf call: CallTable.Call) -> Bool {
+        let policy: RetryPolicy = tool.rules.retry ?? retry
+        guard tool.effect != .pure, !policy.followsEffect else { return false }
+        // A deployment explains one lost worker, and is no reason to ask a person.
+        if call.interruptions == 0, policy.whenExhausted == .askHuman { return false }
+        return call.failures + call.interruptions + 1 >= policy.attempts
+    }
+
     /// When the call's next attempt begins after an unknown outcome. Nil if none follows.
     package func retryTime(
         of call: CallTable.Call, after outcome: ToolOutcome, by caller: CallTable.Caller, _ runtime: any Runtime
