@@ -149,6 +149,7 @@ final class RemoteExecution: Sendable {
             isInspected: peer.isInspected.load(ordering: .relaxed)
         ) { [peer, request] in peer.send($0, execution: number, of: request) }
         let token: Int64 = await driver.token
+        let parameters: JSONValue = wanted.kind?.parameters.map { .texts($0) } ?? .null
         let trace: [String: String] = (TraceCarrier.current() ?? wanted.trace)?.headers ?? [:]
         state.withLock { ($0.open, $0.token, $0.output) = ((driver, channel), token, RemoteOutput(driver)) }
         state.withLock { $0.isOfEarlierRun = wanted.kind?.revision == 0 }
@@ -158,7 +159,7 @@ final class RemoteExecution: Sendable {
                 "execution": .integer(number), "run": .string(driver.run), "name": .string(wanted.agent),
                 "input": .string(wanted.input), "thread": .text(wanted.thread), "token": .integer(token),
                 "settings": wanted.settings["client"] ?? .null, "trace": .object(trace.mapValues { .string($0) }),
-                "revision": .integer(Int64(wanted.kind?.revision ?? 0)),
+                "revision": .integer(Int64(wanted.kind?.revision ?? 0)), "parameters": parameters,
                 "original_thread": .text(wanted.originalThread), "framework": .text(wanted.kind?.framework),
                 "due": wanted.due.map { .number($0.seconds) } ?? .null,
                 "context": .object(wanted.context.all.mapValues { .string($0) }),

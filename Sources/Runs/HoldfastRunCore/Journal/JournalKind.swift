@@ -36,6 +36,7 @@ package enum JournalKind: Sendable, Hashable {
     /// The kind under which a worker with code of the kind `own` executes the run.
     package func executed(as own: RunKind, _ request: RunRequest) -> RunKind {
         var kind: RunKind = own
+        kind.parameters = request.kind?.parameters
         switch self {
         case .recorded(let recorded): kind.revision = recorded.revision
         case .guessed: kind.revision = 0

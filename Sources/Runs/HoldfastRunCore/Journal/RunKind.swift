@@ -18,6 +18,8 @@ package struct RunKind: Sendable, Hashable {
     package var revision: Int
     /// Whether the code may ask for steps while a cancellation unwinds it.
     package var cleansUp: Bool = false
+    /// The parameters of the code that has written the run's input. Nil if its starter knew only the workflow's name.
+    package var parameters: [String]?
 
     package init(_ form: Form, framework: String? = nil, module: String? = nil, revision: Int = 1) {
         self.form = form
@@ -55,6 +57,7 @@ extension RunKind {
         members["framework"] = framework.map(JSONValue.string)
         members["module"] = module.map(JSONValue.string)
         if cleansUp { members["cleanup"] = true }
+        if let parameters { members["parameters"] = .texts(parameters) }
         return .object(members)
     }
 
@@ -64,5 +67,6 @@ extension RunKind {
             form, framework: json?["framework"]?.string, module: json?["module"]?.string,
             revision: Int(json?["revision"]?.integer ?? 0))
         cleansUp = json?["cleanup"]?.bool == true
+        parameters = json?["parameters"]?.array?.compactMap(\.string)
     }
 }

@@ -299,6 +299,8 @@ class Run(_ValueSteps):
             raise Invalid("run.child takes a function with @hf.workflow and its arguments, or a name and one input")
         request = order.fields()
         fields = rules.fields() | {"agent": order.name, "arguments": {"input": request["input"]}, "request": request}
+        if self._execution.revision > 1:
+            fields["identity"] = order.identity
         text = await self._wait("run", order.name, key, **fields)
         return from_text(text, returns or Any) if isinstance(name, str) else name._result(text)
 

@@ -16,8 +16,8 @@ from .requests import Delay, OnBusy, seconds
 if TYPE_CHECKING:
     from ..client import Client
 
-# Grows when other calls of a run's code become steps. A run keeps the revision with which it began.
-REVISION: int = 1
+# Grows when a run's code records other steps, or identifies them otherwise. A run keeps the revision of its beginning.
+REVISION: int = 2
 
 
 @dataclass(frozen=True, kw_only=True, repr=False)
@@ -69,12 +69,14 @@ class Definition:
     module: str | None = None
     """Is set if the name is that of the function, which another module may have too."""
     moved_from: tuple[str, ...] = ()
+    parameters: tuple[str, ...] | None = None
+    """The names of a workflow's parameters. Another release needs them to read the inputs that this one writes."""
     width: int | None = None
     limits: Limits | None = None
 
     def kind(self) -> dict[str, Any]:
         origin: dict[str, Any] = {"framework": self.framework, "module": self.module, "moved_from": self.moved_from}
-        return origin | {"revision": REVISION, "cleanup": self.framework is None}
+        return origin | {"revision": REVISION, "cleanup": self.framework is None, "parameters": self.parameters}
 
 
 @dataclass(frozen=True, repr=False)
@@ -90,6 +92,8 @@ class Order:
     """The user's connection or session, if the run begins only when that commits."""
     is_unnamed: bool = False
     """Whether this package has made up the run's id. If the run is abandoned, it then yields to its thread's next."""
+    identity: str | None = None
+    """Stands for the input of a child, if that would get another form when its workflow gains a parameter."""
 
     def with_options(self, **changes: Any) -> Order:
         return replace(self, options=replace(self.options, **changes))
