@@ -13,7 +13,8 @@ extension AgentRuns {
     /// - Parameters:
     ///   - step: How many turns of the model, or steps of a workflow, to copy.
     ///   - text: A message for the model after these turns. Nil lets it continue without one.
-    /// - Throws: ``RunError``: `notFound`; `invalid` when the run has fewer turns, or continues from checkpoints.
+    /// - Throws: ``RunError``: `notFound`; `invalid` when the run has fewer turns, or continues from checkpoints;
+    ///   `wrongState` when the run undoes the steps that the copy would keep.
     public func fork(_ run: String, at step: Int, saying text: String? = nil) async throws(RunError) -> Fork {
         let fork: Fork = try await copy(run, at: step, saying: text)
         Audit.record(.fork, run: run, ["step": "\(step)"])

@@ -18,10 +18,25 @@ extension AgentRuns {
         try EventRules.check(name, data, limit: RunJournal.largestResult)
         let id: String = try Self.digest(of: key ?? client.runtime.randomHex(bytes: 16), ["request", name, ""])
         guard let record = try await store.holding(run).record(of: run) else { throw Self.notFound(run) }
-        _ = try await deliver(RunEvent(sending: name, data, request: id, by: by), named: name, digest: id, to: run)
+        let event = RunEvent(sending: name, data, request: id, by: by)
+        let isNew: Bool = try await deliver(event, named: name, digest: id, to: run)
+        if !isNew, let reply = try await inheritedReply(to: id, name, in: record.first ?? run) { return reply }
         return try await awaitResult(of: run, patience: patience, missing: "a reply to \(name.excerpt)") {
             try await reply(to: id, name, inChainOf: record.first ?? run)
         }
+    }
+
+    /// The reply to a request that a copy knows from its original. Nil if the run gives that reply itself.
+    private func inheritedReply(to id: String, _ name: String, in run: String) async throws(RunError) -> RunReply? {
+        guard try await store.holding(run).field("\(RunField.Family.sent):\(id)", of: run) == "0",
+            case .created(let request)? = try await entries(of: run, limit: 1).first?.event
+        else { return nil }
+        for call in (request.steps ?? []).joined().reversed() {
+            guard case .succeeded(let result)? = call.outcome else { continue }
+            if Publications.mark(of: call.wanted, result: result) == "!\(id)" { return RunReply(result) }
+            if !call.wanted.awaitedEvents.isEmpty, result["request"]?.string == id { return nil }
+        }
+        throw .wrongState("the run \(run) is a copy of one that has received \(name.excerpt): ask that for the reply")
     }
 
     private func reply(to id: String, _ name: String, inChainOf first: String) async throws(RunError) -> RunReply? {

@@ -63,6 +63,7 @@ extension AgentRuns {
             case .created(let original)? = try await store.holding(run).entries(of: first, limit: 1).first?.event
         {
             request.input = original.input
+            request.kind?.parameters = original.kind?.parameters
         }
         (request.delay, request.link, request.reads, request.published) = (nil, nil, ReadSet(), [:])
         let next: String = String(RunNames.digest("after \(run)").prefix(16))
@@ -110,7 +111,7 @@ extension AgentRuns {
             local known = record(run(id), 'status', 'entries', key, 'summary', 'keep')
             local isShared = ARGV[5] ~= '' and first ~= id
             if not known.status then return 'none' end
-            if known[key] then return 'known' end
+            if known[key] and not isShared then return 'known' end
             if isShared and (field(run(first), key) ~= '' or call('ZSCORE', sentKeys(first), key)) then
               return 'known'
             end
@@ -126,9 +127,8 @@ extension AgentRuns {
                 call('HDEL', run(first), 'reply:' .. string.sub(old, #'sent:' + 1))
               end
               call('ZADD', sentKeys(first), int(SEC), key)
-            elseif ARGV[5] ~= '' then
-              call('HSET', run(id), key, '1')
             end
+            if ARGV[5] ~= '' then call('HSET', run(id), key, int(known.entries + 1)) end
             write(id, ARGV[3], ARGV[4])
             wake(id, '')
             return 'ok'

@@ -30,6 +30,11 @@ extension AgentRuns {
         if let reason = entries.runKind?.obstacleToFork(at: step, of: original) {
             throw .invalid("the run \(run) cannot be forked: \(reason)")
         }
+        if state.takesBack(positions: step) {
+            throw .wrongState(
+                "the run \(run) cannot be forked after step \(step), because the copy would rely on steps that are "
+                    + "undone or cleaned up: fork it before those steps, or start a new run")
+        }
         var copied = ended.prefix(step).map { $0.map(\.copy) }
         if !changes.isEmpty {
             guard let last = copied.last?.last, case .succeeded(.array(let own))? = last.outcome else {
@@ -42,6 +47,9 @@ extension AgentRuns {
         (request.steps, request.history) = (copied, state.history.prefix(positions: step))
         let table: CallTable = CallTable(entries, positions: step)
         request.reads = try await store.holding(run).reads(ofCopy: table, in: request.thread)
+        let ownSteps = ended.prefix(step).dropFirst(original.steps?.count ?? 0)
+        request.eventKeys = try await store.holding(run).eventKeys(
+            of: run, after: original.link?.first, except: entries.events(unreceivedBy: Array(ownSteps.joined())))
         request.originals.append(run)
         (request.originalThread, request.kind) = (request.thread ?? request.originalThread, JournalKind(entries).stated)
         request.detach()

@@ -153,6 +153,7 @@ public struct AgentRuns: Sendable {
         let sent: Instant = client.runtime.now
         let digest: String = RunNames.digest(request.identity.text)
         let trace: [UInt8] = request.startTrace(of: id)
+        let eventKeys = RedisArgument(request.eventKeys.joined(separator: " "))
         let reply = try await store.write(RunScripts.create) { sealer in
             [
                 RedisArgument(id), RedisArgument(digest),
@@ -162,7 +163,7 @@ public struct AgentRuns: Sendable {
                 sealer.entry(.created(request), of: id), sealer.entry(cancellation, of: id),
                 RedisArgument(trace), RedisArgument(webhook ?? ""),
                 request.inherited == nil ? 0 : 1, sealer.secrets(request.context.secrets), RedisArgument(reservation),
-                RedisArgument(isDrawn ? 1 : request.isUnnamed ? 2 : 0),
+                RedisArgument(isDrawn ? 1 : request.isUnnamed ? 2 : 0), eventKeys,
             ] + sealer.attachments(request.attachments, of: id)
         } answering: { kind, archived in
             guard kind == .run, archived.name == id else { return nil }

@@ -32,14 +32,12 @@ import Testing
             #expect(try await fixture.end().reason == "the step car failed: no cars\nUndone: hotel, flight.")
             #expect(log.all == ["HOTEL r:4:0", "FLIGHT r:5:0"])
 
-            // The run does not go forward again, and a copy does not undo what it has not done.
+            // The run does not go forward again, and neither does a copy of its undone steps.
             let batch = try await fixture.runs.apply(.continue, to: ["r"], by: "ann")
             #expect(batch.done == [] && batch.refused.first?.reason.contains("were undone") == true)
             try await fixture.runs.reactivate("r", by: "ann")
             #expect(try await fixture.runs.resume("r", workflow).status == .failed)
-            let fork = try await fixture.runs.fork("r", at: 2, adding: [])
-            try await fixture.runs.start(fork.request, id: "copy")
-            #expect(try await fixture.runs.resume("copy", workflow).status == .failed)
+            await #expect(throws: RunError.self) { try await fixture.runs.fork("r", at: 2, adding: []) }
             #expect(log.all.count == 2)
         }
     }

@@ -55,6 +55,8 @@ public struct RunRequest: Sendable, Hashable {
     package var history: StepHistory?
     /// The reads of the original, if this run is a copy.
     package var reads: ReadSet = ReadSet()
+    /// The idempotency keys of the events that the copied steps have received. The journal does not have them.
+    package var eventKeys: [String] = []
     /// How many tokens the parent run had left for this run. Only runs of earlier releases have this.
     var tokens: Int?
     /// Set if a call of the parent has started the run.

@@ -94,7 +94,7 @@ package enum RunField: String, Sendable, CaseIterable {
     enum Family: String, Sendable, CaseIterable {
         /// For the place of a call: the state of its question, the number of that entry, and the votes on it.
         case ask, asked, votes
-        /// The digest of an event's name and key.
+        /// For the digest of an event's name and key: the number of its entry, or 0 if a copy has inherited it.
         case sent
         /// For the id of a request, in the first run of a chain: the number of the entry with its reply, and that run.
         case reply

@@ -44,7 +44,7 @@ package enum RunScripts {
     ///   entry; data of the entry that cancels the active run; the trace of the run, in the form that jobs store, or
     ///   ''; the URL of its webhook or ''; 1 if a call of the parent starts it, else 0; the secrets of its context
     ///   as JSON, or ''; the token of an ``IDReservation``, or ''; 1 if the id was drawn at random, 2 if a client has
-    ///   made it up, else 0; then the digest and the bytes of each attachment.
+    ///   made it up, else 0; its `eventKeys`, with spaces; then the digest and the bytes of each attachment.
     /// - Returns: `{'created'}`, with the id of an active run that it has cancelled;
     ///   `{'taken', queue, job, record, first entry}` the execution has the new run;
     ///   `{'exists', status}` the same request has started the run before; `{'other'}` the id
@@ -82,7 +82,8 @@ package enum RunScripts {
             -- An earlier release deletes a run without its stream.
             call('DEL', stream(id), absence('run', id))
             if name ~= '' then touch('thread', name) end
-            attach(id, 20)
+            for key in string.gmatch(ARGV[20], '%S+') do call('HSET', run(id), key, '0') end
+            attach(id, 21)
             write(id, 'created', ARGV[12])
             local taker = ARGV[5] ~= '' and ARGV[5]
             if taker and name ~= '' and ARGV[19] ~= '0' then call('HSET', run(id), 'unnamed', '1') end
