@@ -43,40 +43,76 @@ extension PostgresArchive {
         return superseded
     }
 
+    /// An item that the archive has got after the store's backup.
+    private struct LaterItem {
+        let kind: ArchiveKind
+        let name: String
+        let token: Int64
+        let partition: Int
+        /// Only a thread needs it.
+        let head: [UInt8]
+        /// For the first run of a chain: the newest one.
+        let latest: String?
+    }
+
     private func supersede(
         in parts: [RunStore], after horizons: [Int64]
     ) async throws(RunError) -> (ArchiveCounts, hasLaterRows: Bool) {
-        let cancellation: RunEvent = .cancelled(reason: "the archive has a run above it as ended", by: "")
         var counts: ArchiveCounts = ArchiveCounts()
         var hasLaterRows: Bool = false
+        var chains: [String: [LaterItem]] = [:]
         var last: String?
-        while true {
+        repeat {
             // One page of keys at a time, so that no statement has to scan the whole table.
             let rows: [Row] = try await query(
                 """
                 SELECT replace(key::text, '-', ''), kind, token::text, CASE WHEN token > $2 THEN head END
                 FROM \(Self.schema).item WHERE $1::uuid IS NULL OR key > $1 ORDER BY item.key LIMIT 500
                 """, [.text(last), .number(horizons.min())])
-            guard let end = rows.last else { return (counts, hasLaterRows) }
-            last = end.text(0)
-            var arguments: [[RedisArgument]] = parts.map { _ in [] }
+            last = rows.last?.text(0)
+            var items: [LaterItem] = []
             for row in rows where row.columns[3] != nil {
                 guard let kind = row.text(1).flatMap(ArchiveKind.init(rawValue:)),
                     let item = try? ArchivedItem(token: row.number(2) ?? 0, expires: nil, head: row.bytes(3)),
                     let index = parts.indices.first(where: { Self.key(kind, item.name, in: $0) == row.text(0) }),
                     item.token > horizons[index]
                 else { continue }
-                arguments[index] += [
-                    RedisArgument(kind.rawValue), RedisArgument(item.name), RedisArgument(item.token),
-                    RedisArgument(kind == .thread ? item.packedHead : []),
+                hasLaterRows = true
+                let later = LaterItem(
+                    kind: kind, name: item.name, token: item.token, partition: index,
+                    head: kind == .thread ? item.packedHead : [], latest: item.latest)
+                if kind == .run, let first = item.chain {
+                    chains[first, default: []].append(later)
+                } else {
+                    items.append(later)
+                }
+            }
+            try await replace(items, in: parts, &counts)
+        } while last != nil
+        // A chain whose end the archive lacks is a live workflow, and goes on from the backup as any live run does.
+        for runs in chains.values {
+            guard let end = runs.compactMap(\.latest).first, runs.contains(where: { $0.name == end }) else { continue }
+            for start in stride(from: 0, to: runs.count, by: 500) {
+                try await replace(Array(runs[start...].prefix(500)), in: parts, &counts)
+            }
+        }
+        return (counts, hasLaterRows)
+    }
+
+    private func replace(_ items: [LaterItem], in parts: [RunStore], _ counts: inout ArchiveCounts)
+        async throws(RunError)
+    {
+        let cancellation: RunEvent = .cancelled(reason: "the archive has a run above it as ended", by: "")
+        for (partition, own) in Dictionary(grouping: items, by: \.partition) {
+            var arguments = [RedisArgument(cancellation.json.text)]
+            for item in own {
+                arguments += [
+                    RedisArgument(item.kind.rawValue), RedisArgument(item.name), RedisArgument(item.token),
+                    RedisArgument(item.head),
                 ]
             }
-            for (part, items) in zip(parts, arguments) where !items.isEmpty {
-                hasLaterRows = true
-                let reply: RedisReply = try await part.callOnce(
-                    ArchiveScripts.supersede, [RedisArgument(cancellation.json.text)] + items)
-                for kind in reply.array ?? [] { counts.add(1, of: kind.text == "run" ? .run : .thread) }
-            }
+            let reply: RedisReply = try await parts[partition].callOnce(ArchiveScripts.supersede, arguments)
+            for kind in reply.array ?? [] { counts.add(1, of: kind.text == "run" ? .run : .thread) }
         }
     }
 }

@@ -47,6 +47,12 @@ package struct ArchivedItem: Sendable {
 
     package var name: String { head[0].text ?? "" }
 
+    /// For the first run of a ``RunChain``: the newest one.
+    package var latest: String? { fields[RunField.latest.rawValue]?.text }
+
+    /// For each run of a ``RunChain``: the first one.
+    package var chain: String? { latest == nil ? fields[RunField.first.rawValue]?.text : name }
+
     package var record: RunRecord? { RunRecord(run: name) { fields[$0.rawValue]?.text } }
 
     package var listed: ListedRun? {
