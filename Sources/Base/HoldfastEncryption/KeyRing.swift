@@ -46,6 +46,14 @@ package final class KeyRing: Sendable {
         ids = keys.map(\.id)
     }
 
+    /// Leaves out the keys behind the one with this id. Nil if the ring lacks it.
+    init?(_ ring: KeyRing, upTo id: String) {
+        guard let index = ring.ids.firstIndex(of: id) else { return nil }
+        keys = Array(ring.keys[...index])
+        newest = ring.keys[index]
+        ids = Array(ring.ids[...index])
+    }
+
     package var newestID: String { newest.id }
 
     package func seal(_ bytes: [UInt8], for context: EncryptionContext, as form: SealedForm) -> [UInt8] {

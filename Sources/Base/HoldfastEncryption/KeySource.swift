@@ -26,6 +26,13 @@ package struct KeySource: Sendable {
         return try ring()
     }
 
+    /// Sets the keys behind this one aside until the next reload, so that this one encrypts. Nil if the ring lacks it.
+    package func limit(_ ring: KeyRing, upTo id: String) -> KeyRing? {
+        guard let setting, let limited = KeyRing(ring, upTo: id) else { return nil }
+        Self.loaded.withLock { $0[setting] = limited }
+        return limited
+    }
+
     /// Decrypts a value. One that is in clear is returned as it is.
     package func open(_ value: [UInt8], for context: EncryptionContext, as form: SealedForm) throws(EncryptionError)
         -> [UInt8]

@@ -86,7 +86,9 @@ extension AgentRuns {
     /// Gives the archive to this store alone, and accepts what either of them has lost.
     /// - Returns: the items for which the archive's later state has replaced that of the store.
     package func attachArchive() async throws(RunError) -> ArchiveCounts {
-        try await requiredArchive().attach(store.partitions.all)
+        let replaced: ArchiveCounts = try await requiredArchive().attach(store.partitions.all)
+        Audit.record(.attach, run: nil, ["runs": "\(replaced.runs)"])
+        return replaced
     }
 
     /// Lets the store forget its archive, whose runs are then gone for it.

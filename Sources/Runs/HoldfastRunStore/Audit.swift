@@ -8,7 +8,8 @@ import Logging
 /// a text of the run.
 package enum Audit {
     package enum Action: String, Sendable {
-        case answer, cancel, resume, fork, delete, erase
+        case answer, cancel, resume, fork, delete, erase, attach
+        case activateKey = "activate_key"
         case refuseToken = "refuse_token"
     }
 

@@ -14,8 +14,8 @@ struct AgentEncrypt: AsyncParsableCommand {
             writes. This command also encrypts those that are in clear or under an earlier key, in the store and in \
             its archive. Work can go on meanwhile, and you can interrupt and repeat the command.
 
-            Remove a key only after the command has said that it is not needed. Backups still need the keys of their \
-            time.
+            A key that you append is used only after this command, so give it to all processes first. Remove a key \
+            only after the command has said that it is not needed. Backups still need the keys of their time.
 
             Exit status: 0 all data are under the newest key, or --dry-run has counted them; 1 some are not.
 
@@ -67,7 +67,7 @@ struct AgentEncrypt: AsyncParsableCommand {
         guard try dryRun || cipher.sealer().ring != nil else {
             throw CommandFailure("there are no keys: give --encryption-keys or \(KeySource.variable)", code: .usage)
         }
-        let sealer: Sealer = dryRun ? try cipher.sealer() : try await cipher.recordKeys()
+        let sealer: Sealer = dryRun ? try cipher.sealer() : try await cipher.recordKeys(replacing: true)
         var counts: Resealer.Counts?
         var rewritten: Int = 0
         for pass in 1...Self.mostPasses where counts?.rewritten != 0 {

@@ -69,14 +69,24 @@ package struct StoreCipher: Sendable {
         return (reply.text ?? "").split(separator: " ").map(String.init)
     }
 
-    /// Reads the keys again, and records the newest one in the store.
+    /// Reads the keys again, and records the newest one in a store that has none yet.
+    /// - Parameter replacing: Whether it also replaces the store's key. Only an operator knows when all processes have
+    ///   the new one, and a worker that lacks it could not record the results of its running calls.
     /// - Throws: `store` if they lack the key that the store has recorded last.
-    package func recordKeys() async throws(RunError) -> Sealer {
+    package func recordKeys(replacing: Bool = false) async throws(RunError) -> Sealer {
         let sealer: Sealer
         do { sealer = Sealer(ring: try source.reloadedRing()) } catch { throw failure(error) }
+        let recorded: [String] = try await recordedKeyIDs()
+        let isNew: Bool = sealer.ring.map { !recorded.contains($0.newestID) } ?? false
+        if isNew, !replacing, let ring = sealer.ring, let id = recorded.last,
+            let active = source.limit(ring, upTo: id)
+        {
+            return Sealer(ring: active)
+        }
         if let id = try await store.call(Self.record, [sealer.keyIDs]).text {
             throw failure(.missingKey(id: id, hasOthers: sealer.ring != nil))
         }
+        if isNew, replacing { Audit.record(.activateKey, run: nil, ["key": sealer.ring?.newestID ?? ""]) }
         // A partition that is away learns it from its next writer with keys.
         for other in store.installation.partitions.all where other.index != store.index && sealer.ring != nil {
             _ = try? await OutagePolicy.failFast.apply { try await other.call(Self.record, [sealer.keyIDs]) }

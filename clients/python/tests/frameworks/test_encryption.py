@@ -260,3 +260,16 @@ def test_a_missing_key_a_wrong_key_and_a_changed_value_give_clear_errors_and_los
     assert status == 1 and "the entry 2 of the run waiting" in text and "was changed" in text, text
     store.rename("intact", key)
     assert pair.client.journal("waiting") == before
+
+
+def test_only_the_command_activates_another_key(pair, keys):
+    first = keys().read_text().strip()
+    pair.client.map("own").write(put={"a": "1"})
+    file = keys()
+    with hf.Client(encryption_keys=str(file)) as early, hf.Client(encryption_keys=first) as lagging:
+        early.map("own").write(put={"b": "2"})
+        lagging.map("own").write(put={"c": "3"})
+        assert lagging.map("own").read("b") == ["2"]
+        assert '"action":"activate_key"' in command("agent", "encrypt", HOLDFAST_AUDIT="")[1]
+        early.map("own").write(put={"d": "4"})
+    assert [key["needed"] for key in encrypt("--dry-run")["keys"]] == [False, True]
