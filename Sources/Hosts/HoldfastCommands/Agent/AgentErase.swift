@@ -7,13 +7,14 @@ struct AgentErase: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "erase", abstract: "Delete all runs, conversations, jobs and facts of a customer or a thread.",
         discussion: """
-            Active runs are cancelled first. A thread of LangGraph is found by its thread_id, and loses its \
-            checkpoints too. It is safe to repeat the command. This cannot be undone; 'holdfast agent list \
-            customer=ann' shows the runs before.
+            Active runs are cancelled first, and undo their steps, which may refund an order. A thread of LangGraph \
+            is found by its thread_id, and loses its checkpoints too. It is safe to repeat the command. An erasure \
+            is final, so try it with --dry-run first.
 
             Exit status: 0 all is erased, 75 some runs have not ended yet.
 
             Examples:
+              holdfast agent erase --context customer=ann --dry-run
               holdfast agent erase --context customer=ann
               holdfast agent erase --thread support-4711
               holdfast agent erase --context customer=ann --memory customers/ann
@@ -33,6 +34,9 @@ struct AgentErase: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How long to wait for the end of active runs.", valueName: "time"))
     var patience: SpanArgument = SpanArgument(.seconds(30))
 
+    @Flag(help: "Only count the runs, and name those that would be cancelled, with their undos.")
+    var dryRun: Bool = false
+
     @OptionGroup var library: LibraryOptions
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
@@ -49,10 +53,16 @@ struct AgentErase: AsyncParsableCommand {
 
     func run() async throws {
         let erasure: Erasure = try await connection.withAgentRuns { runs in
-            try await runs.erase(
+            if dryRun { return try await runs.previewErasure(of: try owner()) }
+            return try await runs.erase(
                 try owner(), libraries: [library.open().factDirectory], namespaces: memory, patience: patience.duration,
                 by: ConnectionOptions.person)
         }
+        for (run, steps) in erasure.cancelled.sorted(by: { $0.key < $1.key }) {
+            let undos: String = steps.isEmpty ? "" : ", which undoes \(steps.joined(separator: ", "))"
+            try output.remark("\(dryRun ? "would cancel" : "cancelled") \(run)\(undos)")
+        }
+        if dryRun { return try output.done("would erase: runs \(erasure.runs)", erasure) }
         let counts: String =
             "runs \(erasure.runs), threads \(erasure.threads), jobs \(erasure.jobs), schedules \(erasure.schedules), "
             + "facts \(erasure.facts)"

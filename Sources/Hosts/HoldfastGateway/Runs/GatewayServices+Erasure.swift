@@ -53,6 +53,9 @@ extension Erasure {
             "runs": ["type": "integer"], "threads": ["type": "integer"], "jobs": ["type": "integer"],
             "schedules": ["type": "integer"], "facts": ["type": "integer"],
             "active": ["type": "array", "items": ["type": "string"], "description": "Runs that have not ended."],
+            "cancelled": [
+                "type": "object", "description": "The runs that were cancelled, each with a list of the steps to undo.",
+            ],
             "missingLibraries": [
                 "type": "array", "items": ["type": "string"],
                 "description":

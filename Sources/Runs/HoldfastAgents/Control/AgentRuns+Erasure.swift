@@ -24,6 +24,26 @@ extension AgentRuns {
         return erasure
     }
 
+    /// The runs that an erasure would delete, and those that it would cancel first. This changes nothing.
+    package func previewErasure(of owner: RunOwner) async throws(RunError) -> Erasure {
+        var erasure = Erasure()
+        for owner in try await owners(meantBy: owner) {
+            for run in try await runs(of: owner) {
+                erasure.runs += 1
+                if !run.status.isOver { erasure.cancelled[run.id] = try await stepsToUndo(of: run.id) }
+            }
+        }
+        return erasure
+    }
+
+    private func stepsToUndo(of run: String) async throws(RunError) -> [String] {
+        let entries: [RunEntry] = try await store.holding(run).entries(of: run)
+        guard entries.haveUndoableSteps else { return [] }
+        var state = StepState()
+        for entry in entries { state.apply(entry) }
+        return state.undoable.map(\.call.tool)
+    }
+
     /// An owner, and for a thread also the threads that frameworks know by its name.
     package func owners(meantBy owner: RunOwner) async throws(RunError) -> [RunOwner] {
         guard case .thread(let name) = owner else { return [owner] }
@@ -41,6 +61,7 @@ extension AgentRuns {
             if found.isEmpty { break }
             let active: [String] = found.filter { !$0.status.isOver }.map(\.id)
             guard active.isEmpty else {
+                for run in active { erasure.cancelled[run] = try await stepsToUndo(of: run) }
                 erasure.active = try await end(active, until: deadline, by: by)
                 if erasure.active.isEmpty { continue }
                 return
@@ -49,7 +70,9 @@ extension AgentRuns {
             for thread in Set(found.compactMap(\.thread)) where try await delete(thread: thread) {
                 erasure.threads += 1
             }
+            let databases: [OutboxReport] = try await outboxes(at: client.runtime.wallTime)
             for run in found.reversed().map(\.id) {
+                try await announceErasure(of: run, to: databases)
                 let store: RunStore = try await store.holding(run)
                 try await store.restore(run)
                 for thread in try await store.checkpoints(usedBy: run).keys where try await store.delete(thread) {

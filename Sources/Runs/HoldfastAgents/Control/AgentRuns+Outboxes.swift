@@ -86,6 +86,33 @@ extension AgentRuns {
         }
     }
 
+    /// Asks the relay of each database to delete the rows that Holdfast keeps there for a run.
+    func announceErasure(of run: String, to outboxes: [OutboxReport]) async throws(RunError) {
+        let now = RedisArgument(client.runtime.wallTime.microseconds)
+        let life = RedisArgument(Self.outboxLifetime.milliseconds)
+        for key in outboxes.map({ erasuresKey($0.name) }) {
+            _ = try await store.first.send(RedisCommand("ZADD", key, now, RedisArgument(run)))
+            _ = try await store.first.send(RedisCommand("PEXPIRE", key, life))
+        }
+    }
+
+    /// The next erased runs whose rows a relay must delete, each with the seconds since its erasure.
+    package func erasures(for outbox: String, after done: [String]) async throws(RunError) -> [String: Double] {
+        let key: RedisArgument = erasuresKey(outbox)
+        _ = try await store.first.read(all: done.map { RedisCommand("ZREM", key, RedisArgument($0)) })
+        let runs = try await store.first.send(RedisCommand("ZRANGE", key, 0, 99)).array?.compactMap(\.text) ?? []
+        let times = try await store.first.read(all: runs.map { RedisCommand("ZSCORE", key, RedisArgument($0)) })
+        var ages: [String: Double] = [:]
+        for (run, time) in zip(runs, times) {
+            ages[run] = time.text.flatMap { Double($0) }.map { client.runtime.wallTime.seconds - $0 / 1e6 }
+        }
+        return ages
+    }
+
+    private func erasuresKey(_ outbox: String) -> RedisArgument {
+        RedisArgument(store.first.key("outbox", "erased:\(outbox)"))
+    }
+
     private func allOutboxes() async throws(RunError) -> [OutboxReport] {
         let reply: RedisReply = try await store.first.send(RedisCommand("HVALS", outboxKey))
         let stored: [JSONValue] = (reply.array ?? []).compactMap { $0.text.flatMap { try? JSONValue(text: $0) } }

@@ -53,6 +53,8 @@ public struct Erasure: Sendable, Hashable, Encodable {
     public var active: [String] = []
     /// The libraries in which workers have facts of an earlier release, and which are not on this machine.
     public var missingLibraries: [String] = []
+    /// The runs that had not ended and were cancelled, each with the names of the steps that it had to undo.
+    public var cancelled: [String: [String]] = [:]
 
     public init() {}
 }

@@ -129,10 +129,12 @@ class Erasure:
     facts: int
     missing_libraries: list[str]
     """Folders on other machines that have facts of an earlier release. Repeat the call there."""
+    cancelled: dict[str, list[str]] = field(default_factory=dict)
+    """The runs that had not ended and were cancelled, each with the names of the steps that it had to undo."""
 
     @classmethod
     def _read(cls, fields: dict[str, Any]) -> Erasure:
-        return cls(**{name: fields[name] for name in cls.__dataclass_fields__})
+        return cls(**{name: fields[name] for name in cls.__dataclass_fields__ if name in fields})
 
 
 @dataclass(frozen=True)
