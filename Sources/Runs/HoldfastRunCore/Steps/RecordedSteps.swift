@@ -64,8 +64,9 @@ package struct RecordedSteps: Sendable {
         guard let first = steps[identity]?.first else { return nil }
         count -= 1
         // Branches that began together may ask in another order now. Their pauses differ only in their lengths.
+        // A step that only records a value names its branch, which may also have begun at another time.
         if case .name = identity, first.call.wanted.identity != wanted.identity,
-            let index = steps[identity]?.prefix(while: { $0.isOfSameBatch(as: first) })
+            let index = steps[identity]?.prefix(while: { wanted.recordsValue || $0.isOfSameBatch(as: first) })
                 .firstIndex(where: { $0.call.wanted.identity == wanted.identity })
         {
             return steps[identity]?.remove(at: index)
@@ -78,4 +79,9 @@ extension RecordedSteps.Step {
     fileprivate func isOfSameBatch(as other: Self) -> Bool {
         place.step == other.place.step && call.batch == other.call.batch
     }
+}
+
+extension ToolCall {
+    /// Holds among the steps that are known by their names. A pause has its end as an argument.
+    fileprivate var recordsValue: Bool { arguments == "{}" && awaitedEvents.isEmpty }
 }

@@ -10,12 +10,16 @@ from uuid import UUID
 
 from . import calls
 from ._durations import Seconds, in_seconds
+from ._execution import branch_arguments
+from ._execution.captures import digest, essence, is_json
 from ._run_view import _View
 from ._values.encoding import Mismatch, from_json, to_json
 from .errors import Invalid, ReceiveTimeout, storable
 from .events import Event
 
 _EPOCH: datetime = datetime.fromtimestamp(0, timezone.utc)
+# The engine finds a step with this key by its name, and prefers the one with the same identity.
+_BY_NAME: str = "*"
 
 
 class _ValueSteps(_View):
@@ -27,7 +31,7 @@ class _ValueSteps(_View):
         Args:
             key: Tells this step from others of its kind, in code with checkpoints.
         """
-        return _EPOCH + timedelta(microseconds=await self._record("now", "now", key))
+        return _EPOCH + timedelta(microseconds=await self._draw("now", key))
 
     async def random(self, *, key: str | None = None) -> Random:
         """Return a new `random.Random` that gives the same numbers in every execution. It is not fit for secrets.
@@ -35,7 +39,7 @@ class _ValueSteps(_View):
         Args:
             key: Tells this step from others of its kind, in code with checkpoints.
         """
-        return Random(int(await self._record("random", "random", key), 16))
+        return Random(int(await self._draw("random", key), 16))
 
     async def uuid(self, *, key: str | None = None) -> UUID:
         """Return a random UUID, which is the same in every execution.
@@ -43,7 +47,7 @@ class _ValueSteps(_View):
         Args:
             key: Tells this step from others of its kind, in code with checkpoints.
         """
-        return UUID(await self._record("random", "random", key), version=4)
+        return UUID(await self._draw("random", key), version=4)
 
     async def publish(self, name: str, value: Any, *, key: str | None = None) -> None:
         """Make a value the newest one of its name. Anybody reads it with `handle.published` or `handle.value`.
@@ -114,7 +118,15 @@ class _ValueSteps(_View):
             raise Invalid(f"a reply needs the event from run.next_event first, not {event!r}")
         if event.request is not None:
             fields: dict[str, Any] = {"to": event.request, field: to_json(value, f"the reply to {event.name}")}
+            if self._execution.revision > 1 and not is_json(value):
+                # As in the arguments of a step, a new field with a default is no change.
+                fields["identity"] = digest([event.request, essence(value, [])])
             await self._record("reply", event.name, event.request if self.checkpoints else None, **fields)
+
+    async def _draw(self, kind: str, key: str | None) -> Any:
+        if key or self.checkpoints or self._execution.revision < 2:
+            return await self._record(kind, kind, key)
+        return await self._record(kind, kind, _BY_NAME, identity=branch_arguments.current.get())
 
     async def _record(self, kind: str, name: str, key: str | None, /, **fields: Any) -> Any:
         if (outer := calls.current.get()) is not None and outer.run == self.id:

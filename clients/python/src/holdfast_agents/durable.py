@@ -15,7 +15,7 @@ from ._bridge.connection import Message, Request, result
 from ._client.options import Definition, Order, RunOptions
 from ._collisions import warn
 from ._durations import Seconds
-from ._execution import patches, recording, threads
+from ._execution import branch_arguments, lock_gaps, patches, recording, threads
 from ._execution.causes import record_origin
 from ._execution.continuation import Continuation, continuation_in
 from ._execution.execution import Execution
@@ -162,6 +162,7 @@ async def attach(order: Order, function: Callable[[Any], Any], blocks: bool, in_
         return finish(execute_here(more))
 
     if recorder:
+        fields["identity"] = order.identity
         return await recorder.child(fields, execute_blocking if function_blocks else execute_here, blocks)
     # Runs that wait for a slot would fill the event loop's own pool.
     return await (threads.in_thread(lambda: execute_blocking({})) if in_thread else execute_here({}))
@@ -341,6 +342,8 @@ async def _code(run: Run, function: Callable[[Any], Any], blocks: bool) -> str |
     recorder = CheckpointedCode() if run.checkpoints else ReplayedCode(run)
     patches.install(execution.turns.loop)
     outer_recorder = recording.current.set(recorder if execution.revision > 0 else None)
+    outer_locks = lock_gaps.current.set(lock_gaps.LockBlocks(execution) if not run.checkpoints else None)
+    outer_branch = branch_arguments.current.set(None)
     try:
         return to_text(function(run.sync) if blocks else await function(run), "the result of the run")
     except BaseException as error:
@@ -353,6 +356,8 @@ async def _code(run: Run, function: Callable[[Any], Any], blocks: bool) -> str |
             runs.current.reset(outer_run)
             calls.current.reset(outer_call)
             recording.current.reset(outer_recorder)
+            branch_arguments.current.reset(outer_branch)
+            lock_gaps.current.reset(outer_locks)
 
 
 async def _code_in_task(run: Run, function: Callable[[Any], Any]) -> str | BaseException:

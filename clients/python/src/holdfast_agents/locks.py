@@ -11,10 +11,10 @@ from . import _chaos, calls
 from ._blocking import CancelScope, finish
 from ._bridge.connection import Request, result
 from ._durations import Seconds, in_seconds
-from ._execution import recording
+from ._execution import lock_gaps, recording
 from ._values.encoding import from_text, to_text
 from .client import Client, default_client
-from .errors import Invalid, LeaseLost, LockBusy
+from .errors import Invalid, LeaseLost, LockBusy, StepFailed
 
 _current: ContextVar[Lease | None] = ContextVar("holdfast_lease", default=None)
 
@@ -34,6 +34,20 @@ def held_locks() -> list[str]:
     return names
 
 
+def admit_step(may_refuse: bool) -> None:
+    """Refuse a step whose code wrongly believes that it has held a lock since an earlier step."""
+    lease = _current.get()
+    while lease is not None:
+        if lease._block is not None:
+            lease._block.has_steps = True
+        if lease._block is not None and lease._block.is_broken and may_refuse:
+            raise lock_gaps.LostDuringWait(
+                f"the lock {lease.name} was free while the run waited, and somebody else may have had it since: wait "
+                "outside of `with hf.lock`, or declare the name in `reads` and `writes`"
+            )
+        lease = lease._outer
+
+
 class Lease:
     """The right to use a lock. Send `token` with every write, so that the other side can refuse a former holder.
 
@@ -48,6 +62,7 @@ class Lease:
         self._request, self.names, self.name, self.token, self.ttl = request, names, names[0], token, ttl
         self._outer: Lease | None = _current.get()
         self._section: _chaos.Section | None = None
+        self._block: lock_gaps.LockBlock | None = None
 
     @property
     def lost(self) -> bool:
@@ -118,10 +133,27 @@ class Lease:
         return int(await self._request.connection.call(blocks, "value.write", **fields))
 
 
+class _LeaseOfCheck(Lease):
+    """A replay check takes no lock, raises no fence and writes no value."""
+
+    async def _check(self, blocks: bool) -> float:
+        return self.ttl
+
+    async def _read(self, blocks: bool, name: str | None) -> Any:
+        text = await self._request.connection.call(blocks, "value.read", name=name or self.name)
+        return None if text is None else from_text(text)
+
+    async def _write(self, blocks: bool, value: Any, name: str | None, key: str | None) -> int:
+        return 0
+
+
 class lock:
     """Holds one or several locks in a `with` or `async with` block, which gets a `Lease`. They are not reentrant.
 
     If the lease is lost, an `async with` block is cancelled, and both kinds raise `LeaseLost` at their end.
+
+    A run does not hold the lock while it waits. If somebody else has had it between two of the block's steps, the
+    block makes no further step with an effect, and raises `LeaseLost`.
 
     Args:
         *names: Up to 256 names. You get all of them or none.
@@ -155,15 +187,24 @@ class lock:
                 f"{call.name} holds the lock {min(own)} already, and would wait for itself: use hf.call().token, "
                 "or call postgres.guard without a lease"
             )
+        in_run = lock_gaps.current.get() if call is None else None
+        if in_run is not None and in_run.execution.event.get("is_check"):
+            unlocked = _LeaseOfCheck(in_run.execution.owner, self._names, 0, self._ttl)
+            self._held[unlocked] = None
+            _current.set(unlocked)
+            return unlocked
         connection = (self._client or default_client())._child.connection()
         request = connection.request("lock", names=self._names, ttl=self._ttl, wait=self._wait)
         try:
             message = await request.receive(blocks)
+            result(message)
+            lease = Lease(request, self._names, message["token"], self._ttl)
+            if in_run is not None:
+                lease._block = in_run.next(self._names, lease.token, blocks)
+                await lease._block.enter()
         except BaseException:
             request.cancel()
             raise
-        result(message)
-        lease = Lease(request, self._names, message["token"], self._ttl)
         scope = None if blocks else CancelScope()
         if scope is not None:
             request.watch(0, scope.cancel)
@@ -180,12 +221,20 @@ class lock:
         lease = current if current is not None and current in self._held else next(iter(self._held))
         scope = self._held.pop(lease)
         _current.set(lease._outer)
+        if isinstance(lease, _LeaseOfCheck):
+            return
         if lease._section is not None:
             lease._section.__exit__()
         request = lease._request
         request.unwatch(0)
         is_interrupted = scope is not None and scope.close(error)
-        request.stop()
+        try:
+            if lease._block is not None:
+                await lease._block.leave()
+        finally:
+            request.stop()
         reply = await request.reply(blocks)
+        if isinstance(error, StepFailed) and isinstance(error.__cause__, lock_gaps.LostDuringWait):
+            raise LeaseLost(error.message) from error
         if is_interrupted or error is None or isinstance(error, Exception) and not isinstance(error, LeaseLost):
             result(reply)

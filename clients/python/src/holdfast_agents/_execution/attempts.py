@@ -12,7 +12,9 @@ from typing import Any
 from .._blocking import finish
 from .._bridge.connection import Request, result
 from .._findings import Findings
+from ..calls import call
 from ..errors import Error, LeaseLost
+from ..locks import admit_step
 from ..steps import Step
 from . import threads
 
@@ -32,6 +34,8 @@ class Attempt:
         try:
             if self._step._rules.is_guarded and self._request.is_aborted(self._number):
                 raise LeaseLost("the attempt has ended, so its function must not begin")
+            # A later attempt must settle the outcome of an earlier one.
+            admit_step(may_refuse=self._step._rules.effect != "pure" and call().attempt == 1)
             try:
                 value = await self._step._call(blocks, self._in_thread)
             except Exception as error:

@@ -29,7 +29,7 @@ from typing import Any
 
 from .. import calls, runs
 from ..tools import Tool
-from . import branches, cleanup, receptions, recording, timers
+from . import branch_arguments, branches, cleanup, receptions, recording, timers
 from .execution import Execution
 
 
@@ -52,6 +52,11 @@ def _branching_off(execution: Execution) -> bool:
     return cleanup.is_cleaning_up(execution)
 
 
+def _describe_branch(execution: Execution, *work: Any) -> None:
+    if not execution.event.get("framework"):
+        branch_arguments.enter(work)
+
+
 def _for_thread(execution: Execution, function: Callable[..., Any]) -> Callable[..., Any]:
     return functools.partial(cleanup.as_cleanup, execution, function) if _branching_off(execution) else function
 
@@ -68,6 +73,7 @@ def _wrap_threads() -> None:
         if recording.active() is not None:
             work: Callable[..., Any] = _for_thread(execution, function)
             context: contextvars.Context = contextvars.copy_context()
+            context.run(_describe_branch, execution, function, *args, *kwargs.values())
             # A single tool has no code of its own, so the code that has submitted it sees the result.
             if not isinstance(function, Tool):
                 context.run(branches.fork)
@@ -119,6 +125,8 @@ def _wrap_loop(loop: Any) -> None:
                 context.run(branches.fork)
             if is_cleanup:
                 context.run(cleanup.inherited.set, execution)
+            if step is None:
+                context.run(_describe_branch, execution, work)
         create: Callable[..., asyncio.Task[Any]] = plain_create
         if (
             step is not None
