@@ -9,6 +9,8 @@ package struct Application: Sendable, Hashable {
     var worker: String
     /// Starts runs. It is started again whenever it ends, until the time is over.
     var load: String?
+    /// An operator's routine work, such as a migration. Each runs once under the load, in an order from the seed.
+    var operations: [String] = []
     /// Judges the application's data after the workers have stopped: 0 is right, and 1 is wrong.
     var check: String
     /// The queues whose jobs must end before the workers are stopped.
@@ -34,6 +36,7 @@ package struct Application: Sendable, Hashable {
         }
         setup = try line("setup", &fields)
         load = try line("load", &fields)
+        operations = try fields.list("operations") ?? []
         let (worker, check): (String?, String?) = (try line("worker", &fields), try line("check", &fields))
         for name in try fields.list("queues") ?? [] {
             do { queues.append(try QueueName(name)) } catch { throw fields.complaint("queues", "\(error)") }

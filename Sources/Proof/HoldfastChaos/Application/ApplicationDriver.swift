@@ -30,6 +30,9 @@ actor ApplicationDriver: WorkloadDriver {
     private var grants: Int = 0
     private var begun: [String: [String: Int]] = [:]
     private var load: ChildProcess?
+    /// The operations that have not begun, and the one that is running.
+    private var operations: [String]
+    private var operation: (line: String, process: ChildProcess, deadline: Instant)?
     /// How the load has ended, each time that it ended by itself.
     private var loadEnds: [ExitStatus] = []
     private var clientsAtStart: Int = 0
@@ -46,6 +49,8 @@ actor ApplicationDriver: WorkloadDriver {
         command = {
             application.command($0, as: $1, run: directory, nodes: ground.nodeURLs, store: ground.store, seed: seed)
         }
+        var generator = SeededGenerator(seed: seed)
+        operations = application.operations.shuffled(using: &generator)
         self.drain = drain
         self.directory = directory
         store = try ChaosStore(url: ground.store, mutant: nil).client(
@@ -79,7 +84,8 @@ actor ApplicationDriver: WorkloadDriver {
     }
 
     func produce(until deadline: Instant) async throws {
-        while runtime.now < deadline {
+        while runtime.now < deadline || operation != nil || !operations.isEmpty {
+            try await operate(mayWait: runtime.now < deadline)
             // A fault may make the load fail, so it is started again whatever its exit status is.
             if let line = application.load, load?.isRunning != true {
                 if let status = load?.exitStatus { loadEnds.append(status) }
@@ -88,6 +94,24 @@ actor ApplicationDriver: WorkloadDriver {
             }
             try await runtime.sleep(for: .milliseconds(100))
         }
+    }
+
+    /// Begins the next operation when the last one has ended.
+    /// - Parameter mayWait: Whether there is time to wait for the first run, without which an operation shows little.
+    private func operate(mayWait: Bool) async throws {
+        if let (line, process, deadline) = operation {
+            if process.isRunning, runtime.now < deadline { return }
+            let status: ExitStatus? = process.exitStatus
+            await end(operation.take()?.process, grace: .zero)
+            guard status?.isSuccess == true else {
+                let end: String = status.map { "has failed (\($0))" } ?? "did not end within the budget's 'drain'"
+                throw ChaosError("the operation '\(line)' \(end)").quoting(log: log("operations"))
+            }
+        }
+        guard let line = operations.last else { return }
+        if mayWait, (try? await count([])) ?? 0 == 0 { return }
+        operations.removeLast()
+        operation = (line, try await guardian.start(command(line, "operations")), runtime.now.advanced(by: drain))
     }
 
     func isDone() async throws -> Bool {
@@ -169,6 +193,7 @@ actor ApplicationDriver: WorkloadDriver {
 
     func close() async {
         await end(load.take(), grace: .zero)
+        await end(operation.take()?.process, grace: .zero)
         await store.close()
     }
 
