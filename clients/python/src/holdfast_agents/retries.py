@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from ._durations import Seconds, keep_seconds
-from .errors import Invalid, NotStorable, Refused, Unavailable, to_answer
+from .errors import Invalid, NotStorable, Refused, RequestRefused, Unavailable, to_answer
 
 Exceptions = type[Exception] | tuple[type[Exception], ...]
 
@@ -84,6 +84,8 @@ def failure_answer(error: Exception, retry: Retry | None, refusals: Exceptions |
     """Make the `error` of an answer, with what the exception means for another attempt."""
     if isinstance(error, refusals or ()) and not isinstance(error, NotStorable):
         return to_answer(Refused(f"{type(error).__name__}: {error}"))
+    if isinstance(error, RequestRefused):  # Another attempt would send the same key, and get the same refusal.
+        return to_answer(Refused(str(error)))
     answer: dict[str, Any] = to_answer(error)
     is_excluded = retry is not None and (not isinstance(error, retry.on) or isinstance(error, retry.never))
     # A result that cannot be stored would be the same in another attempt.
