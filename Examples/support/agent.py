@@ -1,0 +1,48 @@
+"""The support agent. A script answers, unless SHOP_MODEL names a model as Pydantic AI does."""
+
+import os
+
+import holdfast_agents as hf
+import script
+from holdfast_agents.pydantic_ai import HoldfastDurability, served
+from money import payout
+from pydantic_ai import Agent
+from sqlalchemy.orm import Session
+from tables import Entry, Order, shop
+
+
+def own_order(session: Session, order: str) -> Order:
+    """The customer comes from the run's context, and never from the model."""
+    found = session.get(Order, order)
+    if found is None or found.customer != hf.call().context["customer"]:
+        raise hf.Refused(f"You have no order {order}.")
+    return found
+
+
+@shop.read
+def order_status(session: Session, order: str) -> str:
+    """Tells whether an order is placed, paid, shipped, cancelled or refunded."""
+    return str(own_order(session, order).status)
+
+
+@shop.write(approve=True)
+def refund(session: Session, order: str) -> str:
+    """Refunds an order that was shipped."""
+    found = own_order(session, order)
+    if found.status != "shipped":
+        raise hf.Refused(f"The order is {found.status}.")
+    found.status = "refunded"
+    session.add(Entry(reference=f"refund/{order}", cents=-found.cents))
+    # The bank pays if, and only if, this transaction commits.
+    payout.start(order, found.cents, id=f"payout-{order}", transaction=session)
+    return "refunded"
+
+
+agent = Agent(
+    os.environ.get("SHOP_MODEL") or script.model,
+    name="support",
+    instructions="You help the customers of a shop. Look an order up before you refund it.",
+    tools=[order_status, refund],
+    capabilities=[HoldfastDurability()],
+)
+support = served(agent)

@@ -1,0 +1,136 @@
+"""What operators do. The migration, the deployment and the restores follow docs/production.md."""
+
+import os
+import shutil
+import signal
+import subprocess
+import time
+from contextlib import suppress
+
+from archive_support import command
+from support import eventually, holdfast
+
+import holdfast_agents as hf
+
+from .site import CHANGES
+
+
+def kill(day, site):
+    day.trade(day.random.uniform(0, 0.5))
+    site.stop_worker(signal.SIGKILL)
+    site.start_workers()
+
+
+def pause(day, site):
+    day.trade(day.random.uniform(0, 0.5))
+    os.killpg(site.workers[0].pid, signal.SIGSTOP)
+    time.sleep(day.random.uniform(0.5, 3))
+    os.killpg(site.workers[0].pid, signal.SIGCONT)
+
+
+def deploy(day, site):
+    changes = site.changes | set(day.random.sample(sorted(CHANGES), 2))
+    for run in site.check_replay(changes):
+        day.object_to(run.id, f"the replay check rejects a harmless change: {run.reason}")
+    _roll_out(day, site, changes)
+
+
+def roll_back(day, site):
+    """Runs that only the new code fits wait until that is back."""
+    old = site.changes
+    new = old | set(day.random.sample(sorted(CHANGES), 2))
+    for changes in (new, old, new):
+        _roll_out(day, site, changes)
+
+
+def _roll_out(day, site, changes):
+    site.changes = changes
+    for _ in range(len(site.workers)):
+        site.stop_worker()
+        site.start_workers()
+        day.trade(0.3)
+
+
+def migrate(day, site):
+    if day.random.random() < 0.5:
+        with site.primary.connect("shop") as migration, migration.transaction(force_rollback=True):
+            migration.execute("CREATE INDEX ON orders (status)")
+            day.trade(2)
+    else:  # The code is there before its column.
+        site.sql("ALTER TABLE orders RENAME status TO state")
+        day.trade(2)
+        site.sql("ALTER TABLE orders RENAME state TO status")
+
+
+def fail_over(day, site):
+    """The endpoint moves before the standby is promoted."""
+    old, standby = site.primary, site.new_postgres(site.primary)
+    day.trade(day.random.uniform(0, 0.2))
+    old.process.send_signal(signal.SIGINT)
+    old.process.wait()
+    site.primary = standby
+    site.direct_to(standby)
+    day.trade(2)
+    site.sql("SELECT pg_promote()")
+    shutil.rmtree(old.directory)
+
+
+def restore_store(day, site):
+    backup = site.store.back_up()
+    day.trade(day.random.choice([0.5, 2, 20]))
+    holdfast("agent", "archive", "--move", "--older-than", "0s")
+    with day.closed():
+        site.store.restore(backup)
+        holdfast("agent", "archive", "--attach")
+
+
+def restore_database(day, site):
+    def rows():
+        return set(site.sql("SELECT id, status FROM orders UNION ALL SELECT reference, id::text FROM ledger"))
+
+    dump, programs = site.folder / "shop.dump", site.primary.programs
+    # The backup gets one order before its payment.
+    site.stop_workers()
+    late = day.welcome("buys")
+    eventually(lambda: (late.name, "placed") in rows(), 0.1)
+    subprocess.run([programs / "pg_dump", "--format=custom", "--file", dump, site.url("shop")], check=True)
+    site.start_workers()
+    day.trade(day.random.uniform(0.2, 2), but=late)
+    with day.closed():
+        before = rows()
+        options = ["--clean", "--single-transaction", "--dbname", site.url("shop")]
+        subprocess.run([programs / "pg_restore", *options, dump], check=True)
+        day.lost |= {day.owner_of(name) for name, _ in before - rows()}
+
+
+def replace_key(day, site):
+    site.add_key()
+    day.trade(0.2)
+    # A value that is written during the last pass makes the command ask for another call.
+    assert any(command("agent", "encrypt")[0] == 0 for _ in range(5))
+
+
+def cancel(day, site):
+    order = day.paid_order()
+    day.trade(0.2)
+    order.run.cancel()
+    order.run.wait(30)
+    return order
+
+
+def fork(day, site):
+    """The operator tries to bring a cancelled order back, behind its payment."""
+    order = cancel(day, site)
+    with suppress(hf.WrongState):
+        hf.default_client().fork(order.run, at=2, id=f"fork-{order.name}").send("dispatch", ["a"])
+
+
+def erase(day, site):
+    order = day.paid_order()
+    day.trade(0.2)
+    if "charge" not in holdfast("agent", "erase", "--context", f"customer={order.name}", "--patience", "100s"):
+        day.object_to(order.name, "an erasure has refunded an order without saying so")
+
+
+ACTS = [kill, pause, deploy, roll_back, migrate, fail_over, restore_store, restore_database, replace_key]
+ACTS += [cancel, fork, erase]

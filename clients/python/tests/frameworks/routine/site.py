@@ -1,0 +1,174 @@
+"""The servers, releases and workers of the support shop."""
+
+import multiprocessing
+import os
+import secrets
+import shutil
+import signal
+import sys
+import tempfile
+from contextlib import ExitStack, suppress
+from pathlib import Path
+
+from postgres_server import PostgresServer
+from server_pair import Store
+from support import PATIENCE, eventually, holdfast
+
+import holdfast_agents as hf
+from holdfast_agents.replay import check_replay
+
+EXAMPLE = Path(__file__).parents[5] / "Examples/support"
+CHANGES = {
+    "parameter": [
+        ("orders.py", "parcels: list[str])", "parcels: list[str], express: bool = False)"),
+        ("money.py", "order: str, cents: int)", "order: str, cents: int, urgent: bool = False)"),
+        ("agent.py", "found.cents, id=", "found.cents, urgent=True, id="),
+    ],
+    "field": [("money.py", "class Balance:\n    cents: int", "class Balance:\n    cents: int\n    bonus: int = 0")],
+    "tool": [
+        ("agent.py", "agent = Agent(", "def opening_hours() -> str:\n    return 'always'\n\n\nagent = Agent("),
+        ("agent.py", "tools=[", "tools=[opening_hours, "),
+    ],
+    "prompt": [("agent.py", "You help the", "Be brief. You help the")],
+}
+# Importing the libraries takes longer than a seed, so workers are forked from a process that has them.
+PROCESSES = multiprocessing.get_context("forkserver")
+PROCESSES.set_forkserver_preload(
+    [__name__, "holdfast_agents.pydantic_ai", "pydantic_ai.models.function", "sqlalchemy.orm"]
+    + ["sqlalchemy.dialects.postgresql"]
+)
+
+
+def served_by(release):
+    sys.path.insert(0, str(release))
+    from worker import SERVED
+
+    return SERVED
+
+
+def work(release, started):
+    os.setsid()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    with suppress(KeyboardInterrupt), hf.serving(*served_by(release), concurrency=8, lease=2, keep_in_memory=0):
+        started.send(True)
+        multiprocessing.parent_process().join()
+
+
+def check(release, results):
+    workflows = [one for one in served_by(release) if isinstance(one, hf.Workflow)]
+    results.send(check_replay(*workflows, allow_empty=True))
+
+
+def forked(function, release):
+    """Returns the process and its first message."""
+    reading, writing = PROCESSES.Pipe(duplex=False)
+    process = PROCESSES.Process(target=function, args=(release, writing))
+    process.start()
+    writing.close()
+    assert reading.poll(PATIENCE), f"{function.__name__} says nothing"
+    return process, reading.recv()
+
+
+class Site(ExitStack):
+    def start(self):
+        self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-routine-", dir="/tmp")))
+        self.folder.chmod(0o755)
+        self.primary = self.new_postgres()
+        self.direct_to(self.primary)
+        for database in ("shop", "archive"):
+            self.sql(f"CREATE DATABASE {database}", database="postgres")
+        self.store = Store(self.folder)
+        self.callback(self.store.stop)
+        self.add_key()
+        for name in ("HOLDFAST_NODES", "HOLDFAST_DIR", "SHOP_MODEL"):
+            os.environ.pop(name, None)
+        os.environ.update(
+            HOLDFAST_STORE=self.store.url,
+            HOLDFAST_ARCHIVE=self.url("archive"),
+            HOLDFAST_ENCRYPTION_KEYS=str(self.folder / "keys"),
+            HOLDFAST_AUDIT="off",
+            PYDANTIC_AI_NO_BANNER="1",
+            SHOP_DATABASE=self.url("shop").replace(":", "+psycopg:", 1),
+            SHOP_BANK=str(self.folder / "bank.sqlite"),
+        )
+        sys.path.insert(0, str(EXAMPLE))
+        self.workers = []
+        self.callback(self.stop_workers, signal.SIGKILL)
+
+    def open_empty(self):
+        """Seeds share the servers, and no data."""
+        import tables
+
+        self.stop_workers(signal.SIGKILL)
+        hf.default_client().close()
+        self.store.restore(None)
+        self.sql("DROP SCHEMA IF EXISTS holdfast_archive CASCADE", database="archive")
+        self.sql("DROP SCHEMA IF EXISTS holdfast CASCADE; DROP TABLE IF EXISTS orders, ledger")
+        Path(os.environ["SHOP_BANK"]).unlink(missing_ok=True)
+        tables.create()
+        self._shorten_lock_timeout()
+        holdfast("agent", "archive")
+        hf.default_client().schedule("reconcile", "0 0 1 1 *", "reconcile")
+        self.changes = frozenset()
+        self.start_workers()
+
+    def _shorten_lock_timeout(self):
+        """A migration must outlast Holdfast's own timeout, and a seed has no time for 30 s."""
+        functions = "SELECT pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace = 'holdfast'::regnamespace"
+        found = [text for (text,) in self.sql(functions) if "'lock_timeout', '30s'" in text]
+        assert found
+        for text in found:
+            self.sql(text.replace("'lock_timeout', '30s'", "'lock_timeout', '300ms'"))
+
+    def url(self, database):
+        return f"postgresql://postgres@/{database}?host={self.folder}/endpoint&port=5432"
+
+    def sql(self, statement, database="shop"):
+        with self.primary.connect(database) as connection:
+            cursor = connection.execute(statement)
+            return cursor.fetchall() if cursor.description else None
+
+    def new_postgres(self, primary=None):
+        server = PostgresServer(tempfile.mkdtemp(dir=self.folder), primary)
+        server.start()
+        self.callback(server.stop)
+        if primary:
+            eventually(lambda: self.sql("SELECT 1 FROM pg_stat_replication WHERE state = 'streaming'"), 0.1)
+        return server
+
+    def direct_to(self, server):
+        """The link stands for the endpoint of a managed service."""
+        (self.folder / "endpoint").unlink(missing_ok=True)
+        (self.folder / "endpoint").symlink_to(server.directory)
+
+    def add_key(self):
+        with (self.folder / "keys").open("a") as keys:
+            keys.write(secrets.token_hex(32) + "\n")
+
+    def release(self, changes):
+        folder = self.folder / "-".join(["release", *sorted(changes)])
+        if not folder.exists():
+            shutil.copytree(EXAMPLE, folder, ignore=shutil.ignore_patterns("__pycache__"))
+            for file, old, new in (edit for change in changes for edit in CHANGES[change]):
+                text = (folder / file).read_text()
+                assert text.count(old) == 1, f"{file} has changed near {old!r}"
+                (folder / file).write_text(text.replace(old, new))
+        return folder
+
+    def check_replay(self, changes):
+        return forked(check, self.release(changes))[1]
+
+    def start_workers(self):
+        while len(self.workers) < 2:
+            self.workers.append(forked(work, self.release(self.changes))[0])
+
+    def stop_worker(self, number=signal.SIGTERM):
+        worker = self.workers[0]
+        (os.killpg if number == signal.SIGKILL else os.kill)(worker.pid, number)
+        worker.join(PATIENCE)
+        assert not worker.is_alive(), "a worker does not stop"
+        self.workers.remove(worker)
+
+    def stop_workers(self, number=signal.SIGTERM):
+        while self.workers:
+            self.stop_worker(number)
