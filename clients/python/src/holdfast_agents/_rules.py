@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import inspect
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from ._durations import Seconds, keep_seconds
-from ._values.encoding import to_json
+from ._values.encoding import signature_of, to_json
 from .errors import Invalid
 from .look_ups import LookUp
 from .retries import Exceptions, Retry, check_exceptions
@@ -99,7 +98,7 @@ class CallRules:
     @property
     def _function_inputs(self) -> list[str]:
         functions = filter(callable, self.names(*_NAME_LISTS))
-        return [argument for function in functions for argument in inspect.signature(function).parameters]
+        return [argument for function in functions for argument in signature_of(function).parameters]
 
     def ignored(self, has_undo: bool) -> str | None:
         """Name a rule that has no effect, and what it needs."""
@@ -182,7 +181,7 @@ class NameFunctions(list[str]):
         assert self._values is not None
         given, results = self._values(), dict[str, list[str]]()
         for place, (rule, function, may_list) in self.places.items():
-            result = function(**{argument: given[argument] for argument in inspect.signature(function).parameters})
+            result = function(**{argument: given[argument] for argument in signature_of(function).parameters})
             names = [result] if isinstance(result, str) else list(result)
             if not all(isinstance(each, str) for each in names):
                 raise Invalid(f"the function in {rule} must return a text or a list of texts, not {result!r}")

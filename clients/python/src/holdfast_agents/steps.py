@@ -18,7 +18,7 @@ from ._execution.identity import Identities, Identity
 from ._execution.threads import in_thread
 from ._rules import NO_RULES, Approve, CallRules, Names, Recheck
 from ._typing import T
-from ._values.encoding import PLAIN, Mismatch, hints, parameter_names, restored, signature_of, to_json
+from ._values.encoding import PLAIN, Mismatch, hints, parameter_names, read_signature, restored, signature_of, to_json
 from ._values.results import record, replay
 from .calls import Call, current_call
 from .errors import Diverged, Invalid
@@ -254,7 +254,7 @@ class Step(Generic[T]):
         if not hasattr(self._function, "__wrapped__"):
             return False
         try:
-            inspect.signature(self._function, follow_wrapped=False).bind(*self._args, **self._kwargs)
+            read_signature(self._function, follow_wrapped=False).bind(*self._args, **self._kwargs)
         except (TypeError, ValueError):
             return False
         return True

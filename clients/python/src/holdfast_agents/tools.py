@@ -62,9 +62,7 @@ class Tool(Generic[P, T]):
         self.commutative, self.tags, self.refusals = commutative, tags, refusals
         self.attempts, self.retry, self.look_up = attempts, retry, look_up
         self._has_named_effect = False
-        self._parameters = inspect.signature(
-            function.__func__ if isinstance(function, classmethod) else function
-        ).parameters
+        self._parameters = signature_of(function.__func__ if isinstance(function, classmethod) else function).parameters
         if effect not in typing.get_args(Effect):
             raise Invalid(f"the effect of {self.name} must be one of {', '.join(typing.get_args(Effect))}")
         self._rules.check_arguments(self.name, self._parameters)

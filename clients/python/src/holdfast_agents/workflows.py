@@ -17,7 +17,7 @@ from ._blocking import finish, refuse_running_loop
 from ._client.options import Definition, Order, RunOptions
 from ._collisions import warn
 from ._typing import P, T, runs, runs_async, starts, starts_async
-from ._values.encoding import from_json, from_text, hints, to_json
+from ._values.encoding import from_json, from_text, hints, signature_of, to_json
 from ._values.results import hinted_json
 from .client import Client, OnBusy, default_client
 from .durable import attach
@@ -85,7 +85,7 @@ class Workflow(Generic[P, T]):
         former = (moved_from,) if isinstance(moved_from, str) else tuple(moved_from)
         self._origin = Definition(module=None if name else _module_of(function), moved_from=former)
         self._blocks = not inspect.iscoroutinefunction(function)
-        parameters = list(inspect.signature(function).parameters.values())
+        parameters = list(signature_of(function).parameters.values())
         if not parameters or any(one.kind not in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY) for one in parameters):
             raise Invalid(f"the workflow {self.name} must take its run, and then only arguments with names")
         self._signature = inspect.Signature(parameters[1:])

@@ -9,6 +9,7 @@ import functools
 import inspect
 import json
 import math
+import sys
 import types
 import typing
 import unicodedata
@@ -207,7 +208,20 @@ def _remembered(read: Callable[[Any], T]) -> Callable[[Any], T]:
     return get
 
 
-signature_of: Callable[[Any], inspect.Signature] = _remembered(inspect.signature)
+def read_signature(function: Any, follow_wrapped: bool = True, with_types: bool = False) -> inspect.Signature:
+    """Since Python 3.14, `inspect.signature` evaluates annotations, which may name what is defined later or never.
+
+    Here they are texts. `with_types` evaluates those that can be, and the others then keep the function alive.
+    """
+    if sys.version_info >= (3, 14):
+        from annotationlib import Format
+
+        form = Format.FORWARDREF if with_types else Format.STRING
+        return inspect.signature(function, follow_wrapped=follow_wrapped, annotation_format=form)
+    return inspect.signature(function, follow_wrapped=follow_wrapped)
+
+
+signature_of: Callable[[Any], inspect.Signature] = _remembered(read_signature)
 _hints: Callable[[Any], dict[str, Any]] = _remembered(functools.partial(typing.get_type_hints, include_extras=True))
 
 
