@@ -16,8 +16,10 @@ from typing import Any, Concatenate, Generic, Protocol, cast, overload
 from ._blocking import finish, refuse_running_loop
 from ._client.options import Definition, Order, RunOptions
 from ._collisions import warn
+from ._execution.captures import digest
+from ._inputs import arguments_of
 from ._typing import P, T, runs, runs_async, starts, starts_async
-from ._values.encoding import from_json, from_text, hints, signature_of, to_json
+from ._values.encoding import Mismatch, from_text, hints, signature_of, to_json, to_text
 from ._values.results import hinted_json
 from .client import Client, OnBusy, default_client
 from .durable import attach
@@ -216,7 +218,8 @@ class Workflow(Generic[P, T]):
 
     @property
     def _definition(self) -> Definition:
-        return replace(self._origin, checkpoints=self.checkpoints, width=self.width, limits=self.limits)
+        definition = replace(self._origin, parameters=tuple(self._signature.parameters))
+        return replace(definition, checkpoints=self.checkpoints, width=self.width, limits=self.limits)
 
     async def _start(
         self, args: tuple[Any, ...], kwargs: dict[str, Any], named: RunOptions, blocks: bool
@@ -244,7 +247,12 @@ class Workflow(Generic[P, T]):
         return self._order(args, keywords, RunOptions(**options, **self._yielding_options(args, keywords)))
 
     def _order(self, args: tuple[Any, ...], kwargs: dict[str, Any], options: RunOptions) -> Order:
-        return Order(self.name, self._input(args, kwargs), options, self._definition)
+        order = Order(self.name, self._input(args, kwargs), options, self._definition)
+        names = list(self._signature.parameters)
+        if len(names) > 1 and list(order.input) != names[:1]:
+            return order
+        first = order.input[names[0]] if len(names) > 1 else order.input
+        return replace(order, identity=digest(to_text(first, "the input")))
 
     def _options(self, args: tuple[Any, ...], options: dict[str, Any]) -> dict[str, Any]:
         """Return the options, and warn of those that the caller may have meant as arguments."""
@@ -268,15 +276,13 @@ class Workflow(Generic[P, T]):
         return given if len(self._signature.parameters) > 1 else next(iter(given.values()), None)
 
     def _code(self, run: Run | SyncRun) -> Any:
-        known, names, text = hints(self.function), list(self._signature.parameters), run._execution.event["input"]
+        event = run._execution.event
         run._execution.make_input = lambda *args, **kwargs: self._input(args, kwargs)
-        if len(names) <= 1:
-            given = {name: from_text(text, str if known.get(name) is str else Any) for name in names}
-        else:
-            given = from_json(dict, from_text(text), "the input")
-        value = self.function(
-            run, **{name: from_json(known.get(name, Any), value, name) for name, value in given.items()}
-        )
+        try:
+            arguments = arguments_of(event["input"], event.get("parameters"), self._signature, hints(self.function))
+        except Mismatch as error:
+            raise run._execution.diverge(f"this code of {self.name} does not fit the input: {error}") from None
+        value = self.function(run, **arguments)
         return self._stored(run, value) if self._blocks else self._stored_later(run, value)
 
     async def _stored_later(self, run: Run | SyncRun, value: Awaitable[Any]) -> Any:
