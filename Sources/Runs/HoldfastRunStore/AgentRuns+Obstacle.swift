@@ -29,6 +29,7 @@ extension AgentRuns {
             switch entry.event {
             case .blocked(_, let blockage): reason = blockage.reason
             case .deferred(_, .until(_, let because?), _): reason = because
+            case .retrying(_, _, let because, _): reason = String(because.prefix { $0 != "\n" })
             case .called:
                 isRetrying = true
                 continue
