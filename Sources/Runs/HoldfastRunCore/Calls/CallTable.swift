@@ -40,7 +40,7 @@ package struct CallTable: Sendable {
         var firstAttempt: WallTime?
         var lastAttempt: WallTime?
         /// Whether a worker died or stopped in the middle of an attempt.
-        var wasInterrupted: Bool = false
+        package var wasInterrupted: Bool = false
         /// The number of these attempts since a person last decided.
         var interruptions: Int = 0
         package var hadUnknownOutcome: Bool = false

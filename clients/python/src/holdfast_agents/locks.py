@@ -13,6 +13,7 @@ from ._bridge.connection import Request, result
 from ._durations import Seconds, in_seconds
 from ._execution import lock_gaps, recording
 from ._values.encoding import from_text, to_text
+from ._strict_reads import refuse_in_transaction
 from .client import Client, default_client
 from .errors import Invalid, LeaseLost, LockBusy, StepFailed
 
@@ -193,6 +194,7 @@ class lock:
             self._held[unlocked] = None
             _current.set(unlocked)
             return unlocked
+        refuse_in_transaction("the release of hf.lock", "name the lock in its writes=…")
         connection = (self._client or default_client())._child.connection()
         request = connection.request("lock", names=self._names, ttl=self._ttl, wait=self._wait)
         try:
