@@ -13,7 +13,7 @@ extension AgentRuns {
             return "the store's memory is full: delete data, or raise its maxmemory"
         }
         if let reason = try await misfit(of: run) { return "it waits for a worker whose code fits it: \(reason)" }
-        return try await recordedObstacle(of: run)
+        return try await recordedObstacle(of: run, withRetries: true)
     }
 
     /// - Throws: `store` if the run waits for a lock, and the store refuses the lock nodes of this process.
@@ -22,14 +22,14 @@ extension AgentRuns {
         throw .store(RedisError(.handshakeRefused, .notSent, refusal, server: client.server))
     }
 
-    private func recordedObstacle(of run: String) async throws(RunError) -> String? {
+    private func recordedObstacle(of run: String, withRetries: Bool = false) async throws(RunError) -> String? {
         var isRetrying: Bool = false
         for entry in try await newest(of: run, limit: Self.entriesOfAttempt).reversed() {
             let reason: String
             switch entry.event {
             case .blocked(_, let blockage): reason = blockage.reason
             case .deferred(_, .until(_, let because?), _): reason = because
-            case .retrying(_, _, let because, _): reason = String(because.prefix { $0 != "\n" })
+            case .retrying(_, _, let because, _) where withRetries: reason = String(because.prefix { $0 != "\n" })
             case .called:
                 isRetrying = true
                 continue

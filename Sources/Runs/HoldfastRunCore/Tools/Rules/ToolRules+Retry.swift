@@ -51,9 +51,8 @@ extension CallOrder {
     /// Whether the attempt that has lost its worker was the last one that the call's own policy allows.
     func isExhausted(byInterruptionOf call: CallTable.Call) -> Bool {
         let policy: RetryPolicy = tool.rules.retry ?? retry
-        guard tool.effect != .pure, !policy.followsEffect else { return false }
-        // A deployment explains one lost worker, and is no reason to ask a person.
-        if call.interruptions == 0, policy.whenExhausted == .askHuman { return false }
+        // A deployment loses workers too, and is no reason to ask a person.
+        guard tool.effect != .pure, policy.whenExhausted != .askHuman else { return false }
         return call.failures + call.interruptions + 1 >= policy.attempts
     }
 
