@@ -70,6 +70,9 @@ final class RemoteExecutions: Sendable {
         end.unused = try message.texts("skipped").map {
             "the step \($0), which the code has asked for after the cancellation"
         }
+        if let error = try message.optionalText("cleanup_error") {
+            end.unused.append("the rest of its cleanup, which has raised \(error)")
+        }
         end.unread = try message.texts("unread_events").map { "the event \($0.excerpt), whose task nobody has awaited" }
         end.receptions = try message.optionalInteger("last_event").map {
             Receptions(last: Int($0), unused: message.numbers("unused_events"))

@@ -262,7 +262,7 @@ package actor StepDriver {
         var runner = runner
         var end = end
         defer { self.runner = runner }
-        runner.leftOut += exchange(&end.unused, with: [])
+        runner.leftOut += exchange(&end.unused, with: []).map { mask.masked($0) }
         switch halt {
         case .waits: return .waiting
         case .interrupted where runner.executor.isLeaving: return .interrupted

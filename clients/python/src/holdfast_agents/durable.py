@@ -403,7 +403,8 @@ async def _execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Ex
     if execution.state.interrupt is not None:
         raise execution.state.interrupt
     if execution.is_suspended and (failure is None or _is_harmless(failure)):
-        await execution.leave(blocks)
+        # A framework makes exceptions of its own from `Suspended`.
+        await execution.leave(blocks, None if execution.event.get("framework") else _cleanup_error(failure))
         return None
     if failure is None:
         await execution.end({"result": outcome}, blocks)
@@ -418,6 +419,13 @@ async def _execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Ex
         raise failure
     await execution.end({"failure": describe(failure), "raised": record_origin(failure)}, blocks)
     return failure if isinstance(failure, Exception) else None
+
+
+def _cleanup_error(error: BaseException | None) -> str | None:
+    """Describe what the code has raised in place of `Suspended`, also in one task of a group."""
+    if (members := getattr(error, "exceptions", None)) is not None:
+        return next(filter(None, map(_cleanup_error, members)), None)
+    return describe(error).partition("\n")[0] if isinstance(error, Exception) else None
 
 
 def _is_harmless(error: BaseException) -> bool:

@@ -244,11 +244,12 @@ class Execution:
         request = self.owner.connection.request("end", execution=self.number, **fields)
         await StepRequest(self, request, None, {}).reply(blocks)
 
-    async def leave(self, blocks: bool) -> None:
+    async def leave(self, blocks: bool, cleanup_error: str | None = None) -> None:
         """End code that has got `Suspended`."""
         reason = self.state.divergence
         await self._finish_cleanups(blocks)
-        await self.end({"failure": reason or "the code has left the run", "changed": reason is not None}, blocks)
+        fields = {"failure": reason or "the code has left the run", "changed": reason is not None}
+        await self.end(fields | {"cleanup_error": cleanup_error}, blocks)
 
     async def _give_up(self, blocks: bool) -> NoReturn:
         is_first: bool = not self.refusals.is_given_up
