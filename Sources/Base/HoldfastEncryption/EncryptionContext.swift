@@ -25,4 +25,5 @@ package struct EncryptionContext: Sendable {
     /// The store copies secrets to successors and children.
     package static let secrets: Self = Self("secrets")
     package static let schedule: Self = Self("schedule")
+    package static let outbox = Self("outbox")
 }

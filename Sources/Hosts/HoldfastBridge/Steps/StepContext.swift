@@ -206,6 +206,7 @@ extension ToolContext {
         if !expectedTags.isEmpty { fields["tags"] = .array(expectedTags.map { JSONValue(texts: $0) }) }
         if access?.restsOnReads == true { fields["checked"] = true }
         if access?.isAgain == true { fields["again"] = true }
+        fields["origin"] = origin?.json
         fields["warning"] = access?.warning.map(JSONValue.string)
         if !values.secrets.isEmpty { fields["secrets"] = .texts(values.secrets.keys.sorted()) }
         return fields

@@ -226,6 +226,7 @@ extension CallExecutor {
         (context.values, context.thread) = (host.context, state.request?.thread)
         context.inheritedThread = state.request?.inherited?.thread
         context.generation = call.generation
+        if order.tool.effect != .pure { context.origin = state.calls.origin(of: index, in: run) }
         context.mayHaveActed = state.calls.mayHaveActed(index, order.tool)
         if state.calls.caller == .program { context.resultType = AttemptType() }
         if order.tool.isDelegating, let request = state.request {

@@ -1,0 +1,46 @@
+import HoldfastEncryption
+import HoldfastRedis
+import HoldfastRuntime
+
+/// Lets a user's database notice that it works with another store, or with an earlier state of this one.
+extension RunStore {
+    /// A random id, which backups keep.
+    package func storeID() async throws(RunError) -> String {
+        let name = RedisArgument(key("outbox", "store"))
+        if let id = try await send(RedisCommand("GET", name)).text { return id }
+        _ = try await send(RedisCommand("SET", name, RedisArgument(client.runtime.randomHex(bytes: 8)), "NX"))
+        return try await storeID()
+    }
+
+    /// Replaces the mark of the last row that the store has got from an outbox, if it is still `expected`.
+    /// - Returns: the mark afterwards. It is 0 before the first row.
+    package func mark(outbox: String, from expected: Int64, to mark: Int64) async throws(RunError) -> Int64 {
+        let arguments = [RedisArgument(outbox), RedisArgument(expected), RedisArgument(mark)]
+        return try await call(Self.markScript, arguments).integer ?? 0
+    }
+
+    /// The form in which an outbox keeps rows that it has sent.
+    package func seal(outboxRow row: String) async throws(RunError) -> String {
+        try await cipher.currentSealer().ring?.sealedText(Array(row.utf8), for: .outbox) ?? row
+    }
+
+    package func open(outboxRow row: String) throws(RunError) -> String {
+        String(decoding: try cipher.open(Array(row.utf8), for: .outbox, as: .text), as: UTF8.self)
+    }
+
+    /// Compares and sets the mark of an outbox.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; the outbox; the expected mark; the new one.
+    /// - Returns: the mark afterwards.
+    /// Atomic: a store that was restored since the relay has looked keeps its earlier mark.
+    private static let markScript = RedisScript(
+        name: "agent.outbox.mark",
+        """
+        local key = ARGV[1] .. ':hf:outbox:marks'
+        local mark = redis.call('HGET', key, ARGV[2]) or '0'
+        if mark ~= ARGV[3] or mark == ARGV[4] then return mark end
+        redis.call('HSET', key, ARGV[2], ARGV[4])
+        return ARGV[4]
+        """)
+}
