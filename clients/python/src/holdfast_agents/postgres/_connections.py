@@ -14,7 +14,7 @@ from .._blocking import pause
 from ..calls import current_call
 from ..errors import Unavailable
 from ._drivers import Statement
-from ._errors import is_outage, is_race, was_cut_off
+from ._errors import Progress, is_outage, is_race, was_cut_off
 from ._links import Driver, Link, Mode
 
 T = TypeVar("T")
@@ -40,6 +40,11 @@ class Connections:
     def blocks(self) -> bool:
         return self._driver.blocks is not False
 
+    @property
+    def _can_wait(self) -> bool:
+        """A plain call, a job and a test's transaction get the error itself."""
+        return self.joined is None and (call := current_call()) is not None and call._connect is not None
+
     async def transact(self, mode: Mode, make: Callable[[Link], Awaitable[T]], has_checker: bool = False) -> T:
         """Raises `Unavailable` if another attempt may succeed. Then it is not known whether this one has committed."""
         has_reconnected = False
@@ -61,12 +66,12 @@ class Connections:
                     await pause(random.uniform(0, min(0.2, 0.001 * 2**tries)), self.blocks)
                 elif is_made and was_cut_off(error):
                     continue  # The worker was paused just before its commit.
+                elif self._can_wait and (link.progress if link else Progress()).must_wait(error):
+                    raise _outage("PostgreSQL is not ready for this transaction", error) from error
                 elif not is_outage(error) and (link is not None or not isinstance(error, OSError)):
                     raise
                 elif has_reconnected:
-                    reason = str(error).partition("\n")[0]
-                    _log.warning("PostgreSQL does not answer: %s", reason)
-                    raise Unavailable(f"PostgreSQL does not answer: {reason}") from error
+                    raise _outage("PostgreSQL does not answer", error) from error
                 else:
                     # A connection from a pool may have been closed long ago.
                     has_reconnected = True
@@ -107,3 +112,9 @@ class Connections:
             yield
         finally:
             lock.release()
+
+
+def _outage(summary: str, error: Exception) -> Unavailable:
+    reason = str(error).partition("\n")[0]
+    _log.warning("%s: %s", summary, reason)
+    return Unavailable(f"{summary}: {reason}")

@@ -16,7 +16,7 @@ from .._blocking import finish
 from .._durations import Seconds
 from .._execution.recording import setting
 from .._rules import Approve, Names, Recheck
-from ..errors import Invalid
+from ..errors import Invalid, Unavailable
 from ..retries import Retry
 from ..tools import Tool
 from ._connections import Connections
@@ -132,6 +132,8 @@ class BaseDatabase:
         is_strict = bool(self._strict) and strict is not False
         reader = self._readers[name] = Reader(name, function, declared.invoke, compared, is_strict)
         declared.transact = functools.partial(self._transactions.read, reader)
+        if rules["timeout"] is None:  # Any policy would also repeat the attempts that exceed the user's own limit.
+            rules["retry"] = Retry(total_time=_THIRTY_DAYS, on=Unavailable)
         return Tool(declared.as_function(), name=name, effect="pure", tags=_tags(is_strict), **rules)
 
     def _write(

@@ -11,6 +11,7 @@ from typing import Any
 from .._execution.recording import setting
 from .._strict_reads import open_transaction
 from . import _statements
+from ._errors import spoils_connection
 from ._links import Body, Driver, Link, Mode, entered
 from ._watch import Watch
 
@@ -106,6 +107,10 @@ class DjangoDriver(Driver):
                 await link.set_level(mode)
                 connection.on_commit(lambda: setattr(link, "has_committed", True))
                 yield link
+        except Exception as error:
+            if spoils_connection(error):
+                connection.close()
+            raise
         finally:
             if is_taken or connection.errors_occurred and connection.connection and not connection.is_usable():
                 connection.close()

@@ -10,6 +10,7 @@ from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcon
 from typing import Any, Literal
 
 from ._drivers import Statement, call_of, querying
+from ._errors import Progress
 from ._watch import Watch
 
 Mode = Literal["read", "write", "snapshot", "plain", "own"]
@@ -30,6 +31,7 @@ class Link(ABC):
     def __init__(self, connection: Any, blocks: bool) -> None:
         self.connection, self.blocks = connection, blocks
         self.query = querying(connection, blocks)
+        self.progress = Progress()
         self.checker: Link | None = None
         """A second connection in a reading transaction, which has no snapshot until its first query."""
         self.has_committed: bool = False

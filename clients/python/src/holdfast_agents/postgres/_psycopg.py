@@ -12,6 +12,7 @@ from typing import Any
 
 from . import _statements
 from ._drivers import is_of
+from ._errors import spoils_connection
 from ._links import Body, Driver, Link, Mode, entered
 from ._watch import Watch
 
@@ -44,9 +45,15 @@ class PsycopgDriver(Driver):
     @asynccontextmanager
     async def transaction(self, mode: Mode) -> AsyncIterator[Link]:
         own = self._connection() if isinstance(self._source, str) else entered(self._source.connection())
-        async with own as connection, (link := self.link(connection)).savepoint():
-            await link.set_level(mode)
-            yield link
+        async with own as connection:
+            try:
+                async with (link := self.link(connection)).savepoint():
+                    await link.set_level(mode)
+                    yield link
+            except Exception as error:
+                if spoils_connection(error):
+                    connection.pgconn.finish()
+                raise
 
     def link(self, connection: Any) -> Link:
         return PsycopgLink(connection, self.blocks is not False)

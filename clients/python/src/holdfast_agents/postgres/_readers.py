@@ -48,11 +48,12 @@ class Reader:
 
     async def call(self, link: Link, arguments: Mapping[str, Any], watch: Watch | None) -> Outcome:
         """An error such as "not found" is something that the caller learns. An outage is not."""
+        link.progress.has_called = True
         try:
             with Statements(self.name, link.driver_connection, is_strict=self.is_strict, writes=False).watched():
                 return Outcome(await link.call(lambda handle: self._invoke(handle, arguments), watch, writes=False))
         except Exception as error:
-            if is_outage(error) or is_race(error) or isinstance(error, Escaped):
+            if is_outage(error) or is_race(error) or link.progress.must_wait(error) or isinstance(error, Escaped):
                 raise
             return Outcome(error=error)
 

@@ -14,6 +14,7 @@ from .._strict_reads import open_transaction
 from ..errors import Invalid
 from . import _statements
 from ._drivers import is_of
+from ._errors import spoils_connection
 from ._links import LEVELS, Body, Driver, Link, Mode, entered
 from ._session_hooks import SessionHooks
 from ._watch import Watch
@@ -120,7 +121,12 @@ class SQLAlchemyDriver(Driver):
             options = {"isolation_level": level} | ({"postgresql_readonly": True} if mode == "read" else {})
             await link._returned(connection.execution_options(**options))
             await link._returned(connection.begin())
-            yield link
+            try:
+                yield link
+            except Exception as error:
+                if spoils_connection(error):
+                    await link._returned(connection.invalidate())
+                raise
             await link._returned(connection.commit())
 
     def link(self, connection: Any) -> Link:

@@ -244,18 +244,19 @@ CREATE OR REPLACE FUNCTION holdfast.begin_step(key text, request text, attempt i
 LANGUAGE plpgsql AS $$
 DECLARE
     answer jsonb;
+    own_timeout interval;
 BEGIN
     -- A paused worker must not block others for ever, and a step must not wait for ever for its caller's transaction.
     IF current_setting('idle_in_transaction_session_timeout') = '0' THEN
         PERFORM set_config('idle_in_transaction_session_timeout', '10s', true);
     END IF;
     IF current_setting('lock_timeout') = '0' THEN
-        PERFORM set_config('lock_timeout', '30s', true);
+        own_timeout := set_config('lock_timeout', '30s', true)::interval;
     END IF;
     answer := jsonb_build_object(
         'taken', CASE WHEN key IS NOT NULL THEN holdfast.claim(key, request, attempt, NULL) END,
         'store', holdfast.store(), 'identity', holdfast.identity(), 'transaction', txid_current(),
-        'looks', '[]'::jsonb);
+        'looks', '[]'::jsonb, 'lock_timeout', extract(epoch FROM own_timeout));
     IF answer -> 'taken' = 'null' THEN
         EXECUTE 'DECLARE holdfast_step CURSOR WITH HOLD FOR SELECT holdfast.refuse_commit()';
     END IF;
