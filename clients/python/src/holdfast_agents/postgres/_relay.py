@@ -8,13 +8,16 @@ import logging
 import threading
 import time
 from collections.abc import Callable
+from contextlib import suppress
+from typing import Any
 
 from .._blocking import finish, pause
 from .._bridge.connection import Connection
 from .._execution.threads import in_thread
-from ..errors import Invalid, NotFound, OtherRequest, ThreadBusy, WrongState
+from ..errors import Invalid, NotFound, OtherRequest, ThreadBusy, VersionMismatch, WrongState, storable
 from ._links import Driver
 from ._outbox import LATE
+from ._sent_rows import SentRows, erase, expire
 
 _log: logging.Logger = logging.getLogger("holdfast_agents")
 
@@ -22,7 +25,8 @@ _BATCH: int = 100
 _IDLE_PAUSE: float = 0.2
 _TROUBLE_PAUSE: float = 2.0
 _REPORT_INTERVAL: float = 5.0
-_REFUSALS: tuple[type[Exception], ...] = (Invalid, NotFound, OtherRequest, ThreadBusy, WrongState)
+_EXPIRY_INTERVAL: float = 3600.0
+_REFUSALS: tuple[type[Exception], ...] = (ValueError, TypeError, NotFound, OtherRequest, ThreadBusy, WrongState)
 
 
 async def relay(driver: Driver, connect: Callable[[], Connection]) -> None:
@@ -40,6 +44,7 @@ class Relay:
         self._driver, self._connect = driver, connect
         self.blocks: bool = driver.blocks is not False
         self.stopped: threading.Event = threading.Event()
+        self._next_expiry = 0.0
 
     async def run(self) -> None:
         next_report = 0.0
@@ -48,8 +53,8 @@ class Relay:
             try:
                 is_idle = await self.send_batch() < _BATCH
                 if time.monotonic() >= next_report:
-                    await self.report()
                     next_report = time.monotonic() + _REPORT_INTERVAL
+                    await self.report()
                 await pause(_IDLE_PAUSE if is_idle else 0, self.blocks)
             except Exception as error:
                 _log.warning("the relay of an outbox has failed, and tries again: %s", str(error).partition("\n")[0])
@@ -58,7 +63,19 @@ class Relay:
     async def send_batch(self) -> int:
         async with self._driver.transaction("plain") as link:
             rows = await link.ask("take_outbox", most=_BATCH)
-            outcomes = {id: await self._send(op, json.loads(request), age) for id, op, request, age in rows}
+            sent = await SentRows.open(link, self._request)
+            if sent is not None and (lost := await sent.lost()):
+                await self._send_again([row for _, row in lost])
+                await sent.advance(lost[-1][0])
+                return len(lost)
+            outcomes: dict[int, str | None] = {}
+            kept: list[tuple[str, str]] = []
+            for id, op, request, age in rows:
+                outcomes[id] = await self._send(op, request, age)
+                if outcomes[id] is None:
+                    kept.append((str(json.loads(request).get("run")), json.dumps([op, request, time.time() - age])))
+            if sent is not None and kept:
+                await sent.keep(kept)
             if outcomes:
                 await link.ask("settle_outbox", outcomes=outcomes)
         return len(rows)
@@ -68,15 +85,43 @@ class Relay:
             state = await link.ask("outbox_state")
         if (state["oldest"] or 0) > LATE:
             _log.warning("the outbox %s is %d s behind", state["outbox"], state["oldest"])
-        await self._connect().call(self.blocks, "outbox.report", relays=True, **state)
+        await self._request("outbox.report", relays=True, **state)
+        with suppress(VersionMismatch):  # An earlier program notes no erasures.
+            await self._delete_rows(state["outbox"])
 
-    async def _send(self, op: str, fields: dict[str, object], age: float) -> str | None:
-        """Return the reason if the store will never take the request."""
-        if isinstance(delay := fields.get("delay"), (int, float)):
-            fields["delay"] = max(0.0, delay - age)
+    async def _delete_rows(self, outbox: str) -> None:
+        erased: dict[str, float] = {}
+        while erased := await self._request("outbox.erasures", outbox=outbox, done=list(erased)):
+            async with self._driver.transaction("plain") as link:
+                await erase(link, erased)
+        if time.monotonic() >= self._next_expiry:
+            self._next_expiry = time.monotonic() + _EXPIRY_INTERVAL
+            async with self._driver.transaction("plain") as link:
+                await expire(link)
+
+    async def _request(self, op: str, /, **fields: Any) -> Any:
+        return await self._connect().call(self.blocks, op, **fields)
+
+    async def _send_again(self, rows: list[str | None]) -> None:
+        _log.warning("the store has lost %d starts and events of the outbox, which are sent again", len(rows))
+        for row in rows:
+            if row is None:
+                _log.error("a lost row of the outbox is not sent again, because its encryption key is missing")
+                continue
+            op, request, created = json.loads(row)
+            await self._send(op, request, time.time() - created)
+
+    async def _send(self, op: str, request: str, age: float) -> str | None:
+        """Return the reason if the store will never take the request. Such a row must not hold up the others."""
+        fields: dict[str, Any] = {}
         try:
-            await self._connect().call(self.blocks, op, **fields)
+            fields.update(json.loads(request))
+            if op not in ("run.start", "run.send"):
+                raise Invalid(f"an outbox has no operation {op!r}")
+            if isinstance(delay := fields.get("delay"), (int, float)):
+                fields["delay"] = max(0.0, delay - age)
+            await self._request(op, **fields)
         except _REFUSALS as error:
-            _log.error("the store has refused %s of %r from the outbox: %s", op, fields["run"], error)
-            return str(error)
+            _log.error("the store has refused %s of %r from the outbox: %s", op, fields.get("run"), error)
+            return storable(str(error)).replace("\0", "")
         return None
