@@ -26,6 +26,10 @@ class Findings:
     is_strict: bool = False
     """Whether the call is itself a strict transaction."""
     check: Check | None = None
+    origin: Mapping[str, Any] | None = None
+    """Tells the call from others that have had its idempotency key, and has the receipts of its run."""
+    receipts: dict[str, str] = field(default_factory=dict)
+    """The idempotency key of the call's last write in each database."""
     reported: dict[str, str] = field(default_factory=dict)
     ruling: dict[str, Any] | None = None
     """The `error` of the answer, if PostgreSQL has shown how the attempt has ended. A framework may wrap the
@@ -35,7 +39,9 @@ class Findings:
     @classmethod
     def of(cls, event: Mapping[str, Any], effect: str | None, tags: bool | str | None, check: Check) -> Findings:
         expected = event.get("tags", [])
-        return cls(effect, bool(tags), expected, "checked" in event, "again" in event, tags == "strict", check)
+        findings = cls(effect, bool(tags), expected, "checked" in event, "again" in event, tags == "strict", check)
+        findings.origin = event.get("origin")
+        return findings
 
     async def end(self, error: BaseException | None, blocks: bool) -> None:
         for ending in self.endings:
@@ -45,4 +51,6 @@ class Findings:
         # A conflict or an unknown outcome counts even if a wrapper has made a result of it.
         if self.ruling is not None and ("error" in answer or self.ruling["code"] != "refused"):
             answer = {name: value for name, value in answer.items() if name != "ok"} | {"error": self.ruling}
+        if self.receipts:
+            answer = answer | {"type": answer.get("type", {}) | {"receipts": self.receipts}}
         return answer | {"tags": self.reported} if self.reported else answer

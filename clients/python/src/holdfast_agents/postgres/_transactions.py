@@ -11,6 +11,7 @@ from ._connections import Connections
 from ._drivers import KeyReused
 from ._guards import guard_statement
 from ._links import Link
+from ._origins import Origin, Superseded, Undecided
 from ._readers import Outcome, Reader
 from ._reads import Read, digest
 from ._statements import TransactionEnded, warn_once
@@ -69,11 +70,13 @@ class Transactions:
         findings.ruling = None  # It was about an earlier transaction, whose error the step has caught.
         number = call._count("postgres.transaction")
         _check_place(call, writer, number)
+        key = f"{call.key}/transaction {number}"
         write = Write(
             writer,
             arguments,
             self._connections,
-            key=f"{call.key}/transaction {number}",
+            key=key,
+            origin=await Origin.of(call, key, number, self._connections.blocks),
             attempt=call.attempt,
             reads=[read for tags in findings.expected for read in Read.parse(tags)],
             fences=[guard_statement(name, call.token, None, None) for name in sorted(call.locks)],
@@ -83,9 +86,9 @@ class Transactions:
             write.validation = Validation(writer.name, self._strict_reads, strict, findings.check)
         try:
             value, tags = await write.commit()
-        except Unavailable:
+        except (Unavailable, Superseded):
             raise
-        except TransactionEnded as error:
+        except (TransactionEnded, Undecided) as error:
             findings.ruling = to_answer(error) | {"cause": "permanent"}
             raise
         except Exception as error:
@@ -96,7 +99,9 @@ class Transactions:
                 elif isinstance(error, Conflict):
                     error.step = writer.name
                 raise
-            value, tags = writer.result_of(stored)
+            value, tags = write.result_of(stored)
+        if write.database and write.key:
+            findings.receipts[write.database] = write.key
         if findings.uses_tags:
             findings.reported.update(tags)
             findings.expected = [{name: tags.get(name, tag) for name, tag in one.items()} for one in findings.expected]

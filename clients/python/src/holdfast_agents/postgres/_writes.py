@@ -3,21 +3,23 @@
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Callable, Collection, Mapping
-from contextlib import nullcontext, suppress
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from typing import Any
 
 from .._values.encoding import hints
 from .._values.results import record, replay
-from ..errors import Conflict, Invalid, LeaseLost
+from ..errors import Conflict, Invalid
 from ._check import Check, Footprint, Sighting
 from ._connections import Connections
-from ._drivers import Statement, sqlstate
+from ._drivers import KeyReused, Statement, sqlstate
 from ._errors import sqlstates, timeouts_as_outages
 from ._footprints import AuthorsRows
 from ._isolation import MODES, Isolation, Level
 from ._links import Link
+from ._origins import Origin, OtherCall, Superseded
 from ._readers import Invoke, Reader
 from ._reads import Read, digest
 from ._statements import Escaped, Statements, TransactionEnded, warn_once
@@ -25,6 +27,8 @@ from ._validation import Validation
 from ._watch import Watch
 
 _OTHER_TRANSACTION: str = "2D000"
+# The schema of release 0.4.0 does not tell its timeout.
+_EARLIER_LOCK_TIMEOUT: float = 30.0
 
 
 @dataclass
@@ -52,7 +56,7 @@ class Writer:
     def result_of(self, stored: Mapping[str, Any]) -> tuple[Any, dict[str, str]]:
         """The value and the tags of the attempt that has committed."""
         if "refused" in stored:
-            raise LeaseLost(f"a later attempt of {self.name} has ended the step")
+            raise Superseded(f"a later attempt of {self.name} has ended the step")
         if "returned" not in stored:
             raise Invalid(f"{self.name} has committed its transaction itself, so its result is not known")
         data, shape, tags = json.loads(stored["returned"])
@@ -74,6 +78,9 @@ class Write:
     connections: Connections
     key: str | None = None
     attempt: int = 1
+    origin: Origin | None = None
+    database: str | None = None
+    """Is set when a try has reached it."""
     reads: list[Read] = field(default_factory=list)
     """The author's reads that are not strict."""
     validation: Validation | None = None
@@ -91,8 +98,22 @@ class Write:
         level.is_final |= self.connections.joined is not None
         while True:
             has_checker = self.validation is not None or bool(self.reads) and level.mode != "write"
-            with suppress(Unprepared):
+            try:
                 return await self.connections.transact(level.mode, lambda link: self._try(link, level), has_checker)
+            except Unprepared:
+                continue
+            except (OtherCall, KeyReused):
+                if self.origin is None:
+                    raise
+                tried = (self.key, self.origin.request)
+                self.key = await self.connections.transact("plain", self.origin.find_key)
+                if tried == (self.key, self.origin.request):
+                    raise
+
+    def result_of(self, stored: Mapping[str, Any]) -> tuple[Any, dict[str, str]]:
+        if self.origin is not None and not self.origin.owns(stored):
+            raise OtherCall(f"another call has had the key {self.key}")
+        return self.writer.result_of(stored)
 
     async def _try(self, link: Link, level: Level) -> tuple[Any, dict[str, str]]:
         """Each exception must roll the transaction back."""
@@ -100,8 +121,13 @@ class Write:
         request, wanted = self.writer.name, rows.wanted
         with timeouts_as_outages() if link.checker else nullcontext():
             began = await link.ask("begin_step", key=self.key, request=request, attempt=self.attempt, wanted=wanted)
+            self.database = database = began.get("identity") or began["store"]
+            if seconds := began.get("lock_timeout", _EARLIER_LOCK_TIMEOUT):
+                link.progress.own_timeout = time.monotonic() + seconds
             if began["taken"] is not None:
-                return self.writer.result_of(began["taken"])
+                return self.result_of(began["taken"])
+            if self.origin is not None:
+                await self.origin.begin(link, database)
             for fence in self.fences:
                 await link.query(fence)
             if self.validation is not None:
@@ -135,6 +161,7 @@ class Write:
 
     async def _call(self, link: Link, level: Level, watch: Watch | None) -> Any:
         writer = self.writer
+        link.progress.has_called = True
         statements = Statements(writer.name, link.driver_connection, is_strict=writer.is_strict, writes=True)
         try:
             with statements.watched():
@@ -163,7 +190,7 @@ class Write:
 
     async def _store(self, link: Link, transaction: int, returned: str, tags: Mapping[str, str]) -> None:
         names = {} if self.has_turn else {digest(name): name for name in tags}
-        result = {"returned": returned}
+        result = {"returned": returned, **({"origin": self.origin.digests} if self.origin else {})}
         try:
             contended = await link.ask("end_step", key=self.key, began=transaction, result=result, names=[*names])
         except Exception as error:
@@ -172,6 +199,8 @@ class Write:
             raise
         if contended:
             raise Contended(names=[names[name] for name in contended])
+        if self.origin is not None:
+            await self.origin.end(link, result)
 
     async def _check_committed(self, checker: Link, check: Check, write: Footprint | None) -> None:
         """`write` is None at SERIALIZABLE, where its snapshot protects the reads that are not strict."""
