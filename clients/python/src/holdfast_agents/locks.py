@@ -12,8 +12,8 @@ from ._blocking import CancelScope, finish
 from ._bridge.connection import Request, result
 from ._durations import Seconds, in_seconds
 from ._execution import lock_gaps, recording
-from ._values.encoding import from_text, to_text
 from ._strict_reads import refuse_in_transaction
+from ._values.encoding import from_text, to_text
 from .client import Client, default_client
 from .errors import Invalid, LeaseLost, LockBusy, StepFailed
 

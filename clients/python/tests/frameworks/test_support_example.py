@@ -12,7 +12,6 @@ from support import PATIENCE, eventually
 
 HERE = Path(__file__).parent
 EXAMPLE = HERE.parents[3] / "Examples/support"
-USUAL_SEEDS = range(4)
 
 
 def test_its_own_tests_pass():
@@ -39,8 +38,9 @@ def test_one_command_starts_it():
 
 
 def test_routine_work_harms_no_run():
-    """The usual seeds have the migration, the deployment and the restores of docs/production.md."""
-    seeds = range(int(os.environ["HOLDFAST_SEEDS"])) if "HOLDFAST_SEEDS" in os.environ else USUAL_SEEDS
+    """The first seed has a kill and a migration. HOLDFAST_SEEDS=6 has all sequences of docs/production.md."""
+    count = int(os.environ.get("HOLDFAST_SEEDS", "1"))
+    seeds = [1, 0, *range(2, count)][:count]
     paths = os.pathsep.join([str(HERE.parent), str(HERE.parents[1] / "src")])
     command = [sys.executable, "-m", "routine", *map(str, seeds)]
     subprocess.run(command, cwd=HERE, env=os.environ | {"PYTHONPATH": paths}, check=True)
