@@ -48,6 +48,14 @@ extension ToolRules {
 }
 
 extension CallOrder {
+    /// Whether the attempt that has lost its worker was the last one that the call's own policy allows.
+    func isExhausted(byInterruptionOf call: CallTable.Call) -> Bool {
+        let policy: RetryPolicy = tool.rules.retry ?? retry
+        // A deployment loses workers too, and is no reason to ask a person.
+        guard tool.effect != .pure, policy.whenExhausted != .askHuman else { return false }
+        return call.failures + call.interruptions + 1 >= policy.attempts
+    }
+
     /// When the call's next attempt begins after an unknown outcome. Nil if none follows.
     package func retryTime(
         of call: CallTable.Call, after outcome: ToolOutcome, by caller: CallTable.Caller, _ runtime: any Runtime
