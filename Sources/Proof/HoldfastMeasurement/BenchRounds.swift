@@ -47,8 +47,12 @@ package struct BenchRounds {
     ) async throws -> BenchReport<Run> {
         let client: RedisClient = RedisClient(reference.server, transport: reference.transport)
         let result: Result<BenchReport<Run>, any Error>
-        do { result = .success(try await report(client, reference.key, asksVersion, measure)) } catch {
-            result = .failure(error)
+        var runs: [[Run]] = loads.map { _ in [] }
+        do { result = .success(try await report(client, reference.key, asksVersion, &runs, measure)) } catch {
+            let measured: [Run] = runs.prefix { !$0.isEmpty }.map(Self.reported)
+            let partial = BenchReport(
+                runs: measured, machine: machine, ratios: [], comparisons: [], isInterrupted: true)
+            result = Task.isCancelled && !measured.isEmpty ? .success(partial) : .failure(error)
         }
         await client.close()
         try view.clear()
@@ -56,9 +60,9 @@ package struct BenchRounds {
     }
 
     private func report<Run: BenchRun>(
-        _ client: RedisClient, _ key: String, _ asksVersion: Bool, _ measure: (Int) async throws -> Run
+        _ client: RedisClient, _ key: String, _ asksVersion: Bool, _ runs: inout [[Run]],
+        _ measure: (Int) async throws -> Run
     ) async throws -> BenchReport<Run> {
-        var runs: [[Run]] = loads.map { _ in [] }
         var ratios: [[Ratio]] = loads.map { _ in [] }
         var freeProcessors: [Double] = []
         var lastWrite: Duration = rounds > 1 ? try await ReferenceWrite.time(to: key, on: client) : .zero
@@ -69,7 +73,10 @@ package struct BenchRounds {
                     let index: Int = first + (turn + round) % contestants
                     let (step, steps): (Int, Int) = (round * loads.count + first + turn + 1, rounds * loads.count)
                     let title: String = (steps > 1 ? "\(step) of \(steps): " : "") + loads[index]
-                    runs[index].append(try await view.showing(title) { try await measure(index) })
+                    let run: Run = try await view.showing(title) { try await measure(index) }
+                    // A measurement that was cut short has wrong figures.
+                    try Task.checkCancellation()
+                    runs[index].append(run)
                 }
                 guard rounds > 1 else { continue }
                 // The speed of a virtual machine drifts, so the writes before and after both count.

@@ -167,6 +167,29 @@ import Testing
         }
     }
 
+    @Test func theHeadlineShowsOneLoadAndTheServersThatEachLockUses() async throws {
+        try await withTemporaryDirectory { directory in
+            let single = Self.careless(slow: true).replacing(#""protocol":1"#, with: #""protocol":1,"nodes":1"#)
+            _ = try await bench(
+                "locks --seconds 0.2 --clients 1,2 --adapter holdfast --adapter", single, "--html",
+                directory + "/p.html")
+            let page = try String(contentsOfFile: directory + "/p.html", encoding: .utf8)
+            let tiles = page.matches(of: /<dt>(.*?)<\/dt>/).prefix(2).map { String($0.output.1) }
+            #expect(tiles == ["holdfast, 1 client, 5 servers", "careless (UNSAFE), 1 client, 1 server"])
+            #expect(page.contains("1 lock node, 2 clients"))
+        }
+    }
+
+    @Test func anInterruptedComparisonPrintsWhatItHas() async throws {
+        // The adapter signals the benchmark at a request that only a measurement sends.
+        let interrupting = Self.careless().replacing(
+            "do ", with: "do case $line in *bench/none*) kill $PPID; exec sleep 9;; esac;")
+        let outcome = try await bench(
+            "locks --seconds 0.1 --clients 1 --json --adapter holdfast --adapter", interrupting)
+        #expect(try report(outcome, status: 130).library == "holdfast")
+        #expect(outcome.output.contains(#""interrupted" : true"#))
+    }
+
     @Test func twoBuildsAreJudgedInOneRun() async throws {
         let outcome = try await bench(
             "locks --seconds 0.1 --rounds 3 --json --adapter holdfast --baseline-adapter", Self.careless(slow: true))

@@ -45,7 +45,7 @@ extension BenchLocks {
 
     private func description(of plan: LockPlan, nodes: Int, contestant: Int = 0) -> String {
         let load: LockLoad = plan.load
-        var parts: [String] = ["\(nodes) lock nodes"] + common.distance
+        var parts: [String] = [nodes.counted("lock node")] + common.distance
         if let fsync, fsync != .never { parts.append("fsync \(fsync.rawValue)") }
         if ask == .all { parts.append("all asked at once") }
         if adapters.isEmpty {
@@ -102,7 +102,7 @@ extension BenchLocks {
         guard let fault, plan.isStruck else { return try await run(on: nodes, nil) }
         let count: Int = min(nodes.count, fault.count ?? max(1, (nodes.count - 1) / 2))
         if let cluster, strikesProcesses {
-            return try await run(on: nodes, BenchFault(fault.kind, count: count, of: cluster))
+            return try await run(on: nodes, BenchFault(fault.kind, count: count, of: cluster, used: nodes.count))
         }
         return try await BreakableLinks.with(nodes) {
             try await run(on: $0.urls, BenchFault(fault.kind, count: count, in: $0))
@@ -163,7 +163,8 @@ extension BenchLocks {
         }
         let loads: [String] = plans.flatMap { plan in
             contestants.enumerated().map { index, one in
-                let count: Int = given.map(one.nodes)?.count ?? (one.server == .redis ? Self.ownNodes : 1)
+                let count: Int =
+                    given.map(one.nodes)?.count ?? (one.server == .redis && !one.usesOneServer ? Self.ownNodes : 1)
                 return description(of: plan, nodes: count, contestant: index)
             }
         }

@@ -57,6 +57,7 @@ struct BenchSession {
             if output.json { return try Output.standard.json(report) }
             try report.write(loads, unit: subject.unit, to: .standard)
         }
+        if report.isInterrupted { throw CancellationError() }
         if let path = options.html {
             let page: BenchPage = BenchPage(
                 subject, loads: zip(loads, report.runs).map { ($0, $1.summary) }, machine: report.machine,

@@ -27,9 +27,9 @@ package struct NodeRequest: Sendable, Hashable, CustomStringConvertible {
         return answer
     }
 
-    /// The kind of server that the adapter names, also one that cannot be started; nil if it does not say.
-    package static func server(of adapter: String) async throws -> String? {
-        try await answer(of: adapter, LiveRuntime())?.server
+    /// The servers that the adapter names, also of a kind that cannot be started; nil if it does not say.
+    package static func needs(of adapter: String) async throws -> AdapterReply.Answer? {
+        try await answer(of: adapter, LiveRuntime())
     }
 
     /// - Returns: Nil if the adapter does not say.

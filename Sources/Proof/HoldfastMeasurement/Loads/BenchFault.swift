@@ -39,12 +39,13 @@ package struct BenchFault: Sendable {
 
     /// Strikes processes.
     /// - Parameter count: The number of lock nodes to strike. In a cluster without any, the store is struck.
-    package init(_ kind: Kind, count: Int = 1, of cluster: LocalCluster) {
+    /// - Parameter used: The number of lock nodes that the clients use, if those are not all.
+    package init(_ kind: Kind, count: Int = 1, of cluster: LocalCluster, used: Int? = nil) {
         self.kind = kind
         let nodes: [ClusterMember] = cluster.nodes
         target = .servers(
             nodes.isEmpty ? [cluster.primary].compactMap(\.self) : Array(nodes.prefix(count)), of: cluster)
-        whom = nodes.isEmpty ? "the store" : "\(count) of \(nodes.count) lock nodes"
+        whom = nodes.isEmpty ? "the store" : "\(count) of \(used ?? nodes.count) lock nodes"
     }
 
     /// Strikes the links to the servers. That harms no server, and can be repeated.

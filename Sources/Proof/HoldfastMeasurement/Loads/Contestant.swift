@@ -16,6 +16,8 @@ package struct Contestant: Sendable {
     /// The command line of its adapter.
     package let adapter: String
     package let server: Server
+    /// Whether it locks on one server, however many there are.
+    package let usesOneServer: Bool
 
     /// Asks the adapter which servers it needs.
     /// - Parameter given: The user's servers, of any kinds; nil if the benchmark starts its own.
@@ -24,8 +26,10 @@ package struct Contestant: Sendable {
     package init(_ adapter: String, name: String, given: [String]?) async throws {
         self.adapter = adapter
         let kinds: [Server] = given?.map(Server.init) ?? [.redis, .postgreSQL]
+        let needs: AdapterReply.Answer? = try await NodeRequest.needs(of: adapter)
+        usesOneServer = needs?.nodes == 1
         server =
-            switch try await NodeRequest.server(of: adapter) {
+            switch needs?.server {
             case nil: kinds.contains(.redis) ? .redis : kinds[0]
             case "redis": .redis
             case "postgresql": .postgreSQL
@@ -37,5 +41,7 @@ package struct Contestant: Sendable {
     }
 
     /// Its own among servers of any kinds.
-    package func nodes(among urls: [String]) -> [String] { urls.filter { Server(url: $0) == server } }
+    package func nodes(among urls: [String]) -> [String] {
+        Array(urls.filter { Server(url: $0) == server }.prefix(usesOneServer ? 1 : urls.count))
+    }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastChaos
+import HoldfastTerminal
 
 /// The results of a benchmark as one page that needs no other file and no script.
 package struct BenchPage: Sendable {
@@ -35,6 +36,8 @@ package struct BenchPage: Sendable {
         package var clients: Int?
         /// The contestant's name, if several took turns.
         package var contestant: String?
+        /// The number of servers on which a contestant locks.
+        package var servers: Int?
         /// How often a lock was seen to have two holders.
         package var overlaps: Int = 0
 
@@ -146,17 +149,21 @@ package struct BenchPage: Sendable {
         return "<table class=\"pairs\">\(cells.joined())</table>"
     }
 
+    /// All tiles show the first load, because the figures of different loads cannot be compared.
     private var headline: String {
-        let all: [Load] = loads.map(\.results)
-        guard let first = all.first, let fastest = all.max(by: { $0.perSecond < $1.perSecond }) else { return "" }
+        guard let alike = grouped(by: \.name).first, let first = alike.first else { return "" }
         if first.contestant != nil {
             return tiles(
-                grouped(by: \.contestant).compactMap { $0.max { $0.perSecond < $1.perSecond } }.map {
-                    ("\($0.markedContestant), \($0.name)", "\(BenchText.amount($0.perSecond)) \(subject.unit)/s")
+                alike.map { load in
+                    let name: [String?] = [load.markedContestant, load.name, load.servers?.counted("server")]
+                    return (
+                        name.compactMap(\.self).joined(separator: ", "),
+                        "\(BenchText.amount(load.perSecond)) \(subject.unit)/s"
+                    )
                 })
         }
         return tiles([
-            ("\(subject.unit) per second, \(fastest.name)", BenchText.amount(fastest.perSecond)),
+            ("\(subject.unit) per second, \(first.name)", BenchText.amount(first.perSecond)),
             ("median latency, \(first.name)", time(50, of: first.latencies)),
             ("p99, \(first.name)", time(99, of: first.latencies)),
         ])

@@ -77,6 +77,7 @@ package struct BenchLocksReport: BenchRun {
         (library, adapterCost) = (inspection.library, outcome.cost?.inMicroseconds)
         if !inspection.excludes { overlaps += 1 }
         (summary.contestant, summary.overlaps) = (contestant, overlaps)
+        summary.servers = nodes
         summary.details += [
             ("library", inspection.library),
             ("a client waits", inspection.waits ? "in the library" : "by asking again within 5 ms"),

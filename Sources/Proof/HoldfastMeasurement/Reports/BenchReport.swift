@@ -7,14 +7,17 @@ package struct BenchReport<Run: BenchRun>: Encodable {
     package let machine: MachineFacts
     let ratios: [Ratio]
     package let comparisons: [RatioComparison]
+    /// Whether a signal has ended the benchmark. It then has only the first loads, or fewer rounds.
+    package var isInterrupted: Bool = false
 
-    private enum CodingKeys: String, CodingKey { case runs, machine, ratios, comparisons }
+    private enum CodingKeys: String, CodingKey { case runs, machine, ratios, comparisons, interrupted }
 
     package func encode(to encoder: any Encoder) throws {
         if runs.count == 1 { try runs[0].encode(to: encoder) }
         var fields: KeyedEncodingContainer<CodingKeys> = encoder.container(keyedBy: CodingKeys.self)
         if runs.count > 1 { try fields.encode(runs, forKey: .runs) }
         try fields.encode(machine, forKey: .machine)
+        if isInterrupted { try fields.encode(true, forKey: .interrupted) }
         if !ratios.isEmpty { try fields.encode(ratios, forKey: .ratios) }
         if !comparisons.isEmpty { try fields.encode(comparisons, forKey: .comparisons) }
     }
@@ -24,6 +27,7 @@ package struct BenchReport<Run: BenchRun>: Encodable {
     package func write(_ loads: [String], unit: String, to output: Output) throws {
         if runs.count == 1 { try runs[0].write(loads[0], to: output) } else { try writeOverview(unit, to: output) }
         if let overlap { try output.line("\n\(overlap.visible).") }
+        if isInterrupted { try output.line("\nThe benchmark was interrupted. These are its results so far.") }
         if comparisons.isEmpty { return }
         var table: Table = Table(RatioComparison.heads, right: [1, 2, 3])
         for one in comparisons {

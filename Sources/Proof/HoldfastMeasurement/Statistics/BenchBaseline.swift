@@ -23,7 +23,15 @@ package struct BenchBaseline: Sendable {
         guard let content = try? JSONDecoder().decode(Content.self, from: Data(text.utf8)) else {
             throw refusal("is not what 'holdfast bench … --json' prints")
         }
-        let ratios: [Ratio] = content.ratios ?? []
+        let ratios: [Ratio] = (content.ratios ?? []).map { stored in
+            // Up to 0.4.0, a lock on one server was described with the number of all servers.
+            let corrected: String = stored.load.replacing(/^[0-9]+ lock nodes/, with: "1 lock node")
+            let mayBeOnOne: Bool = stored.load.hasPrefix("1 ") || stored.load.contains("through an adapter")
+            guard mayBeOnOne, !loads.contains(stored.load), loads.contains(corrected) else { return stored }
+            var ratio: Ratio = stored
+            ratio.load = corrected
+            return ratio
+        }
         guard let first = ratios.first, ratios.allSatisfy({ (Ratio.fewestRounds...99).contains($0.rounds.count) })
         else { throw refusal("does not have \(Ratio.fewestRounds) to 99 rounds, so its noise is unknown") }
         guard ratios.allSatisfy({ $0.rounds.allSatisfy((0...1e12).contains) }) else {
