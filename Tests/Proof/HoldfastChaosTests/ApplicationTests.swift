@@ -60,6 +60,14 @@ import Testing
         #expect(scenario.application?.completing == 90)
     }
 
+    @Test func pausesThatHaveMetNoLockOfOursAreNamedAsAGap() throws {
+        let scenario = try Scenario(yaml: Application.example, name: "x", file: "x.yml")
+        let result = ChaosResult(
+            scenario, ChaosOptions(program: "holdfast"), try History([]), faults: [], isDrained: true,
+            progress: WorkloadProgress(), workersStarted: 2)
+        #expect(JUnitReport.text([result], []).contains("Not tested: a lease of another lock library"))
+    }
+
     @Test func aWaitingRunIsSettledOnlyIfNothingIsDue() {
         func standing(_ events: RunEvent...) -> ApplicationCheck.Standing {
             journal(events).standing(horizon: time(100), live: ["child"], isAnyAsking: false)

@@ -35,9 +35,9 @@ enum ChaosTable {
             ])
         }
         for line in table.lines(palette) { try output.line(line) }
-        if let remarks = result.search?.remarks, !remarks.isEmpty {
+        if !result.remarks.isEmpty {
             try output.line()
-            for remark in remarks { try output.line(remark.visible) }
+            for remark in result.remarks { try output.line(remark.visible) }
         }
         for judgement in result.judgements { try write(judgement, palette) }
         try output.line()

@@ -17,6 +17,7 @@ enum HTMLReport {
             \(section("Guarantees", guarantees(result)))
             \(violations(result))
             \(section("Search", result.search.map(search) ?? ""))
+            \(section("Limits", result.search == nil ? result.remarks.map { "<p>\(escape($0))</p>" }.joined() : ""))
             \(section("Timeline", Timeline(history, application).html()))
             \(section("Runs that faults have hit", application.runs))
             \(section("Faults", faults(result)))

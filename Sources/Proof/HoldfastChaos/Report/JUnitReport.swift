@@ -27,7 +27,8 @@ package enum JUnitReport {
             ]
         }
         let remarks: [String] =
-            result.search.map { ["    <system-out>\(escape($0.remarks.joined(separator: "\n")))</system-out>"] } ?? []
+            result.remarks.isEmpty
+            ? [] : ["    <system-out>\(escape(result.remarks.joined(separator: "\n")))</system-out>"]
         return [head] + result.judgements.flatMap { testCase($0, in: result) } + skipped + remarks + ["  </testsuite>"]
     }
 

@@ -24,6 +24,11 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     public var directory: String?
     /// Only `holdfast verify` searches a lock.
     public var search: SearchReport?
+    /// What the faults of an application's test could not show; nil if nothing is known to be missing.
+    public var untested: [String]?
+
+    /// The sentences that qualify the verdict.
+    package var remarks: [String] { search?.remarks ?? (untested ?? []).map { "Not tested: \($0)." } }
 
     init(
         _ scenario: Scenario, _ options: ChaosOptions, _ history: History, faults: [FaultTally], isDrained: Bool,
@@ -47,6 +52,14 @@ public struct ChaosResult: Sendable, Hashable, Codable {
             Self.judge(history, scenario, isDrained: isDrained, faults)
             + [Self.judgeWork(history, isDrained: isDrained, progress, stuck: workersStuck), Self.judgeFaults(faults)]
         verdict = judgements.map(\.verdict).combined
+        if scenario.application != nil, scenario.faults.contains(where: { $0.kind == .pause }),
+            history.operations(HistoryFunction.acquire).isEmpty
+        {
+            untested = [
+                "a lease of another lock library that is longer than the pauses. Chaos sees only Holdfast's locks; "
+                    + "'holdfast verify race' lets other ones expire"
+            ]
+        }
     }
 
     /// Judges a history alone, such as one that somebody else recorded. What its run planned, and whether all its work
