@@ -175,7 +175,7 @@ final class FaultyLink: Sendable {
             }
             do {
                 try half.pipeline.syncOperations.addHandler(
-                    Reader { bytes in self.relay(bytes, direction, of: pair) })
+                    ByteReader { bytes in self.relay(bytes, direction, of: pair) })
             } catch { return client.eventLoop.makeFailedFuture(error) }
         }
         return client.setOption(.autoRead, value: true).and(server.setOption(.autoRead, value: true)).map { _ in }
@@ -198,18 +198,5 @@ final class FaultyLink: Sendable {
             count { $0.dropped += 1 }
             pair.lose()
         }
-    }
-
-    /// Hands on what one half reads.
-    private final class Reader: ChannelInboundHandler, Sendable {
-        typealias InboundIn = ByteBuffer
-
-        private let receive: @Sendable (ByteBuffer) -> Void
-
-        init(_ receive: @escaping @Sendable (ByteBuffer) -> Void) { self.receive = receive }
-
-        func channelRead(context: ChannelHandlerContext, data: NIOAny) { receive(unwrapInboundIn(data)) }
-
-        func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
     }
 }

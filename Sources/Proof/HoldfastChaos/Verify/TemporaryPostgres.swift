@@ -1,9 +1,9 @@
 import Foundation
 import HoldfastProcess
-import HoldfastRuntime
+package import HoldfastRuntime
 
-/// A new PostgreSQL server on this machine, for the locks of one run.
-struct TemporaryPostgres {
+/// A new PostgreSQL server on this machine, for one test.
+package struct TemporaryPostgres {
     private static let nobody: UInt32 = 65534
     private static let startLimit: Duration = .seconds(30)
 
@@ -14,8 +14,11 @@ struct TemporaryPostgres {
 
     private var log: String { directory + "/log" }
 
+    package static var isInstalled: Bool { (try? findPrograms()) != nil }
+
     /// Runs `body` with the server's URL. Afterwards the server has ended, and its data is gone.
-    static func with<Value>(runtime: any Runtime, _ body: (String) async throws -> Value) async throws -> Value {
+    package static func with<Value>(runtime: any Runtime, _ body: (String) async throws -> Value) async throws -> Value
+    {
         let directory: String = FileManager.default.temporaryDirectory.path + "/holdfast-" + runtime.randomHex(bytes: 8)
         let server: TemporaryPostgres = TemporaryPostgres(
             programs: try findPrograms(), directory: directory, runtime: runtime)

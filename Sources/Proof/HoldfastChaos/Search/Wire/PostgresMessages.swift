@@ -2,15 +2,11 @@ import NIOCore
 
 /// Reads a piece of PostgreSQL's protocol for a story. A piece that is encrypted or cut off shows nothing.
 struct PostgresMessages {
-    private var messages: [(type: Character, body: ByteBuffer)] = []
+    private var messages: [PostgresMessage] = []
 
     init(_ bytes: ByteBuffer) {
         var bytes: ByteBuffer = bytes
-        while let type = bytes.readInteger(as: UInt8.self), let length = bytes.readInteger(as: Int32.self), length >= 4,
-            let body = bytes.readSlice(length: Int(length) - 4)
-        {
-            messages.append((Character(UnicodeScalar(type)), body))
-        }
+        while let message = PostgresMessage(from: &bytes) { messages.append(message) }
     }
 
     /// The SQL of the client's Query and Parse messages.

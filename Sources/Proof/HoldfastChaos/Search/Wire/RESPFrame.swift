@@ -1,10 +1,10 @@
 import Glibc
-import NIOCore
+package import NIOCore
 
 /// The place of one value of Redis' protocol, in version 2 or 3, at the beginning of a buffer. hiredis decodes such
 /// values, but does not tell where each one ends, and a link must pass on the very bytes that it has got.
-struct RESPFrame {
-    private(set) var length: Int = 0
+package struct RESPFrame {
+    package private(set) var length: Int = 0
     /// The places of the strings and numbers in it. Nil stands for a null.
     private var scalars: [Range<Int>?] = []
 
@@ -12,7 +12,7 @@ struct RESPFrame {
     private static let largestSize: Int = 1 << 30
 
     /// Nil if the value is not complete.
-    init?(_ buffer: ByteBuffer) {
+    package init?(_ buffer: ByteBuffer) {
         let isComplete: Bool = buffer.withUnsafeReadableBytes { read($0) }
         if !isComplete { return nil }
     }
@@ -22,6 +22,11 @@ struct RESPFrame {
             place.flatMap { buffer.getString(at: buffer.readerIndex + $0.lowerBound, length: min($0.count, 400)) }
                 ?? "nil"
         }
+    }
+
+    /// The whole strings and numbers. Nil stands for a null.
+    package func values(of buffer: ByteBuffer) -> [[UInt8]?] {
+        scalars.map { $0.flatMap { buffer.getBytes(at: buffer.readerIndex + $0.lowerBound, length: $0.count) } }
     }
 
     private mutating func read(_ bytes: UnsafeRawBufferPointer) -> Bool {
