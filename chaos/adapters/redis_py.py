@@ -9,6 +9,7 @@ import protocol
 class Adapter(protocol.Adapter):
     library = f"redis-py {redis.__version__} Lock"
     node_count = 1
+    local_rivals = True
 
     def open(self, nodes):
         self.node = protocol.connect(nodes[0], 0.25)

@@ -35,7 +35,8 @@ struct LockSearch: Sendable {
     private func search(with runner: SceneRunner, _ progress: SearchProgress) async throws -> SearchRecord {
         var record: SearchRecord = SearchRecord(library: library, accepted: accepted)
         var setting: ScenePlay.Setting = ScenePlay.Setting(
-            library: library, timing: SceneTiming(longestLease: library.longestLease), nodes: [])
+            library: library,
+            timing: SceneTiming(shortestLease: library.shortestLease, longestLease: library.longestLease), nodes: [])
         let situations: [Situation] = Situation.all(
             of: library, writes: library.issuesTokens || faults.contains(.pause))
 

@@ -112,6 +112,9 @@ final class SceneRunner: Sendable {
             case .unreached:
                 misses += 1
                 if misses == Self.mostMisses || scene.loss != nil { return outcome }
+                if misses == Self.mostMisses - 1, scene.outlastsLease, scene.situation.start == .own {
+                    setting.timing = setting.timing.stretched
+                }
                 continue
             case .inconclusive:
                 if relaxations >= Self.mostRelaxations { return outcome }

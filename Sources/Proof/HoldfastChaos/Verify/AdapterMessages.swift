@@ -85,6 +85,10 @@ public struct AdapterReply: Sendable, Hashable, Codable {
         public var session: Bool?
         /// open: the longest lease that the library grants.
         public var longestLease: Int64?
+        /// open: the shortest lease that the library grants. A fixed lease is both the shortest and the longest.
+        public var shortestLease: Int64?
+        /// open: whether two acquisitions in one process exclude each other, as those of two processes do.
+        public var localRivals: Bool?
         /// acquire: the value that identifies the lease in the release.
         public var lease: String?
         /// acquire: the fencing token, if there is one.
@@ -98,6 +102,8 @@ public struct AdapterReply: Sendable, Hashable, Codable {
         private enum CodingKeys: String, CodingKey {
             case nodes, server, library, tokens, extends, waits, shared, semaphores, session, lease, token, value
             case longestLease = "max_ttl_ms"
+            case shortestLease = "min_ttl_ms"
+            case localRivals = "local_rivals"
             case version = "protocol"
             case until = "until_ns"
         }

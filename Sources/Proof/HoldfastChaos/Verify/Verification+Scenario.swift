@@ -10,7 +10,9 @@ extension Verification {
         scenario.topology.nodes = nodes
         scenario.topology.workers = options.clients
         scenario.budget.seconds = options.seconds
-        scenario.workload.lockTTL = Self.lockTTL
+        scenario.workload.lockTTL = max(Self.lockTTL, record.library.shortestLease ?? .zero)
+        let excess: Duration = scenario.workload.lockTTL - Self.lockTTL
+        scenario.budget.recovery += excess * 2
         scenario.workload.keys = 2
         // An adapter does one thing at a time.
         if library != nil { scenario.workload.concurrency = 1 }
@@ -27,6 +29,12 @@ extension Verification {
             !excused.contains($0)
         }
         scenario.faults = randomFaults(after: &record, nodes: nodes).map { specification($0, nodes: nodes) }
+        // A pause must outlast the lease.
+        for place in scenario.faults.indices where scenario.faults[place].kind == .pause {
+            scenario.faults[place].spans = scenario.faults[place].spans.map {
+                ($0.lowerBound + excess)...($0.upperBound + excess)
+            }
+        }
         return scenario
     }
 

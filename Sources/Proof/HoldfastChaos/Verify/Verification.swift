@@ -162,6 +162,7 @@ public struct Verification: Sendable {
         var process = try await AdapterProcess.start(servers.adapter, log: servers.log, runtime: runtime)
         do {
             let answer = try await process.open(nodes: servers.nodes.map(\.url), store: servers.store)
+            try LockLibrary(answer).checkLeases()
             try await Self.tryLock(with: &process)
             servers.hasStrays = process.process.hasStrays
             await process.stop()

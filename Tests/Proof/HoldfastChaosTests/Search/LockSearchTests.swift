@@ -66,6 +66,26 @@ import Testing
         #expect(record.report.untested.contains("nodes 2,3, which the library never used"))
     }
 
+    @Test func leasesOwnersAndCrashesGetTheirVerdicts() async throws {
+        let variants: [(String, LockRule?)] = [
+            ("fixed-lease", nil), ("del-by-clock", .formerHolder), ("del-by-clock-briefly", nil),
+            ("owner-is-process", .formerHolder), ("crash", nil),
+        ]
+        let records = try await variants.concurrentMap { variant, rule in
+            var record = try await Self.search("lease_mistakes.py \(variant)", faults: [.pause], expecting: rule)
+            let outcomes = record.outcomes
+            record = SearchRecord(library: record.library, accepted: [FindingName("no-tokens")].compactMap(\.self))
+            record.outcomes = outcomes
+            return record.judgements.filter { $0.verdict != .valid }
+        }
+        #expect(records[0].isEmpty)
+        let advice = records.map { $0.first?.violations.first?.sentence ?? "" }
+        #expect(advice[1].contains("as a plain DEL does") && !advice[1].contains("GET"), "\(records[1])")
+        #expect(records[2].contains { $0.guarantee.contains("former holder") && $0.verdict == .unknown })
+        #expect(advice[3].contains("two owners in one process"), "\(records[3])")
+        #expect(records[4].contains { $0.doubt?.contains("nobody has caught this") == true }, "\(records[4])")
+    }
+
     /// Scenes mostly wait, so the mistakes of a group are searched at the same time.
     @Test(arguments: [
         [

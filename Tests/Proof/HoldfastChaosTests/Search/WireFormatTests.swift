@@ -30,6 +30,17 @@ struct WireFormatTests {
         }
     }
 
+    @Test func aStoryTellsARepeatedRoundOnce() {
+        var story = Story()
+        for left in [480, 460, 420, 340] {
+            story.add("B is refused for \(left) ms")
+            story.add("C is refused")
+        }
+        story.add("B gets it")
+        let remark = "    (the last 2 lines repeat 3 more times)"
+        #expect(story.lines(lock: "x") == ["B is refused for 480 ms", "C is refused", remark, "B gets it"])
+    }
+
     @Test func aStoryHasNoPasswords() {
         for command in ["*2\r\n$4\r\nauth\r\n$6\r\nsesame\r\n", "HELLO 3 AUTH default sesame\r\n", "AUTH sesame\r\n"] {
             #expect(WireFormat.redis.command(ByteBuffer(string: command)) == nil)

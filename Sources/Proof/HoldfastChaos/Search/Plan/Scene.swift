@@ -73,6 +73,12 @@ struct Scene: Sendable, Hashable {
 
     var disturbances: Int { [strike != nil, outage != nil, loss != nil].count { $0 } }
 
+    /// The rule that the scene's strike is meant to break.
+    var rule: LockRule {
+        if strike?.disturbance == .kill { return .stuckLock }
+        return [.release, .extend].contains(situation.operation) ? .formerHolder : .twoHolders
+    }
+
     var restartsNodes: Bool { strike?.disturbance == .restart || outage == .restart || outage == .amnesia }
 
     /// Whether no command of A is lost or late, so that A has no excuse for leaving the lock taken.

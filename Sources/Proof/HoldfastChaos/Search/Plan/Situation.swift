@@ -40,6 +40,8 @@ struct Situation: Sendable, Hashable {
     let start: Start
     let mode: Mode
     let rivalMode: Mode
+    /// Whether the rival is a second owner in A's process.
+    private(set) var hasLocalRival: Bool = false
 
     init(_ operation: Operation, _ start: Start, as mode: Mode = .exclusive, against rivalMode: Mode? = nil) {
         self.operation = operation
@@ -74,6 +76,12 @@ struct Situation: Sendable, Hashable {
         if library.extends, library.hasSemaphores {
             all += [Start.own, .overtaken].map { Situation(.extend, $0, as: .permit) }
         }
+        if library.hasLocalRivals {
+            var local: [Situation] = [Situation(.acquire, .held)]
+            if !library.isSession { local.append(Situation(.release, .overtaken)) }
+            for place in local.indices { local[place].hasLocalRival = true }
+            all += local
+        }
         return all
     }
 
@@ -86,6 +94,7 @@ struct Situation: Sendable, Hashable {
     /// the same as a simpler one.
     var hasPoints: Bool {
         operation != .write && start != .superseded && start != .accompanied && self != Situation(.wait, .abandoned)
+            && !hasLocalRival
     }
 
     /// The words for reports.
@@ -106,7 +115,7 @@ struct Situation: Sendable, Hashable {
         case (.shared, .shared): "\(verb) \(object), among readers"
         case (.shared, _): "\(verb) \(object), reader against writer"
         case (_, .shared): "\(verb) \(object), writer against reader"
-        default: "\(verb) \(object)"
+        default: "\(verb) \(object)\(hasLocalRival ? ", within one process" : "")"
         }
     }
 }

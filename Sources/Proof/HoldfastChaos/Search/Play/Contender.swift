@@ -28,6 +28,8 @@ final class Contender: Sendable {
     let tap: Wiretap
     private let links: Links
     private let servers: SearchServers
+    /// Each client has its own, so that its last words are not those of another.
+    private let log: String
     private let runtime: any Runtime
     private let state: Mutex<State> = Mutex(State())
 
@@ -35,6 +37,7 @@ final class Contender: Sendable {
         self.name = name
         self.servers = servers
         self.runtime = runtime
+        log = "\(servers.log).\(runtime.randomHex(bytes: 6))"
         tap = Wiretap(servers.format)
         links = try await Links.start(workers: 1, nodes: servers.nodes, tap: tap, runtime: runtime)
     }
@@ -57,10 +60,10 @@ final class Contender: Sendable {
     func start(within limit: Duration = AdapterProcess.startDeadline) async throws {
         let began: Instant = runtime.now
         var adapter: AdapterProcess = try await AdapterProcess.start(
-            servers.adapter, log: servers.log, runtime: runtime)
+            servers.adapter, log: log, runtime: runtime)
         do { _ = try await adapter.open(nodes: links.urls(for: 0), store: servers.store, within: limit) } catch {
             await adapter.kill()
-            throw ChaosError("\(error)").quoting(log: servers.log)
+            throw ChaosError("\(error)").quoting(log: log)
         }
         state.withLock { [adapter] in
             $0 = State(adapter: adapter, cut: $0.cut, startTime: began.duration(to: runtime.now))
@@ -79,7 +82,7 @@ final class Contender: Sendable {
                 result = .failure(failure)
             } catch {
                 await stop()
-                result = .failure(AdapterReply.Failure(.failed, "\(error)"))
+                result = .failure(AdapterReply.Failure(.failed, ChaosError("\(error)").quoting(log: log).description))
             }
             state.withLock { [adapter] in if $0.adapter != nil { $0.adapter = adapter } }
         }

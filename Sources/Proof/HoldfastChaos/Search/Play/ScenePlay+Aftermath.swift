@@ -93,8 +93,8 @@ extension ScenePlay {
         // A command on which its client has given up may have left a key that only its lease removes.
         let withLongLeases: [Contender] = scene.outlastsLease ? [b, c] : [a, b, c]
         let gaveUp: Bool = withLongLeases.contains { $0.tap.abandoned > 0 }
-        let soonest: Instant = runtime.now.advanced(by: timing.expiry * 2)
-        let margin: Duration = timing.short
+        let margin: Duration = timing.isFixed ? timing.long / 4 : timing.short
+        let soonest: Instant = runtime.now.advanced(by: timing.isFixed ? margin : timing.expiry * 2)
         if !gaveUp, !scene.restartsNodes {
             if let last = lastRelease, last.until.advanced(by: .zero - margin) > soonest {
                 return (

@@ -72,11 +72,13 @@ extension ScenePlay {
         let ttl: Duration = .milliseconds(request.ttl ?? 0)
         let until: Instant = try library.end(
             of: answer, ttl: ttl, asked: response.asked, now: response.answered, needsToken: mode == .exclusive)
+        let isSecond: Bool = situation.hasLocalRival && grants.contains { $0.client === client }
         let tenure: Tenures.Tenure = Tenures.Tenure(
-            client: client.name, mode: mode, token: answer.token, asked: response.asked, from: response.answered,
+            client: isSecond ? Self.localRival : client.name, mode: mode, token: answer.token, asked: response.asked,
+            from: response.answered,
             until: until)
-        grants.append(
-            Grant(client: client, tenure: tenures.add(tenure), lease: answer.lease, isLong: ttl > timing.short))
+        let isLong: Bool = timing.isFixed ? !scene.outlastsLease && situation.start != .abandoned : ttl > timing.short
+        grants.append(Grant(client: client, tenure: tenures.add(tenure), lease: answer.lease, isLong: isLong))
         lastRelease = nil
         try judge()
     }

@@ -39,6 +39,8 @@ final class ScenePlay {
         var nodes: Set<Int>
         /// The time from the grant to a client that then stood still, until the next grant.
         var expiry: Duration?
+        /// The names of all commands that the clients have sent.
+        var seen: Set<String> = []
     }
 
     /// A grant that its client has not released.
@@ -87,8 +89,12 @@ final class ScenePlay {
         var ending: Ending = .passed
         do {
             try await cast.prepare(setting, away: beyondRival)
-            try await setUp()
-            try await operate()
+            if situation.hasLocalRival {
+                try await meetLocalRival()
+            } else {
+                try await setUp()
+                try await operate()
+            }
             try await checkExclusion()
             try await checkAvailability()
             try await checkRecovery(of: [a])
@@ -100,8 +106,10 @@ final class ScenePlay {
         var lines: [String] = []
         if case .breach(let breach) = ending { lines = story.lines(lock: lock) + [breach.evidence] }
         let nodes: Set<Int> = Set([a, b, c].flatMap { $0.tap.commands.map(\.node) })
+        let seen = Set([a, b, c].flatMap { $0.tap.commands.map(\.text.name) })
         try await tidy()
-        return Outcome(scene: scene, ending: ending, story: lines, commands: learned, nodes: nodes, expiry: expiry)
+        return Outcome(
+            scene: scene, ending: ending, story: lines, commands: learned, nodes: nodes, expiry: expiry, seen: seen)
     }
 
     /// Two holders are the work of a former holder, if its release or extension has come between them.

@@ -10,11 +10,16 @@ struct KnownMistake: Sendable {
         self.repair = repair
     }
 
-    init(breaking rule: LockRule, in scene: Scene) {
+    /// - Parameter seen: The names of the commands in the story. The advice blames no other command.
+    init(breaking rule: LockRule, in scene: Scene, seen: Set<String>) {
         self =
             switch rule {
+            case .twoHolders where scene.situation.hasLocalRival, .formerHolder where scene.situation.hasLocalRival:
+                Self(
+                    "the lock did not tell two owners in one process apart",
+                    repair: "give each acquisition an identity of its own, not that of its process or connection")
             case .twoHolders: Self.twoHolders(in: scene)
-            case .formerHolder: Self.formerHolder(in: scene)
+            case .formerHolder: Self.formerHolder(in: scene, seen)
             case .tokenOrder:
                 Self(
                     "a later holder got no larger token",
@@ -29,7 +34,7 @@ struct KnownMistake: Sendable {
                 Self(
                     "a lock without fencing tokens cannot stop a holder that was paused beyond its lease",
                     repair: "issue a growing token with each grant; if the lock does not promise that, accept this")
-            case .freeLock: Self.freeLock(in: scene)
+            case .freeLock: Self.freeLock(in: scene, seen)
             case .minority:
                 Self(
                     "no lock was granted while a minority of the nodes was away",
@@ -47,8 +52,9 @@ struct KnownMistake: Sendable {
             case .stuckLock:
                 Self(
                     "the lock stayed taken after its lease had ended",
-                    repair: "set the value and its expiry in one command, as SET … NX PX does, and let only the holder "
-                        + "renew it")
+                    repair: "set the value and its expiry in one command"
+                        + (seen.contains("SETNX") ? ", as SET … NX PX does" : "") + ", and let only the holder renew it"
+                )
             case .missedTurn:
                 Self(
                     "a waiting client did not get the lock when it became free",
@@ -88,34 +94,40 @@ struct KnownMistake: Sendable {
         case (_, nil):
             Self(
                 "the lock was granted while another client held it",
-                repair: "take it with one SET … NX PX for the whole lease, and let a client delete only its own value")
+                repair: "test and take it in one step for the whole lease, and let a client delete only its own value")
         }
     }
 
-    private static func formerHolder(in scene: Scene) -> Self {
-        switch (scene.situation.operation, scene.strike) {
+    private static func formerHolder(in scene: Scene, _ seen: Set<String>) -> Self {
+        func blame(_ commands: String...) -> String {
+            commands.first(where: seen.contains).map { ", as a plain \($0) does" } ?? ""
+        }
+        return switch (scene.situation.operation, scene.strike) {
         case (.extend, _):
             Self(
-                "a holder whose lease had ended extended a lock that was no longer its own, as a plain PEXPIRE does",
-                repair: "compare the lease's value and extend it in one script, and fail if the key is gone")
+                "a holder whose lease had ended extended a lock that was no longer its own"
+                    + blame("PEXPIRE", "EXPIRE"),
+                repair: "compare the lease's value and extend it in one step, and fail if the key is gone")
         case (_, nil):
             Self(
-                "a holder whose lease had ended released the lock of the next holder, as a plain DEL does",
-                repair: "store a random value for each lease, and compare and delete it in one script")
+                "a holder whose lease had ended released the lock of the next holder" + blame("DEL", "UNLINK"),
+                repair: "store a random value for each lease, and compare and delete it in one step")
         default:
             Self(
-                "a release that was interrupted freed the lock of the next holder, as GET and then DEL do",
-                repair: "compare the lease's value and delete it in one script")
+                "a release that was interrupted freed the lock of the next holder"
+                    + (seen.isSuperset(of: ["GET", "DEL"]) ? ", as GET and then DEL do" : blame("DEL", "UNLINK")),
+                repair: "compare the lease's value and delete it in one step")
         }
     }
 
-    private static func freeLock(in scene: Scene) -> Self {
+    private static func freeLock(in scene: Scene, _ seen: Set<String>) -> Self {
         if scene.isLossless {
             return Self(
                 "a free lock was not granted", repair: "let a refused client give back the parts that it has got")
         }
         return Self(
             "a client could not take and release a lock after an error",
-            repair: "connect again after an error, and send a script's source after NOSCRIPT")
+            repair: "connect again after an error"
+                + (seen.contains("EVALSHA") ? ", and send a script's source after NOSCRIPT" : ""))
     }
 }

@@ -39,15 +39,23 @@ struct SearchRecord: Sendable {
 
     var judgements: [Judgement] {
         let findings: [(name: FindingName, outcome: ScenePlay.Outcome)] = findings
+        let unplayed: [Scene] = unplayed
         var judgements: [Judgement] = []
         for rule in LockRule.allCases {
             let broken: [(name: FindingName, outcome: ScenePlay.Outcome)] = findings.filter { $0.name.rule == rule }
             var judgement: Judgement = Judgement("search: \(rule.guarantee)")
             for (name, outcome) in broken where !isAccepted(name) {
-                let mistake: KnownMistake = KnownMistake(breaking: rule, in: outcome.scene)
+                let mistake = KnownMistake(breaking: rule, in: outcome.scene, seen: outcome.seen)
                 judgement.accuse(Violation(mistake.sentence, finding: name.description, story: outcome.story))
             }
-            if judgement.verdict == .invalid || broken.isEmpty && wasTested(rule) { judgements.append(judgement) }
+            if broken.isEmpty, let scene = unplayed.first(where: { $0.rule == rule }),
+                !isAccepted(FindingName(rule, in: scene.situation))
+            {
+                judgement.doubt(
+                    "\(scene.situation.title): the library did not send its usual command in the scene that was to "
+                        + "disturb it. If that depends on the length of the lease, declare min_ttl_ms")
+            }
+            if judgement.verdict != .valid || broken.isEmpty && wasTested(rule) { judgements.append(judgement) }
         }
         var decided: Judgement = Judgement("search: each scene was decided")
         decided.figures = [Judgement.Figure("scenes", outcomes.count(where: \.wasReached))]
@@ -55,6 +63,19 @@ struct SearchRecord: Sendable {
             if let doubt = outcome.doubt { decided.doubt("\(outcome.scene.situation.title): \(doubt)") }
         }
         return judgements + [decided]
+    }
+
+    /// The scenes that no node has played, although other scenes show that the operation usually sends their command.
+    /// A waiter is left out, because the number of its commands depends on time.
+    private var unplayed: [Scene] {
+        let single: [ScenePlay.Outcome] = outcomes.filter { $0.scene.strike != nil && $0.scene.disturbances == 1 }
+        let played: [Scene] = single.filter(\.wasReached).map(\.scene)
+        return single.filter { !$0.wasReached && $0.scene.situation.operation != .wait }.map(\.scene).filter { scene in
+            let alike: [Scene] = played.filter {
+                $0.situation == scene.situation && $0.strike?.point.ordinal == scene.strike?.point.ordinal
+            }
+            return !alike.isEmpty && !alike.contains { $0.rule == scene.rule && $0.isLossless == scene.isLossless }
+        }
     }
 
     private func wasTested(_ rule: LockRule) -> Bool {
@@ -82,7 +103,7 @@ struct SearchRecord: Sendable {
         return SearchReport(
             points: points, untested: library.limits + untested + leftOut,
             accepted: found.filter { isAccepted($0.name) }.map { name, outcome in
-                let mistake: KnownMistake = KnownMistake(breaking: name.rule, in: outcome.scene)
+                let mistake = KnownMistake(breaking: name.rule, in: outcome.scene, seen: outcome.seen)
                 return Violation(mistake.what, finding: name.description, story: outcome.story)
             },
             gone: gone.map(\.description))

@@ -76,6 +76,8 @@ package struct Story {
                 return ["  \(Self.mark)\(Self.names([command.node]))  \(text)\(remark.isEmpty ? "" : "  (\(remark))")"]
             }
         }
+        // Random values and remaining times differ from one attempt to the next.
+        .foldingRounds(by: { $0.replacing(/[0-9a-f]{6}…|[0-9]{2,}/, with: "") }) { "    \($1)" }
     }
 
     /// Equal commands to several nodes share a line.
@@ -148,7 +150,11 @@ extension Story {
     static func result(of response: Contender.Response, to request: AdapterRequest, isSession: Bool) -> String {
         switch response.result {
         case .failure(let failure):
-            return failure.kind == .held ? "is refused" : "is told: \(String(failure.description.prefix(longestLine)))"
+            if failure.kind == .held { return "is refused" }
+            // The last line of an adapter that has crashed names its error.
+            let lines: [Substring] = failure.description.split(separator: "\n")
+            let told: [Substring] = (lines.prefix(1) + lines.dropFirst().suffix(1)).map { $0.drop { $0 == " " } }
+            return "is told: " + told.map { $0.prefix(longestLine) }.joined(separator: " ")
         case .success(let answer):
             guard request.op == .acquire, let ttl = request.ttl else { return "" }
             return "gets it" + (isSession ? "" : " for \(ttl) ms")

@@ -100,6 +100,12 @@ class Adapter:
     """What those servers are: "redis" or "postgresql"."""
     session_locks: bool = False
     """Whether a lock lasts as long as its holder's connection, instead of a lease."""
+    min_ttl_ms: int | None = None
+    """The shortest lease that the library grants, at most 5000."""
+    fixed_ttl_ms: int | None = None
+    """The lease of a library that has one length for all locks, 1000 to 5000."""
+    local_rivals: bool = False
+    """Whether two calls of `acquire` in one process exclude each other. A reentrant lock must leave this off."""
 
     def __init__(self) -> None:
         self.leases: dict[str, Any] = {}
@@ -184,8 +190,9 @@ class Adapter:
             self.store = connect(request["store"])
             self.open(request["nodes"])
             claims = {claim: getattr(type(self), name) is not getattr(Adapter, name) for claim, name in _CLAIMS.items()}
-            claims |= {"tokens": self.tokens, "session": self.session_locks}
-            return {"protocol": 1, "library": self.library, **claims}
+            claims |= {"tokens": self.tokens, "session": self.session_locks, "local_rivals": self.local_rivals}
+            leases = {"min_ttl_ms": self.fixed_ttl_ms or self.min_ttl_ms, "max_ttl_ms": self.fixed_ttl_ms}
+            return {"protocol": 1, "library": self.library, **claims, **leases}
         if "lease" in request and request["lease"] not in self.leases:
             raise Failure("invalid", "no such lease")
         if op == "acquire" and "lease" in request:
