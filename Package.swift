@@ -83,6 +83,7 @@ let package = Package(
         .library(name: "HoldfastServices", targets: ["HoldfastServices"]),
         .library(name: "HoldfastTraces", targets: ["HoldfastTraces"]),
         .library(name: "HoldfastTesting", targets: ["HoldfastTesting"]),
+        .library(name: "HoldfastRaces", targets: ["HoldfastRaces"]),
     ],
     // One trait only: SwiftPM passes several to the compiler in a random order, and then compiles everything again.
     traits: [
@@ -267,7 +268,7 @@ add(
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastBridge", "HoldfastChaos", "HoldfastCluster",
                 "HoldfastConnection", "HoldfastCrashTesting", "HoldfastDocuments", "HoldfastEncryption",
                 "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastMCP", "HoldfastMeasurement",
+                "HoldfastMCP", "HoldfastMeasurement", "HoldfastRaces",
                 "HoldfastMetrics", "HoldfastPostgres", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
                 "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTerminal", "HoldfastTraces",
                 "HoldfastValues", arguments, log, metrics, nioCore, nioPosix, tracing,
@@ -295,10 +296,16 @@ add(
                 algorithms, histogram, "HoldfastTerminal",
             ]),
         module(
+            "HoldfastRaces",
+            [
+                "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastLocks", "HoldfastPostgres",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal", nioCore, nioPosix,
+            ]),
+        module(
             "HoldfastCrashTesting",
             [
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastChaos", "HoldfastHTTP", "HoldfastHistory",
-                "HoldfastProcess", "HoldfastRuntime", "HoldfastYAML", nioCore, nioHTTP1, nioPosix,
+                "HoldfastProcess", "HoldfastRaces", "HoldfastRuntime", "HoldfastYAML", nioCore, nioHTTP1, nioPosix,
             ]),
         program("HoldfastDemo", ["HoldfastChaos", "HoldfastProcess", "HoldfastTerminal"]),
     ])
@@ -568,8 +575,9 @@ add(
             "HoldfastCrashTestingTests",
             [
                 "HoldfastAgents", "HoldfastChaos", "HoldfastCrashTesting", "HoldfastHistory", "HoldfastMain",
-                "HoldfastProcess", "LocalHTTPServer", "TestWorld",
+                "HoldfastProcess", "HoldfastRaces", "LocalHTTPServer", "TestWorld",
             ]),
+        tests("HoldfastRacesTests", ["HoldfastRaces", "HoldfastRedis", "HoldfastRuntime", nioCore]),
     ])
 
 add(

@@ -1,5 +1,6 @@
 import HoldfastAgents
 import HoldfastChaos
+import HoldfastRaces
 import Testing
 
 @testable import HoldfastCrashTesting

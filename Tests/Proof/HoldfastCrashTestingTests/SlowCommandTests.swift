@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastAgents
 import HoldfastProcess
+import HoldfastRaces
 import LocalHTTPServer
 import TestTags
 import TestWorld

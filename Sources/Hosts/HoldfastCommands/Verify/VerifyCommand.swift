@@ -26,7 +26,8 @@ struct VerifyCommand: AsyncParsableCommand {
             it. Nothing that was acknowledged may be lost, and no effect may happen twice. All keys begin with \
             rq:verify- and are deleted at the end. Lock nodes are optional; they keep the witness's marks.
 
-            'holdfast verify agent' crash-tests your own agent instead, in any language, and needs no servers.
+            'holdfast verify agent' crash-tests your own agent instead, in any language, and needs no servers. \
+            'holdfast verify race' finds the races of an application that uses locks.
 
             Exit status: 0 every guarantee held, 1 a guarantee was violated, 2 there is no verdict: the result is \
             undecided, the nodes are not safe, the run failed or the command line is wrong, 69 the nodes do not answer.
@@ -38,7 +39,7 @@ struct VerifyCommand: AsyncParsableCommand {
               holdfast verify --failover --seconds 120 --store 'redis+sentinel://a,b,c/main?replicas=1'
               holdfast verify --nodes rediss://a,rediss://b,rediss://c --tls-ca ca.pem
             """,
-        subcommands: [VerifyAgent.self, VerifyAgentProcess.self])
+        subcommands: [VerifyAgent.self, VerifyAgentProcess.self, VerifyRace.self, VerifyRaceHost.self])
 
     @Option(
         help: ArgumentHelp(

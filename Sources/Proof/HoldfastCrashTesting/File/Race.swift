@@ -1,11 +1,5 @@
 import HoldfastAgents
-
-/// One of the two tasks of a race.
-package enum Racer: String, Sendable, CaseIterable, Codable {
-    case a, b
-
-    var other: Racer { self == .a ? .b : .a }
-}
+import HoldfastRaces
 
 /// Two tasks that work on the same data at the same time.
 struct Race: Sendable {

@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastRaces
 import HoldfastRuntime
 
 /// The model of a race. It is competent: it computes each write from its newest reads, and reads again when a write is

@@ -1,3 +1,5 @@
+package import HoldfastRaces
+
 /// One task in one run of a race: its command, and the requests that are held back.
 struct Lane: Sendable {
     struct Held: Sendable {

@@ -1,3 +1,5 @@
+import HoldfastRaces
+
 /// Compares the result of an interleaving with those of the serial orders, and names the cause of a difference.
 struct RaceJudge: Sendable {
     private typealias Judgement = (outcome: Outcome, finding: String?, cause: String?)

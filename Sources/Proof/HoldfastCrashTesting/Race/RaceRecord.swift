@@ -1,3 +1,5 @@
+import HoldfastRaces
+
 /// The part of a run's record that only a race has.
 struct RaceRecord: Sendable {
     var schedule: Schedule

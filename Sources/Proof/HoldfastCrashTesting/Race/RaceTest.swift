@@ -1,4 +1,5 @@
 import HoldfastChaos
+import HoldfastRaces
 import HoldfastRuntime
 
 /// Tests whether two tasks that run at the same time end as they do one after the other.

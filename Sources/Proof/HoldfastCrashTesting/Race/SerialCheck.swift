@@ -1,3 +1,5 @@
+import HoldfastRaces
+
 /// Finds out whether the serial orders show enough to judge the interleavings. A test that sees nothing must not pass.
 struct SerialCheck {
     let file: CrashFile

@@ -1,6 +1,7 @@
 import HoldfastAgents
 import HoldfastChaos
 import HoldfastProcess
+import HoldfastRaces
 import HoldfastRuntime
 
 /// Lets the two tasks of a race take one step at a time.

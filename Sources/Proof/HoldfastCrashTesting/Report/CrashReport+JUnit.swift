@@ -1,4 +1,5 @@
 import HoldfastChaos
+import HoldfastRaces
 
 extension CrashReport {
     /// The XML that CI servers read, with a test case for each run.

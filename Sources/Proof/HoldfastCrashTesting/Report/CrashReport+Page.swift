@@ -1,5 +1,6 @@
 import HoldfastChaos
 import HoldfastHistory
+import HoldfastRaces
 
 extension CrashReport {
     /// One page that needs nothing else: the table of runs, and a timeline for each that went wrong.

@@ -1,5 +1,6 @@
 package import HoldfastAgents
 package import HoldfastHistory
+package import HoldfastRaces
 
 /// The verdict on one run.
 package enum Outcome: String, Sendable, CaseIterable, Codable {

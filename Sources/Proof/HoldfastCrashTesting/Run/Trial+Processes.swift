@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastChaos
 import HoldfastProcess
+import HoldfastRaces
 import HoldfastRuntime
 
 /// A command of the crash file that a run has started.

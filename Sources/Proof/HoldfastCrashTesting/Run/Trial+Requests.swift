@@ -1,4 +1,5 @@
 import HoldfastAgents
+import HoldfastRaces
 import HoldfastRuntime
 
 /// A request at a boundary.

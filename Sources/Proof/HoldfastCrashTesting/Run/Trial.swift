@@ -2,6 +2,7 @@ import Foundation
 import HoldfastAgents
 import HoldfastHTTP
 import HoldfastProcess
+import HoldfastRaces
 import HoldfastRuntime
 
 /// One run of the program with its own stand-ins, and with at most one fault or with the two tasks of a race.

@@ -1,5 +1,6 @@
 import HoldfastAgents
 import HoldfastHTTP
+import HoldfastRaces
 
 /// The state of the stand-in services in a race: a read shows the writes before it.
 struct Records: Sendable {

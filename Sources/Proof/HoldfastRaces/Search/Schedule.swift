@@ -2,31 +2,31 @@
 ///
 /// The first steps are planned. After them a task goes on as long as it can, so each branch has one more preemption
 /// than this run, as in CHESS (Musuvathi and Qadeer, "Iterative Context Bounding", 2007).
-struct Schedule: Sendable {
-    let planned: [Racer]
-    private(set) var taken: [Racer] = []
+package struct Schedule: Sendable {
+    package let planned: [Racer]
+    package private(set) var taken: [Racer] = []
     /// The plans that differ from this run in one choice that it did not plan.
-    private(set) var branches: [[Racer]] = []
+    package private(set) var branches: [[Racer]] = []
     /// Whether a task could not take a planned step.
-    private(set) var hasDiverged: Bool = false
+    package private(set) var hasDiverged: Bool = false
 
-    init(_ planned: [Racer]) { self.planned = planned }
+    package init(_ planned: [Racer]) { self.planned = planned }
 
     /// One task runs to its end, and then the other starts.
-    var isSerial: Bool { planned.count == 1 }
+    package var isSerial: Bool { planned.count == 1 }
 
-    var name: String {
+    package var name: String {
         isSerial ? "\(planned[0].rawValue)-then-\(planned[0].other.rawValue)" : planned.map(\.rawValue).joined()
     }
 
     /// The task for which the next step is planned.
-    var wanted: Racer? { hasDiverged ? nil : planned.dropFirst(taken.count).first }
+    package var wanted: Racer? { hasDiverged ? nil : planned.dropFirst(taken.count).first }
 
     /// - Parameters:
     ///   - ready: The tasks that can take a step.
     ///   - retrying: Those of them that keep failing. They go last, so that the other can release what they need.
     /// - Returns: nil if no task is ready.
-    mutating func choose(from ready: [Racer], retrying: [Racer] = []) -> Racer? {
+    package mutating func choose(from ready: [Racer], retrying: [Racer] = []) -> Racer? {
         let eager: [Racer] = ready.filter { !retrying.contains($0) }
         let options: [Racer] = eager.isEmpty ? ready : eager
         guard var choice = options.first(where: { $0 == taken.last }) ?? options.first else { return nil }
@@ -42,7 +42,7 @@ struct Schedule: Sendable {
 
 extension Schedule {
     /// The schedule with this name; nil if it is no name of one.
-    init?(name: String) {
+    package init?(name: String) {
         let letters: [Racer] = name.compactMap { Racer(rawValue: String($0)) }
         let candidates: [Schedule] = [Schedule([.a]), Schedule([.b]), Schedule(letters)]
         guard !name.isEmpty, let schedule = candidates.first(where: { $0.name == name }) else { return nil }

@@ -1,0 +1,96 @@
+import Foundation
+import HoldfastProcess
+import HoldfastRuntime
+import HoldfastTerminal
+import Synchronization
+
+/// Searches the races of functions in the parent process, which is Python's fixture. Both send lines of JSON.
+///
+/// The host first tells the `environments`. For each `search` it then asks the parent to `perform` or `locate` parts,
+/// gets a `result` with the same `id` for each, and ends with a `report` or an `error`. It ends with its input.
+package final class RaceHost: RaceSubject {
+    private struct Search: Decodable {
+        let budget: Double
+        let timeout: Double
+        let acceptsExpiry: Bool
+        let only: String?
+    }
+
+    private struct Incoming: Decodable {
+        let search: Search?
+        let id: Int?
+        let result: PartResult?
+    }
+
+    private struct Outgoing: Encodable {
+        var environments: [String: [String: String]]?
+        var id: Int?
+        var perform: RacePart?
+        var locate: Racer?
+        var report: RaceReport?
+        var text: String?
+        var page: String?
+        var error: String?
+    }
+
+    private struct State {
+        var questionCount: Int = 0
+        var waiting: [Int: OneShot<PartResult>] = [:]
+    }
+
+    let spelling: OptionSpelling = .python
+    private let servers: RaceServers
+    private let state: Mutex<State> = .init(State())
+
+    package init(_ servers: RaceServers) { self.servers = servers }
+
+    package func run() async throws {
+        let environments: [(String, [String: String])] = [RacePart.setup, .a, .b].map {
+            ($0.rawValue, servers.addresses(for: $0).environment)
+        }
+        send(Outgoing(environments: Dictionary(uniqueKeysWithValues: environments)))
+        let input = try StandardInput()
+        var splitter = LineSplitter(limit: 64 << 20)
+        try await withThrowingDiscardingTaskGroup { searches in
+            while let bytes = try await input.read() {
+                for line in try splitter.feed(bytes) {
+                    let message = try JSONDecoder().decode(Incoming.self, from: Data(line))
+                    if let search = message.search { searches.addTask { await self.answer(search) } }
+                    guard let id = message.id, let result = message.result else { continue }
+                    state.withLock { $0.waiting[id] }?.resolve(result)
+                }
+            }
+            searches.cancelAll()
+        }
+    }
+
+    func perform(_ part: RacePart) async -> PartResult { await ask(Outgoing(perform: part)) }
+
+    func source(of caller: Racer) async -> String? { await ask(Outgoing(locate: caller)).value }
+
+    private func answer(_ search: Search) async {
+        do {
+            let options = try RaceOptions(
+                budget: search.budget, timeout: search.timeout, acceptsExpiry: search.acceptsExpiry, only: search.only)
+            let report: RaceReport = try await RaceSearch.run(self, on: servers, options)
+            send(Outgoing(report: report, text: report.description, page: report.html))
+        } catch { send(Outgoing(error: "\(error)")) }
+    }
+
+    private func ask(_ question: Outgoing) async -> PartResult {
+        let answer = OneShot<PartResult>()
+        let id: Int = state.withLock { state in
+            state.questionCount += 1
+            state.waiting[state.questionCount] = answer
+            return state.questionCount
+        }
+        defer { state.withLock { $0.waiting[id] = nil } }
+        var question: Outgoing = question
+        question.id = id
+        send(question)
+        return await answer.value { answer.resolve(PartResult(error: "it was stopped")) }
+    }
+
+    /// The lock keeps lines whole. If the parent has gone, the end of the input ends the host.
+    private func send(_ message: Outgoing) { state.withLock { _ in try? Output.standard.jsonLine(message) } }
+}

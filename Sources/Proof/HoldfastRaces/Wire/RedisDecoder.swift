@@ -1,0 +1,104 @@
+import HoldfastChaos
+import NIOCore
+
+/// Reads Redis' protocol, in version 2 or 3. A transaction is one command, which happens at its `EXEC`.
+struct RedisDecoder: WireDecoder {
+    /// These touch no data, and pools send them at moments of their own. Some of them carry passwords.
+    private static let unnoticed: Set<String> = [
+        "AUTH", "CLIENT", "COMMAND", "CONFIG", "ECHO", "HELLO", "INFO", "PING", "QUIT", "ROLE", "SCRIPT", "SELECT",
+        "TIME", "UNWATCH",
+    ]
+    private static let scripts: Set<String> = ["EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "FCALL", "FCALL_RO"]
+    private static let pushes: Set<String> = Set(
+        ["MESSAGE", "SUBSCRIBE", "UNSUBSCRIBE"].flatMap { [$0, "P" + $0, "S" + $0] })
+    private static let mostWords: Int = 24
+
+    let backend: Int32? = nil
+    let complaint: RaceError? = nil
+    private var database: Int = 0
+    /// The commands since `MULTI`; nil outside of a transaction.
+    private var queued: [WireCommand]?
+    private var unanswered: [String] = []
+    private var hasSubscribed: Bool = false
+
+    mutating func request(from bytes: inout ByteBuffer) throws(RaceError) -> WireRequest? {
+        if bytes.startsWithTLS { throw .tls("Redis") }
+        guard let frame = RESPFrame(bytes), let request = bytes.readSlice(length: frame.length) else { return nil }
+        var words: [[UInt8]] = frame.values(of: request).map { $0 ?? [] }
+        if request.firstByte != UInt8(ascii: "*") {
+            words = request.readableBytesView.split { $0 <= UInt8(ascii: " ") }.map(Array.init)
+        }
+        guard let name = words.first.map(Self.word)?.uppercased() else {
+            return WireRequest(bytes: request, completion: .unanswered)
+        }
+        let command: WireCommand? = try command(name, Array(words.dropFirst()))
+        return WireRequest(bytes: request, completion: .reply(to: name), command: command)
+    }
+
+    mutating func send(_ request: WireRequest) -> Bool {
+        guard case .reply(let name) = request.completion else { return false }
+        unanswered.append(name)
+        if Self.pushes.contains(name) { hasSubscribed = true }
+        return true
+    }
+
+    mutating func answers(from bytes: inout ByteBuffer) -> [WireAnswer]? {
+        guard let frame = RESPFrame(bytes), let reply = bytes.readSlice(length: frame.length) else { return nil }
+        let words: [String] = frame.values(of: reply).prefix(Self.mostWords).map { $0.map(Self.word) ?? "nil" }
+        let kind: String = words.first?.uppercased() ?? ""
+        let isPush: Bool =
+            reply.firstByte == UInt8(ascii: ">") || hasSubscribed && words.count >= 3 && Self.pushes.contains(kind)
+        guard let name = unanswered.first, !isPush || kind == name else { return [] }
+        unanswered.removeFirst()
+        let text: String = words.isEmpty ? "empty" : words.joined(separator: " ")
+        return [WireAnswer(text: text, status: text)]
+    }
+
+    private mutating func command(_ name: String, _ arguments: [[UInt8]]) throws(RaceError) -> WireCommand? {
+        let first: String = arguments.first.map(Self.word) ?? ""
+        switch name {
+        case "MONITOR", "SYNC", "PSYNC", "SENTINEL": throw .unreadable("Redis' \(name)")
+        case "CLIENT" where first.uppercased() == "REPLY": throw .unreadable("Redis' CLIENT REPLY")
+        case "SELECT": database = Int(first) ?? database
+        case "MULTI": queued = []
+        case "DISCARD": queued = nil
+        case "EXEC":
+            let parts: [WireCommand] = queued.take() ?? []
+            return WireCommand(
+                text: (["MULTI"] + parts.map(\.text) + ["EXEC"]).joined(separator: "; "),
+                signature: parts.map(\.signature).joined(separator: "; "), keys: parts.flatMap(\.keys))
+        case _ where Self.unnoticed.contains(name): break
+        default:
+            let command: WireCommand = plainCommand(name, arguments)
+            if queued == nil { return command }
+            queued?.append(command)
+        }
+        return nil
+    }
+
+    private func plainCommand(_ name: String, _ arguments: [[UInt8]]) -> WireCommand {
+        let words: [String] = [name] + arguments.prefix(Self.mostWords).map(Self.word)
+        var keys: ArraySlice<[UInt8]> = arguments.prefix(1)
+        var signature: ArraySlice<String> = words.prefix(2)
+        if Self.scripts.contains(name), words.count > 2, let count = Int(words[2]) {
+            // A script that declares no keys may have them among its arguments.
+            keys = arguments.dropFirst(2).prefix(count > 0 ? count : Self.mostWords)
+            if count > 0 { signature = words.prefix(4) }
+        }
+        return WireCommand(
+            text: words.joined(separator: " ") + (arguments.count > Self.mostWords ? " …" : ""),
+            signature: signature.joined(separator: " "),
+            keys: keys.map { WireCommand.Key(database: database, name: $0) })
+    }
+
+    private static func word(_ bytes: [UInt8]) -> String {
+        bytes.isEmpty ? "\"\"" : WireText.text(bytes) ?? WireText.hexadecimal(bytes)
+    }
+}
+
+extension ByteBuffer {
+    var firstByte: UInt8? { getInteger(at: readerIndex) }
+
+    /// Whether the bytes begin with a handshake record of TLS.
+    var startsWithTLS: Bool { firstByte == 0x16 }
+}

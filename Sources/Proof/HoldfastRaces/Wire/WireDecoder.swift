@@ -1,0 +1,61 @@
+import NIOCore
+
+/// Divides the two streams of one connection into requests and replies.
+protocol WireDecoder: Sendable {
+    /// The server's process for this connection, if it has named one.
+    var backend: Int32? { get }
+    /// Why the search cannot serve this client, if the client closes the connection now.
+    var complaint: RaceError? { get }
+
+    /// Takes the next request from the client's bytes; nil if it is not complete.
+    mutating func request(from bytes: inout ByteBuffer) throws(RaceError) -> WireRequest?
+
+    /// Notes that a request goes to the server now.
+    /// - Returns: Whether the server will answer it.
+    mutating func send(_ request: WireRequest) -> Bool
+
+    /// Moves past the next message in the server's bytes; nil if it is not complete.
+    /// - Returns: The answers that this message completes, oldest first.
+    mutating func answers(from bytes: inout ByteBuffer) -> [WireAnswer]?
+}
+
+struct WireRequest: Sendable {
+    /// How the answer to a request ends.
+    enum Completion: Sendable, Equatable {
+        case unanswered
+        /// The proxy answers with this text, and the server sees nothing.
+        case local(String)
+        /// Redis sends one reply to the command with this name.
+        case reply(to: String)
+        /// PostgreSQL sends ReadyForQuery.
+        case ready(isExtended: Bool)
+        /// PostgreSQL acknowledges so many messages that came before a Flush.
+        case acknowledgements(Int)
+    }
+
+    var bytes: ByteBuffer
+    var completion: Completion
+    /// Nil for a request that another client cannot notice, such as a handshake. It is never held.
+    var command: WireCommand?
+}
+
+/// A request before which the callers can change places.
+struct WireCommand: Sendable {
+    struct Key: Sendable, Hashable {
+        let database: Int
+        let name: [UInt8]
+    }
+
+    /// The command with its parameters, for people.
+    var text: String
+    /// The command without its values, so that it is recognised in another run or attempt.
+    var signature: String
+    /// The Redis keys that it names: those of a script, or else the first argument.
+    var keys: [Key] = []
+}
+
+struct WireAnswer: Sendable {
+    var text: String
+    /// The part that tells whether the command has done its work, without the rows that it has read.
+    var status: String
+}

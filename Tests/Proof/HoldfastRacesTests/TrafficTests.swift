@@ -1,0 +1,90 @@
+import HoldfastRuntime
+import NIOCore
+import Testing
+
+@testable import HoldfastRaces
+
+struct TrafficTests {
+    private static let startUp = "\0\0\0\u{8}\0\u{3}\0\0"
+
+    private static func message(_ type: String, _ body: String = "") -> String {
+        "\(type)\0\0\0\(Unicode.Scalar(UInt8(body.utf8.count + 4)))\(body)"
+    }
+
+    @Test func aTransactionIsOneStepAndHasNoPassword() {
+        var traffic = Traffic(to: .redis)
+        let queued = "AUTH sesame\r\nMULTI\r\n*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n"
+        #expect(traffic.feed(queued + "EXEC\r\n", from: .client) == queued)
+        traffic.feed("+OK\r\n+OK\r\n+QUEUED\r\n", from: .server)
+        traffic.step(.a, source: nil)
+        #expect(traffic.takeWritten() == "EXEC\r\n")
+        traffic.feed("*1\r\n:7\r\n", from: .server)
+        #expect(traffic.events.map { [$0.command?.text, $0.answer?.text] } == [["MULTI; INCR n; EXEC", "7"]])
+    }
+
+    @Test func aReplyWaitsForTheTurnOfItsCaller() {
+        var traffic = Traffic(to: .redis)
+        traffic.feed("BLPOP signal 0\r\n", from: .client)
+        traffic.step(.a, source: nil)
+        traffic.step(.b, source: nil)
+        _ = traffic.takeWritten()
+        #expect(traffic.feed(":1\r\n", from: .server) == "")
+        traffic.step(.a, source: nil)
+        #expect(traffic.takeWritten() == ":1\r\n")
+    }
+
+    @Test func aStatementThatWasPreparedEarlierIsToldWithItsParameters() {
+        var traffic = Traffic(to: .postgres)
+        traffic.feed(Self.startUp + Self.message("P", "s\0SELECT $1\0\0\0") + Self.message("H"), from: .client)
+        traffic.feed(Self.message("Z", "I") + Self.message("1"), from: .server)
+        #expect(traffic.outstanding.isEmpty && !traffic.canStep(.a))
+        let bind = Self.message("B", "\0s\0\0\0\0\u{1}\0\0\0\u{4}\0\0\u{1}\u{2}\0\0")
+        #expect(traffic.feed(bind + Self.message("E", "\0\0\0\0\0") + Self.message("S"), from: .client) == "")
+        #expect(traffic.nextCommand(of: .a)?.command?.text == "SELECT $1 [258]")
+    }
+
+    @Test func noBytesMakeTheProxyTrap() {
+        var generator = SeededGenerator(seed: 1)
+        let parts =
+            ["*1\r\n", "$-1\r\n", ">3\r\n", "\r\n", "EVAL x 9223372036854775807\n", "EVAL x -1\n", "EXEC\n", "\0", "é"]
+            + "PBEDCSHQZGK1".map { Self.message(String($0), "\0\0\0\0\0\u{1}") }
+        for round in 0..<200 {
+            var traffic = Traffic(to: round % 2 == 0 ? .redis : .postgres)
+            traffic.feed(Self.startUp, from: .client)
+            for part in parts.shuffled(using: &generator) {
+                traffic.receive(
+                    ByteBuffer(string: part), from: Bool.random(using: &generator) ? .client : .server, on: 1)
+                traffic.step(.a, source: nil)
+            }
+            _ = traffic.finishRun()
+            #expect(traffic.outstanding.isEmpty)
+        }
+    }
+
+    @Test(arguments: ["", "a3", "a0b1", "a1a1b1", "a1b1-", "a99999999999999999999b1", "ab"])
+    func onlyTheNameOfAnInterleavingIsRead(text: String) {
+        #expect(Interleaving(name: text) == nil)
+        #expect(Interleaving(name: "b2a1-expiry") == Interleaving(steps: [.b, .b, .a], expires: true))
+    }
+}
+
+extension Traffic {
+    /// The traffic of one shared connection, in the turn of caller A.
+    fileprivate init(to server: ServerRole) {
+        self.init()
+        open(1, to: server, for: nil)
+        step(.a, source: nil)
+    }
+
+    /// Gives the text byte by byte, and returns what has passed.
+    @discardableResult
+    fileprivate mutating func feed(_ text: String, from side: Side) -> String {
+        for byte in text.utf8 { receive(ByteBuffer(bytes: [byte]), from: side, on: 1) }
+        return takeWritten()
+    }
+
+    fileprivate mutating func takeWritten() -> String {
+        exchange(&effects, with: []).map { if case .write(let bytes, _, _) = $0 { String(buffer: bytes) } else { "" } }
+            .joined()
+    }
+}
