@@ -1,8 +1,22 @@
-"""Tests what your agents and workflows do after a crash. With pytest, use the fixture `holdfast`."""
+"""Tests your code against crashes and races. With pytest, use the fixtures `holdfast` and `holdfast_race`."""
 
 from ._crashes import crash_at
 from ._fixture import Holdfast
 from ._model import ScriptedModel
+from ._race import Race, RaceFound, RaceReport, RaceUndecided
+from ._race_host import use_race_servers
 from ._script import Message, Script, Turn
 
-__all__ = ["Holdfast", "Message", "Script", "ScriptedModel", "Turn", "crash_at"]
+__all__ = [
+    "Holdfast",
+    "Message",
+    "Race",
+    "RaceFound",
+    "RaceReport",
+    "RaceUndecided",
+    "Script",
+    "ScriptedModel",
+    "Turn",
+    "crash_at",
+    "use_race_servers",
+]

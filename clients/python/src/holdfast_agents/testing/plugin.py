@@ -11,6 +11,9 @@ import pytest
 import holdfast_agents as hf
 
 from ._fixture import Holdfast
+from ._race import Race
+from ._race_client import CallersClient
+from ._race_host import race_host
 
 
 @pytest.fixture
@@ -26,3 +29,16 @@ def holdfast(monkeypatch: pytest.MonkeyPatch) -> Iterator[Holdfast]:
             monkeypatch.setenv(name, value)
         monkeypatch.setenv("HOLDFAST_TEST_CLOCK", os.path.join(cluster.directory, "clock"))
         yield Holdfast(cluster, hf.default_client(), resources, monkeypatch.setenv)
+
+
+@pytest.fixture
+def holdfast_race(monkeypatch: pytest.MonkeyPatch) -> Iterator[Race]:
+    """Searches the races of two callers, on test servers whose addresses are in REDIS_URL and DATABASE_URL."""
+    environments: dict[str, dict[str, str]] = race_host().environments
+    for name, value in environments["setup"].items():
+        monkeypatch.setenv(name, value)
+    outer: hf.Client = hf.default_client()
+    with CallersClient(environments) as client:
+        hf.set_default_client(client)
+        yield Race()
+        hf.set_default_client(outer)

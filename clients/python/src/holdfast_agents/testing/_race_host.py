@@ -1,0 +1,72 @@
+"""The child process that has the servers, the proxy and the search of races."""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import functools
+import json
+import os
+import subprocess
+import threading
+from typing import IO, Any, cast
+
+from .._program import find_program
+from ..errors import Disconnected
+
+Message = dict[str, Any]
+
+
+class RaceHost:
+    """One thread at a time may receive, and any may send."""
+
+    def __init__(self) -> None:
+        # In a session of its own it outlives control-C, and then removes its servers when its input ends.
+        self._process: subprocess.Popen[bytes] = subprocess.Popen(
+            [find_program(), "verify", "race-host"],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            start_new_session=True,
+        )
+        self._input = cast("IO[bytes]", self._process.stdin)
+        self._output = cast("IO[bytes]", self._process.stdout)
+        self._sending = threading.Lock()
+        self.searching = threading.Lock()
+        atexit.register(self._close)
+        self.environments: dict[str, dict[str, str]] = self.receive()["environments"]
+
+    def send(self, **message: Any) -> None:
+        line: bytes = json.dumps(message, ensure_ascii=False, allow_nan=False).encode(errors="replace")
+        with self._sending:
+            self._input.write(line + b"\n")
+            self._input.flush()
+
+    def receive(self) -> Message:
+        if line := self._output.readline():
+            return cast("Message", json.loads(line))
+        raise Disconnected(f"the search of races has ended with status {self._process.wait()}: see its standard error")
+
+    def _close(self) -> None:
+        # A forked child may keep the input open.
+        with contextlib.suppress(OSError, subprocess.TimeoutExpired):
+            self._input.close()
+            self._process.wait(10)
+        self._process.terminate()
+        self._output.close()
+
+
+@functools.cache
+def race_host() -> RaceHost:
+    """The addresses stay the same for the whole process, because applications keep their clients in modules."""
+    return RaceHost()
+
+
+def use_race_servers() -> dict[str, str]:
+    """Start the servers of `holdfast_race` now, and put their addresses into the environment for good.
+
+    Call it at the top of `conftest.py` if your application reads `REDIS_URL` or `DATABASE_URL` when it is imported. It
+    returns the variables that it has set.
+    """
+    variables: dict[str, str] = race_host().environments["setup"]
+    os.environ.update(variables)
+    return dict(variables)
