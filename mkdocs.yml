@@ -120,6 +120,7 @@ nav:
           - gateway-operations.md
   - Verify:
       - Your system:
+          - races.md
           - verify-agent.md
           - verify-races.md
           - chaos-application.md
@@ -155,6 +156,7 @@ nav:
           - Metrics and traces: reference/telemetry.md
       - Tests and development:
           - reference/crash-files.md
+          - reference/races.md
           - reference/verify.md
           - Chaos scenarios: reference/chaos.md
           - Benchmarks: reference/benchmarks.md
