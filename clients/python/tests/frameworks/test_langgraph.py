@@ -225,7 +225,7 @@ def test_mistakes_name_the_next_step(config):
     with pytest.warns(UserWarning, match="tool 'pay'"):
         durable(chain(node), {"pay": "idempotent"})
     with pytest.raises(ValueError, match="thread_id"):
-        durable(chain(node)).invoke({"log": []})
+        durable(chain(node, checkpointer=HoldfastSaver())).invoke({"log": []})
     with pytest.raises(ValueError, match="durability"):
         durable(chain(node)).invoke({"log": []}, config, durability="exit")
     with pytest.raises(TypeError, match="no option 'thread'"):

@@ -21,7 +21,7 @@ from langgraph.store.memory import InMemoryStore
 from langgraph.types import Command
 from support import eventually
 from web_pages import HTTP, new_id
-from web_shop import script, shops
+from web_shop import asking_shops, script, shops
 
 import holdfast_agents as hf
 from holdfast_agents._adapters.turn_taking import NOTICE
@@ -179,3 +179,12 @@ def test_no_answer_through_the_server_repeats_a_call_with_an_unknown_outcome(ser
         server.run(resume=True)
     for request in ({"resume": True}, {"resume": True}, {"input": said("refund 1")}):
         assert [each["value"] for each in server.run(**request)[1]] == [NOTICE] and len(effects.lines()) == 1
+
+
+def test_a_message_in_place_of_an_answer_to_the_middleware_closes_its_call(scripted, effects, name):
+    model = scripted(script)
+    server = InProcess(asking_shops(name)["langgraph"][0])
+    assert server.run({"messages": ["refund 1"]})[1]
+    assert server.run({"messages": ["hello"]}) == ("You said hello today.", [])
+    assert model.requests[-1][-2].text.startswith("Not done") and not effects.lines()
+    server.loop.close()

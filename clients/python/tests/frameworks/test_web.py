@@ -44,7 +44,7 @@ def test_a_call_and_its_events_arrive_while_it_runs_and_a_resent_request_is_repl
 
     assert page.send(until=release).shown() == PAID
     assert page.own_events() == [{"tool": "pay"}]
-    assert page.reload().send().shown() == PAID and page.own_events() == [{"tool": "pay"}]
+    assert page.resend().shown() == PAID and page.own_events() == [{"tool": "pay"}]
     assert page.send().shown() == PAID and page.own_events() == [], "the page had all of it"
     assert len(effects.lines(reference)) == 1 and len(site.conversations(reference)) == 2
 
@@ -98,6 +98,8 @@ def test_another_message_in_place_of_an_approval_ends_the_run(site, effects, fra
     late = copy.deepcopy(page).decide(True)
     assert page.write(word := new_id()).send().shown() == [f"You said {word} today."]
     assert late.send().events[-1]["outcome"] == {"type": "cancelled"} and not effects.lines(reference)
+    late.version = None
+    assert "outcome" not in late.send().events[-1], "earlier clients reject it"
 
 
 def test_a_killed_server_leaves_each_run_to_the_next_request(site, client, effects, launch):
@@ -192,7 +194,7 @@ def test_a_page_gives_its_history_only_to_a_thread_that_has_none(site, framework
 
 @each_framework
 def test_a_result_that_is_larger_than_an_event_arrives_whole(site, framework):
-    assert site.page(framework, "vercel_ai").write("look 1").send().shown()[1] == ("look", '"é" ' * 30_000)
+    assert site.page(framework, "vercel_ai").write("look 30000").send().shown()[1] == ("look", '"é" ' * 30_000)
 
 
 @pytest.mark.parametrize(
@@ -242,7 +244,7 @@ def test_a_request_that_does_not_fit_gets_a_status_and_starts_nothing(site, prot
     assert [status(content=text) for text in ("{", '"\\ud800"', "NaN", "[" * 100_000)] == [400] * 4
     assert [status(body) for body in ([], {"messages": 1}, {"id": "1", "messages": [{"role": "user"}]})] == [422] * 3
     assert status(page.write("").body()) == 400
-    assert status(page.write("a" * (4 << 20)).body()) == 413
+    assert status(page.write("a" * (16 << 20)).body()) == 413
     page.messages, page.thread = [], "t" * 101
     assert status(page.write("hello").body()) == 400 and len(site.model.requests) == asked
 

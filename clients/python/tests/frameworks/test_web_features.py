@@ -31,7 +31,7 @@ from pydantic_ai.ui import StateDeps
 from pydantic_ai.ui.ag_ui import AGUIAdapter
 from pydantic_ai.ui.vercel_ai.response_types import DataChunk
 from starlette.responses import StreamingResponse
-from web_pages import PAGES, new_id
+from web_pages import HTTP, PAGES, new_id
 from web_shop import FRAMEWORKS, listening, pay
 
 import holdfast_agents as hf
@@ -116,7 +116,7 @@ def test_the_approvals_of_pydantic_ai_are_asked_and_only_the_first_answer_counts
     page = site.page(name, protocol).write("pay 1").send()
     assert page.questions() == ["pay"] and not effects.lines()
     done = ["One moment.", ("pay", "pay done"), "That is all."]
-    assert page.decide(True).send().shown() == done and page.reload().send().shown() == done
+    assert page.decide(True).send().shown() == done and page.resend().shown() == done
     page.write("pay 2").send().write(word := new_id())
     assert page.send().shown() == [f"You said {word} today."] and len(effects.lines()) == 1
 
@@ -133,6 +133,14 @@ def test_a_page_executes_its_own_tool(site, offer, name, follows_up):
     page.write("thanks").send()
     texts = [message.text for message in site.conversations(word)[-1]]
     assert texts == ["Be brief.", f"paint {word}", "One moment.", "painted", *["That is all."] * follows_up, "thanks"]
+
+
+def test_a_page_of_the_ai_sdk_gives_the_result_of_its_tool_with_its_next_message(site, offer, name):
+    def paint(reference: str):
+        raise pydantic_ai.CallDeferred
+
+    offer(paint, output_type=[str, DeferredToolRequests])
+    assert site.probe(site.page(name, "vercel_ai").write("paint 1").send().reply("painted"))[-1].text == "painted"
 
 
 class Order(MessagesState):
@@ -179,6 +187,7 @@ def test_an_agent_with_a_guardrail_a_handoff_and_hooks_shows_its_answer_at_the_e
     page = site.page(name, "ag_ui").write("transfer_to_desk 1").send()
     assert page.shown() == [("transfer_to_desk", '{"assistant": "desk"}'), "That is all."] and seen == ["desk"]
     assert page.write("rude").send().shown() == ["A guardrail has rejected this request."]
+    assert "rude" not in [message.text for message in site.probe(page)]
 
 
 @pytest.mark.parametrize("framework", FRAMEWORKS)
@@ -199,11 +208,14 @@ def test_the_routes_of_the_guide_answer_both_protocols(site, effects):
         return user
 
     names = {"agent": site.known["pydantic_ai"][0], "current_user": current_user}
-    (code,) = re.findall(r"```python\n(.*?)```", (Path(__file__).parents[4] / "docs/web.md").read_text(), re.DOTALL)
-    exec(code, names)
+    blocks = re.findall(r"```python\n(.*?)```", (Path(__file__).parents[4] / "docs/web.md").read_text(), re.DOTALL)
+    exec("".join(blocks), names)
     with listening(names["app"]) as address:
         for page in (PAGES["ag_ui"](f"{address}/ag-ui"), PAGES["vercel_ai"](f"{address}/api/chat")):
             assert page.write("refund 1").send().decide(True).send().shown()[1] == ("refund", "refund done")
+        page.write("refund 2").send()
+        assert HTTP.post(f"{page.url}/{page.thread}/stop", headers={"user": "ann"}).json() is True
+        assert page.load().status == "cancelled"
 
 
 def test_django_streams_under_both_of_its_interfaces(site, effects):
@@ -235,6 +247,7 @@ def test_django_streams_under_both_of_its_interfaces(site, effects):
     [
         ("langgraph", {"id": "1"}, "takes no 'id'"),
         ("langgraph", {"owner": 7}, "owner"),
+        ("langgraph", {"owner_approves": "refund"}, "owner_approves"),
         ("langgraph", {}, "request of FastAPI"),
         ("pydantic_ai", {"message_history": []}, "message_history"),
         ("openai_agents", {}, "runner="),

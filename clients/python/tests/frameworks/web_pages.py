@@ -22,10 +22,61 @@ class Page:
     def __init__(self, url, user="ann", thread=None):
         self.url, self.user, self.thread = url, user, thread or new_id()
         self.messages, self.events, self.error = [], [], None
+        self.trigger = {}
 
     def send(self, until=None):
         """Posts the conversation, and reads the answer. The tab is closed as soon as `until` holds."""
-        return self.read("POST", self.url, self.body(), until)
+        self.sent = json.loads(json.dumps(self.body()))
+        self.trigger = {}
+        return self.read("POST", self.url, self.sent, until)
+
+    def resend(self):
+        """Posts a copy of the last request, as a proxy does whose connection has broken."""
+        self.messages = json.loads(json.dumps(self.sent["messages"]))
+        return self.read("POST", self.url, self.sent)
+
+    def user_places(self):
+        return [index for index, message in enumerate(self.messages) if message["role"] == "user"]
+
+    def regenerate(self, turn=-1):
+        del self.messages[self.user_places()[turn] + 1 :]
+        self.trigger = {"trigger": "regenerate-message"}
+        self.resume = None
+        return self
+
+    def edit(self, text, turn=-1):
+        id = self.regenerate(turn).messages.pop()["id"]
+        self.write(text).messages[-1]["id"] = id
+        self.trigger = {"messageId": id}
+        return self
+
+    def call(self, method):
+        response = HTTP.request(method, f"{self.url.partition('?')[0]}/{self.thread}", headers={"user": self.user})
+        return response.raise_for_status().json()
+
+    def stop(self):
+        return self.call("DELETE")
+
+    def load(self):
+        """Opens the conversation in a new tab."""
+        history = self.call("GET")
+        self.messages = history["messages"]
+        self.status = history["status"]
+        self.asked = history.get("interrupts")
+        self.state = history.get("state")
+        self.resume = None
+        return self
+
+    def turns(self):
+        """Each text of the user, with what `shown` says of its answer."""
+        places = self.user_places()
+        turns = []
+        for start, end in zip(places, [*places[1:], None], strict=False):
+            turn = type(self)("")
+            turn.messages = self.messages[start:end]
+            said = turn.messages[0]
+            turns.append((said.get("content") or said["parts"][-1]["text"], turn.shown()))
+        return turns
 
     def read(self, method, url, body=None, until=None):
         self.events, self.error, self.open = [], None, set()
@@ -58,6 +109,7 @@ class Page:
 
 class AGUIPage(Page):
     EVENT = TypeAdapter(core.Event)
+    version = "1.0"
 
     def __init__(self, *arguments, **options):
         super().__init__(*arguments, **options)
@@ -76,8 +128,24 @@ class AGUIPage(Page):
         self.resume = [{"interruptId": each["id"], "status": "resolved", "payload": payload} for each in self.asked]
         return self
 
+    def dismiss(self):
+        self.resume = [{"interruptId": each["id"], "status": "cancelled"} for each in self.asked]
+        return self
+
+    def attach(self, media_type, data):
+        file = {"type": media_type.partition("/")[0], "source": {"type": "data", "value": data, "mimeType": media_type}}
+        self.messages[-1]["content"] = [file, {"type": "text", "text": self.messages[-1]["content"]}]
+        return self
+
+    def failed_calls(self):
+        return [self.calls()[each["toolCallId"]]["name"] for each in self.answer_messages() if each.get("error")]
+
+    def is_at_rest(self):
+        return not self.asked
+
     def body(self):
         fields = {"messages": self.messages, "state": self.state, "tools": self.tools, "resume": self.resume}
+        fields["protocolVersion"] = self.version
         return {"threadId": self.thread, "runId": new_id(), "context": [], "forwardedProps": {}} | fields
 
     def is_over(self):
@@ -165,8 +233,26 @@ class VercelPage(Page):
         self.parts()[-1].update(state="output-available", output=output)
         return self
 
+    def dismiss(self):
+        self.parts()[-1].update(state="output-error", errorText="Dismissed.")
+        return self
+
+    def attach(self, media_type, data):
+        file = {"type": "file", "mediaType": media_type, "url": f"data:{media_type};base64,{data}"}
+        self.messages[-1]["parts"].insert(0, file)
+        return self
+
+    def failed_calls(self):
+        failed = (part for part in self.parts() if part.get("state") in ("output-error", "output-denied"))
+        return [part["type"].removeprefix("tool-") for part in failed]
+
+    def is_at_rest(self):
+        """Whether the page asks nothing, and none of the SDK's rules would send another request."""
+        states = [part["state"] for part in self.last_step() if "toolCallId" in part]
+        return not self.questions() and (not states or "input-available" in states)
+
     def body(self):
-        body = {"trigger": "submit-message", "id": self.thread, "messages": self.messages}
+        body = {"trigger": "submit-message", "id": self.thread, "messages": self.messages} | self.trigger
         self.REQUEST.validate_python(body)
         return body
 
@@ -186,7 +272,7 @@ class VercelPage(Page):
             self.texts = {}
             if self.messages[-1]["role"] == "user":
                 self.messages.append({"role": "assistant", "parts": []})
-            self.messages[-1]["id"] = chunk["messageId"]
+            self.messages[-1]["id"] = chunk.get("messageId") or self.messages[-1].get("id") or new_id()
         elif kind == "start-step":
             self.parts().append({"type": "step-start"})
         elif kind in ("finish-step", "reset-step"):
@@ -203,8 +289,11 @@ class VercelPage(Page):
             self.texts[chunk["id"]]["text"] += chunk["delta"]
         elif kind == "text-end":
             self.open.remove(chunk["id"])
-        elif kind.startswith("tool-"):
+        elif kind.startswith("tool-") and kind not in ("tool-input-start", "tool-input-delta"):
             self.change_call(kind, chunk)
+        elif kind == "done":  # The SDK does not pass an empty step on to its page.
+            while self.parts()[-1:] == [{"type": "step-start"}]:
+                self.parts().pop()
         elif kind == "error":
             self.error = chunk["errorText"]
 
@@ -214,6 +303,8 @@ class VercelPage(Page):
             self.parts().append({"type": f"tool-{chunk['toolName']}", "toolCallId": id})
         (part,) = (part for part in self.parts() if part.get("toolCallId") == id)
         part["state"] = "approval-requested" if kind == "tool-approval-request" else kind.removeprefix("tool-")
+        part.pop("output", None)
+        part.pop("errorText", None)
         part.update({name: chunk[name] for name in ("input", "output", "errorText") if name in chunk})
         part["preliminary"] = chunk.get("preliminary")
         if not part["preliminary"]:

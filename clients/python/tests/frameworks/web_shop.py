@@ -11,9 +11,11 @@ import pydantic_ai
 import pytest
 import uvicorn
 from langchain.agents import create_agent
+from langchain.agents.middleware import HumanInTheLoopMiddleware
 from langchain_openai import ChatOpenAI
 from pydantic_ai.models.openai import OpenAIChatModel
 from starlette.applications import Starlette
+from starlette.responses import JSONResponse
 from starlette.routing import Route
 from support import Ledger
 from web_pages import PAGES, new_id
@@ -48,13 +50,17 @@ async def refund(reference: str) -> str:
 
 
 def look(reference: str) -> str:
-    """Has a result that is too large for one event."""
-    return '"é" ' * 30_000
+    """Has a result that may be too large for one event."""
+    return '"é" ' * int(reference)
 
 
 def script(messages):
     last = max(index for index, message in enumerate(messages) if message.role == "user")
     *tools, reference = messages[last].text.split()
+    if any(message.text.startswith("forbidden") for message in messages):
+        raise ValueError("the provider rejects this message")
+    if reference.startswith("doomed") and messages[-1].role == "tool":
+        raise ValueError("the provider rejects this result")
     if not tools:
         return {"say": f"You said {reference} today."}
     if messages[-1].role == "tool":
@@ -62,23 +68,45 @@ def script(messages):
     return {"say": "One moment.", "calls": [{"tool": tool, "arguments": {"reference": reference}} for tool in tools]}
 
 
-def shops(name="shop"):
+def shops(name="shop", tools=(pay, refund, look), effects=EFFECTS):
     """The agent of each framework, with the options that it needs."""
-    tools = [pay, refund, look]
-    capabilities = [HoldfastDurability(EFFECTS)]
+    capabilities = [HoldfastDurability(effects)]
     return {
         "pydantic_ai": (
             pydantic_ai.Agent(OpenAIChatModel("m"), name=f"{name}-p", tools=tools, capabilities=capabilities),
             {},
         ),
-        "langgraph": (durable(create_agent(ChatOpenAI(model="m"), tools), EFFECTS, name=f"{name}-l"), {}),
+        "langgraph": (durable(create_agent(ChatOpenAI(model="m"), tools), effects, name=f"{name}-l"), {}),
         "openai_agents": (
             agents.Agent(
                 f"{name}-o", model=agents.OpenAIProvider().get_model("m"), tools=list(map(agents.function_tool, tools))
             ),
-            {"runner": DurableRunner(EFFECTS)},
+            {"runner": DurableRunner(effects)},
         ),
     }
+
+
+def asking_shops(name):
+    """Like `shops`, but each framework asks for the approval of a refund in its own way."""
+    known = shops(name, effects={})
+    known["openai_agents"][0].tools[1].needs_approval = True
+    middleware = [HumanInTheLoopMiddleware({"refund": True})]
+    graph = durable(create_agent(ChatOpenAI(model="m"), [pay, refund], middleware=middleware), name=f"{name}-l")
+    agent = pydantic_ai.Agent(
+        OpenAIChatModel("m"),
+        name=f"{name}-p",
+        tools=[pay, pydantic_ai.Tool(refund, requires_approval=True)],
+        output_type=[str, pydantic_ai.DeferredToolRequests],
+        capabilities=[HoldfastDurability()],
+    )
+    return known | {"langgraph": (graph, {}), "pydantic_ai": (agent, {})}
+
+
+def decide(page, approved):
+    """Answers an approval in the form in which the page was asked."""
+    if page.questions() == ["refund"]:
+        return page.decide(approved)
+    return page.reply({"decisions": [{"type": "approve" if approved else "reject"}]})
 
 
 def application(known, **more):
@@ -88,7 +116,19 @@ def application(known, **more):
         respond = getattr(web, request.path_params["protocol"])
         return await respond(request, agent, owner=request.headers["user"], **options, **query)
 
-    return Starlette(routes=[Route("/{agent}/{protocol}", chat, methods=["GET", "POST"])], **more)
+    async def conversation(request):
+        agent, options = known[request.path_params["agent"]]
+        options = {name: options[name] for name in options.keys() & {"runner", "session"}}
+        options |= {"owner": request.headers["user"], "chat": request.path_params["chat"]}
+        if request.method == "DELETE":
+            return JSONResponse(await web.stop(agent, **options))
+        return JSONResponse(await web.history(agent, protocol=request.path_params["protocol"], **options))
+
+    routes = [
+        Route("/{agent}/{protocol}", chat, methods=["GET", "POST"]),
+        Route("/{agent}/{protocol}/{chat}", conversation, methods=["GET", "DELETE"]),
+    ]
+    return Starlette(routes=routes, **more)
 
 
 @contextlib.contextmanager
@@ -117,6 +157,7 @@ class Site:
             for variable, value in site.model.environment.items():
                 patch.setenv(variable, value)
             site.known = shops(site.name)
+            site.known |= {f"asking_{name}": shop for name, shop in asking_shops(f"{site.name}-asking").items()}
             with listening(application(site.known)) as site.address:
                 yield site
 
@@ -127,6 +168,11 @@ class Site:
         """The model waits at the gate of a word, once."""
         if (gate := self.gates.pop(token.strip(), None)) is not None:
             gate()
+
+    def probe(self, page):
+        """Sends another message, which must be answered. Returns what the model has read before it."""
+        assert page.write(word := new_id()).send().shown() == [f"You said {word} today."], page.events
+        return self.conversations(word)[0][:-1]
 
     def conversations(self, word):
         """What the model was asked in the conversations with this word."""

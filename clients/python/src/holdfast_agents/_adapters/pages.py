@@ -8,21 +8,16 @@ from __future__ import annotations
 
 import functools
 import json
-from collections.abc import AsyncIterator, Callable, Mapping
-from contextlib import asynccontextmanager
+from collections.abc import Callable, Mapping
 from dataclasses import asdict, dataclass, field
 from typing import Any, Literal, Protocol
 
 import holdfast_agents as hf
 
 from .._client.options import Order, RunOptions
-from .._collisions import warn
-from .._execution.emitter import Emitter
 from .._values.encoding import to_json
-from ..emitting import Part
-from .conversation import masked
 from .stored_calls import Factory
-from .tool_steps import as_text, beginning, digest
+from .tool_steps import digest
 
 PAGE: str = "page"
 """Names what a run for a page has in the details of its stored call, and in its result."""
@@ -33,9 +28,12 @@ _OWN_EVENTS: frozenset[str] = frozenset(
     {"STATE_SNAPSHOT", "STATE_DELTA", "ACTIVITY_SNAPSHOT", "ACTIVITY_DELTA", "CUSTOM"}
     | {"file", "source-url", "source-document"}
 )
-# JSON inside JSON is at most twice as long, and an event has 64 KiB.
-_LONGEST_PIECE: int = 30_000
-_LONGEST_RESULT: int = 512 << 10
+NOT_MADE: str = "Not done: the request ended before this call was made."
+UNKNOWN: str = "The outcome of this call is unknown. It may have taken effect, so do not make it again."
+DENIED: str = "Not done: this call was not allowed."
+FAILED: str = "The call has failed."
+
+CallState = Literal["not made", "denied", "failed", "unknown", "asking", "deferred", "done"]
 
 
 @dataclass(frozen=True)
@@ -49,6 +47,8 @@ class Pending:
     name: str = ""
     arguments: Any = None
     expires: float | None = None
+    tools: list[str] = field(default_factory=list)
+    """The tools whose calls the answer to an input allows."""
 
 
 @dataclass(frozen=True)
@@ -59,6 +59,8 @@ class Closing:
     """The last answer, which the page gets now unless it was streamed."""
     pending: list[Pending] = field(default_factory=list)
     state: Any = None
+    ending: Literal["completed", "cancelled", "rejected"] = "completed"
+    """A run also completes if the user has dismissed a question, or if a guardrail has rejected the turn."""
 
     def added_to(self, result: dict[str, Any]) -> dict[str, Any]:
         return result | {PAGE: to_json(asdict(self), "the answer for the page", lenient=True)}
@@ -66,7 +68,7 @@ class Closing:
     @classmethod
     def of(cls, result: dict[str, Any]) -> Closing:
         fields: dict[str, Any] = result[PAGE]
-        return cls(fields["text"], [Pending(**each) for each in fields["pending"]], fields["state"])
+        return cls(**fields | {"pending": [Pending(**each) for each in fields["pending"]]})
 
 
 @dataclass(frozen=True)
@@ -76,12 +78,81 @@ class Turn:
     content: list[dict[str, str]] = field(default_factory=list)
     """Each part has a `text`, or a `url` with a `media_type`."""
     answers: list[dict[str, Any]] = field(default_factory=list)
-    """Each has the fields of a `Pending`, and a `value`. That of an approval has `approved` and `reason`."""
+    """Each has the fields of a `Pending`, and a `value`. That of an approval has `approved` and `reason`.
+
+    A result may have `is_error`. If the staff must give the value, `staff` names the tool to ask them about.
+    """
     earlier: list[dict[str, str]] = field(default_factory=list)
     """The `role` and the text `content` of the page's earlier messages, if the thread has none."""
     tools: list[dict[str, Any]] = field(default_factory=list)
     """The `name`, `description` and `parameters` of each tool that the page executes."""
     state: Any = None
+    first: str = ""
+    """The run that has got the user's message. It is empty in the runs of earlier releases."""
+    message: str = ""
+    """The page's id of that message."""
+    trail: list[str] = field(default_factory=list)
+    """The ids of the page's messages before it, the latest first."""
+    request: str | None = None
+    """Tells a request from a copy of it, if the protocol can."""
+    owner_approves: bool | list[str] = True
+    is_dismissal: bool = False
+    """Whether the run only closes the questions of the one before it."""
+
+
+@dataclass(frozen=True)
+class Effect:
+    """A call that has changed something, or may have."""
+
+    tool: str
+    arguments: str
+    result: str
+    digest: str
+    """The `call_digest`. It is empty for a call that may be made again."""
+    is_certain: bool
+    is_asked: bool
+    """Whether a model has asked for the call. Code would not heed a note about it."""
+
+
+@dataclass(frozen=True)
+class Start:
+    """The conversation that the model gets before a message of the user."""
+
+    position: Any = None
+    """A result of `Memory.position`."""
+    results: dict[str, tuple[str, bool]] = field(default_factory=dict)
+    """A text and the mark of an error for each call that may be open there, by its id."""
+    messages: list[dict[str, str]] = field(default_factory=list)
+    """The `role` and the text `content` of the messages that follow the results."""
+    known: int = 0
+    """The model knows the effects of so many of the conversation's first turns, in whatever branch they are."""
+    made: list[Effect] = field(default_factory=list)
+    """The effects of earlier answers to the same message."""
+    has_tools: bool = False
+    """Whether the page has offered tools on this branch."""
+
+    @classmethod
+    def read(cls, fields: dict[str, Any]) -> Start:
+        return cls(**fields | {"made": [Effect(**each) for each in fields["made"]]})
+
+
+class Memory(Protocol):
+    """A framework's messages of one thread. Nothing is deleted from them, so each position stays valid."""
+
+    client: hf.Client
+    namespace: str
+    thread: str
+    call_states: Mapping[str, CallState]
+    """The meaning of the `kind` in a step's result, where the adapter records an error or a question as a result."""
+
+    async def texts(self) -> list[dict[str, str]]:
+        """The `role` and the text `content` of what the user and the assistant have said."""
+
+    async def position(self, run: hf.Run) -> Any:
+        """Names the present messages, as JSON."""
+
+    async def move(self, run: hf.Run, start: Start) -> None:
+        """Lets the thread go on from this position. A repeat does no harm."""
 
 
 class PageAgent(Protocol):
@@ -90,8 +161,10 @@ class PageAgent(Protocol):
     @property
     def client(self) -> hf.Client: ...
 
-    async def remembers(self, thread: str) -> bool:
-        """Whether the thread has messages."""
+    def memory(self, thread: str) -> Memory: ...
+
+    def turn_of(self, stored: Any) -> Turn:
+        """Reads what `order` has stored under `PAGE` in the details of its call."""
 
     def order(self, turn: Turn, options: RunOptions) -> Order:
         """A worker that serves the agent can execute this order too."""
@@ -118,10 +191,13 @@ def factories_of(options: Mapping[str, Any]) -> dict[str, Factory]:
     return {name: constant(value) for name, value in options.items()}
 
 
-def warn_of_page_tools(turn: Turn, framework: str) -> None:
-    """Front ends offer tools that a back end need not use, so this only warns."""
-    if turn.tools:
-        warn(f"an agent of {framework} does not get the tools that its page offers: give it tools of its own")
+def call_digest(tool: str, arguments: Any) -> str:
+    # The journal does not keep the difference between 1.0 and 1.
+    return digest(json.loads(json.dumps([tool, arguments]), parse_float=_plain_number))
+
+
+def _plain_number(text: str) -> float:
+    return int(number) if (number := float(text)).is_integer() else number
 
 
 def is_own_event(data: Any) -> bool:
@@ -137,42 +213,3 @@ def derived_id(*identity: Any) -> str:
 
 def is_derived(id: str) -> bool:
     return id.startswith(_DERIVED)
-
-
-class Items:
-    """Writes what a page shows beside the text. A reader takes each key once, so a replay may write it again."""
-
-    def __init__(self, run: hf.Run, emitter: Emitter) -> None:
-        self._run: hf.Run = run
-        self._emitter: Emitter = emitter
-
-    def call(self, key: str, id: str, name: str, arguments: Any) -> None:
-        self._write({"kind": "call", "key": key, "id": id, "name": name, "arguments": arguments})
-
-    def result(self, key: str | None, id: str, output: Any, is_error: bool = False) -> None:
-        output = to_json(output, "the result", lenient=True)
-        if len(text := as_text(output)) > _LONGEST_RESULT:
-            output = beginning(text)
-        self._write({"kind": "result", "key": key, "id": id, "output": output, "is_error": is_error})
-
-    def event(self, key: str | None, name: str, data: Any) -> None:
-        self._write({"kind": "event", "key": key, "name": name, "data": data})
-
-    def _write(self, item: dict[str, Any]) -> None:
-        # The engine would not find a secret that lies in two pieces.
-        text: str = masked(self._run, json.dumps(to_json(item, "the item", lenient=True), separators=(",", ":")))
-        for start in range(0, len(text), _LONGEST_PIECE):
-            end: int = start + _LONGEST_PIECE
-            self._emitter.emit(ITEM, [start, text[start:end], end >= len(text)])
-
-
-class _LastingPart(Part):
-    def void(self) -> None:
-        """What earlier executions have written rests on recorded steps, and stays true."""
-
-
-@asynccontextmanager
-async def replayed_items(run: hf.Run) -> AsyncIterator[Items]:
-    """For code that a replay executes again. Leaving waits until the store has the items, so they keep their order."""
-    async with _LastingPart(run, PAGE) as part:
-        yield Items(run, part)

@@ -67,11 +67,12 @@ class TurnTaker:
                 raise Blocked(f"the run {id} waits for an operator")
             await self._client.cancel(id, reason="its user has sent another message in place of an approval")
         elif is_ours and (info.status == "waiting" or (info.unserved and was_stalled)):
-            await self._continue(id)
+            await self.resume(id)
         elif info.unserved and was_stalled:
             raise Blocked(f"the run {id} has its thread, and no process executes it")
 
-    async def _continue(self, id: str) -> None:
+    async def resume(self, id: str) -> None:
+        """Executes an earlier run of the thread until it ends or waits."""
         try:
             await contract.execute((await self.order_of(id)).with_options(reopen=False), self._function)
         except (hf.RunWaiting, hf.RunBusy):

@@ -17,6 +17,8 @@ from ._masking import masked_value
 from ._saver import HoldfastSaver
 
 FRAMEWORK: str = "LangGraph"
+THREADLESS: str = "threadless"
+"""Is set in the details of a call without a `thread_id`, whose checkpoints belong to its run alone."""
 _BREAKPOINTS: tuple[str, ...] = ("interrupt_before", "interrupt_after")
 
 
@@ -59,10 +61,13 @@ def restored_arguments(
     run: hf.Run, call: StoredCall, made: Mapping[str, Any], graph: Pregel[Any], saver: HoldfastSaver
 ) -> tuple[Any, RunnableConfig, dict[str, Any]]:
     """Returns the input, the configuration and LangGraph's options."""
+    thread: str | None = None
     if INPUT not in call.values:
         thread, input, config = run.id, run.input, {}
         if "messages" in graph.channels and not isinstance(input, dict):
             input = {"messages": [{"role": "user", "content": input_text(run)}]}
+    elif THREADLESS in call.details:
+        input, config = saver.decode(call.values[INPUT])
     elif run.thread is not None and run.thread.startswith(f"{saver.name}/"):
         thread, (input, config) = run.thread.removeprefix(f"{saver.name}/"), saver.decode(call.values[INPUT])
     else:

@@ -19,6 +19,7 @@ from .. import calls
 from .._adapters.answers import Place
 from .._adapters.authors import SharedState
 from .._adapters.kept_state import KeptState
+from .._adapters.page_calls import PageCall
 from .._adapters.tool_steps import Outcome, ToolStep, digest
 from .._execution.recording import setting
 from .._rules import CallRules
@@ -43,6 +44,7 @@ class Call:
         rules: CallRules,
         shared: SharedState,
         place: Place | None = None,
+        call_id: str | None = None,
     ) -> None:
         id, earlier = invocation.id, invocation.earlier
         step = digest([id, key.released]) if invocation.is_released else step_key(id, key.text)
@@ -66,6 +68,7 @@ class Call:
             shared=shared,
             state=KeptState("context", invocation.context),
         )
+        self._page_call = PageCall(invocation.run, self._step, call_id)
         self._invocation: Invocation = invocation
         self._key: str = key.text
         self._shown: Any = None
@@ -79,7 +82,7 @@ class Call:
             except (GraphInterrupt, ParentCommand) as signal:
                 return self._encode(type(signal).__name__, signal.args[0])
 
-        return self._decode(self._earlier.outcome or self._step.perform_sync(self._invocation.run, call))
+        return self._decode(self._earlier.outcome or self._page_call.perform_sync(call))
 
     async def aperform(self, function: Callable[[Any], Awaitable[Any]]) -> Outcome:
         async def call(edited: Any) -> Any:
@@ -89,7 +92,7 @@ class Call:
             except (GraphInterrupt, ParentCommand) as signal:
                 return self._encode(type(signal).__name__, signal.args[0])
 
-        return self._decode(self._earlier.outcome or await self._step.perform(self._invocation.run, call))
+        return self._decode(self._earlier.outcome or await self._page_call.perform(call))
 
     @contextmanager
     def _executing(self) -> Iterator[None]:

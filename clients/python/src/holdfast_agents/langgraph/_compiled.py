@@ -37,6 +37,7 @@ class CompiledFacade(Runnable[Any, Any]):
     def __init__(self, graph: Pregel[Any], saver: HoldfastSaver) -> None:
         self._graph: Pregel[Any] = graph
         self._saver: HoldfastSaver = saver
+        self._needs_thread: bool = True
         self.name: str | None = graph.name
 
     def __getattr__(self, name: str) -> Any:
@@ -50,6 +51,7 @@ class CompiledFacade(Runnable[Any, Any]):
     def __setattr__(self, name: str, value: Any) -> None:
         """An application may give its graphs their store and their checkpointer only when it starts."""
         if name == "checkpointer":
+            self._needs_thread = value is not None
             value = self._saver = saver_for(value, self._saver)
         is_graphs: bool = not name.startswith("_") and name in vars(self._graph)
         if is_graphs:

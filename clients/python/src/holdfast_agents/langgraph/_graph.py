@@ -33,13 +33,14 @@ from .._client.options import Definition, Order, RunOptions
 from .._execution.recording import setting
 from .._execution.threads import in_thread
 from .._rules import Names, listed
-from ._arguments import FRAMEWORK, restored_arguments, stored_call
+from ._arguments import FRAMEWORK, THREADLESS, restored_arguments, stored_call
 from ._compiled import CompiledFacade, saver_for
 from ._continued import ContinuedChunks
 from ._endings import Ending
 from ._invocation import Invocation, current_invocation
-from ._page_agent import GraphPages
-from ._pages import ResultForwarder, closing_of, shown_run
+from ._marks import shown_run
+from ._page_agent import GraphPages, answer_page
+from ._page_updates import ResultForwarder
 from ._private import CONFIG_KEY_CHECKPOINTER
 from ._request import Request
 from ._saver import HoldfastSaver
@@ -78,7 +79,8 @@ def durable(
     Each call of a tool becomes a step, also in inner agents.
 
     Args:
-        graph: It keeps a HoldfastSaver that it was compiled with, and otherwise gets one.
+        graph: It keeps a HoldfastSaver that it was compiled with, and otherwise gets one. If it was compiled without a
+            checkpointer, its calls need no `thread_id`.
         tools: The effect or the options of tools, by name. All other tools are unprotected.
         nodes: The same for nodes and tasks whose own code has effects.
         interrupt_first: The unprotected nodes that have no effect before their last `interrupt()`. LangGraph runs such
@@ -99,6 +101,7 @@ def durable(
     copied.checkpointer, copied.name = saver, name or graph.name
     result = DurableGraph(copied, saver, on_busy)
     result._table, result._limits, result._stream_tokens = table, limits, stream_tokens
+    result._needs_thread = graph.checkpointer is not None
     return result
 
 
@@ -176,7 +179,7 @@ class DurableGraph(CompiledFacade):
         request.call.is_started = True
 
         def result(run: str) -> Any:
-            return request.earlier_ending(run).result(self._graph, request.thread, theirs)
+            return request.earlier_ending(run).result(self._graph, request.thread_of(run), theirs)
 
         return replace(request.order(), transaction=transaction), lambda info: asyncio.to_thread(result, info.id)
 
@@ -211,10 +214,11 @@ class DurableGraph(CompiledFacade):
             await self._graph.ainvoke(input, config, **options)
 
         with self._with_table(), setting(shown_run, None if page is None else run):
+            if page is not None:
+                return await answer_page(self, run, request, page, options)
             if blocking if call.is_started else call.details.get("blocking"):
                 return await in_thread(lambda: request.perform(execute, run))
-            result: dict[str, Any] = await request.aperform(aexecute, run)
-        return result if page is None else closing_of(request.earlier_ending(), page["shared"]).added_to(result)
+            return await request.aperform(aexecute, run)
 
     def invoke(self, input: Any, config: RunnableConfig | None = None, *, id: str | None = None, **options: Any) -> Any:
         """Like LangGraph's `invoke`, as a durable run in this process.
@@ -402,6 +406,9 @@ class DurableGraph(CompiledFacade):
         self, input: Any, config: RunnableConfig | None, options: RunOptions, theirs: dict[str, Any]
     ) -> Request:
         call: StoredCall = stored_call(merge_configs(self._graph.config, config), self._compiled_config, theirs)
+        address: dict[str, Any] = merge_configs(self._graph.config, config).get("configurable", {})
+        if address.get("thread_id") is None and not self._needs_thread:
+            call.details[THREADLESS] = True
         mode: Streaming = streaming(self._stream_tokens, wants_tokens=False)
         return Request(self._agent, self._graph, self._saver, input, config or {}, options, call, mode)
 

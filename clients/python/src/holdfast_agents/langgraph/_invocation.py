@@ -32,6 +32,7 @@ import holdfast_agents as hf
 
 from .._adapters.conversation import Streaming, masked, own_thread
 from .._adapters.kept_state import KeptState
+from .._adapters.pages import is_derived
 from .._adapters.tool_steps import Outcome
 from .._execution.recording import setting
 from ._endings import Ending
@@ -146,7 +147,8 @@ class Invocation:
                 self._refuse_second_answer(config, input.resume)
                 self._answers = _answers_by_id(input.resume, {interrupt.id for interrupt in state.interrupts})
                 input = input if self._answers is None else replace(input, resume=self._answers)
-        elif follows_unfinished and not config["configurable"].get("checkpoint_id"):
+        # The user of a page may also write a message in place of the answer to an interrupt.
+        elif (follows_unfinished or is_derived(self.id)) and not config["configurable"].get("checkpoint_id"):
             with setting(current_writer, Writer(self.thread, self.run.token, {}, {}, self.mask)):
                 answer_open_calls(self._graph, self.saver, self._address(), input, self.earlier, self.mask)
         return input, config

@@ -48,6 +48,8 @@ class Task:
         inherited = parent.unrecorded_answers if parent is not None and parent.loop is loop else []
         self.unrecorded_answers: list[AIMessage] = list(inherited)
         """The answers of models during this attempt. They would answer differently in the next."""
+        self.shares_state: bool = parent is None or (parent.shares_state and parent.is_graph)
+        """Whether the task belongs to the outermost graph, or to a graph that is a node of it."""
         self.keys: set[str] = set()
         """The keys of the calls that code has made in this attempt."""
         self.graph_author: str = _graph_author(loop, parent)

@@ -12,6 +12,7 @@ from typing import Any
 from langchain_core.runnables import RunnableConfig
 from langchain_core.runnables.config import merge_configs
 from langgraph.pregel import Pregel
+from langgraph.types import Command
 
 import holdfast_agents as hf
 
@@ -20,10 +21,10 @@ from .._adapters.conversation import Streaming
 from .._adapters.kept_state import KeptState
 from .._adapters.pages import is_derived
 from .._adapters.stored_calls import StoredCall
-from .._adapters.tool_steps import numbered, shown
+from .._adapters.tool_steps import digest, numbered, shown
 from .._blocking import finish
 from .._client.options import Order, RunOptions
-from ._arguments import pack
+from ._arguments import THREADLESS, pack
 from ._descriptions import described_input
 from ._endings import Ending
 from ._invocation import LATEST, Invocation, read_ending
@@ -52,13 +53,14 @@ class Request:
         address = merge_configs(graph.config, config).get("configurable", {})
         if CONFIG_KEY_CHECKPOINTER in address:
             raise ValueError("a durable graph cannot be a part of a graph that is not: make the outer graph durable")
-        if address.get("thread_id") is None:
+        is_answer: bool = isinstance(input, Command) and input.resume is not None
+        if address.get("thread_id") is None and (THREADLESS not in call.details or is_answer):
             raise ValueError('a durable graph needs a thread: pass {"configurable": {"thread_id": …}} as its config')
-        self.thread: str = str(address["thread_id"])
+        self._thread: str | None = None if THREADLESS in call.details else str(address["thread_id"])
         self._agent: contract.DurableAgent = agent
         self._graph: Pregel[Any] = graph
         self._saver: HoldfastSaver = saver
-        self._input: Any = input
+        self.input: Any = input
         self._config: RunnableConfig = {**config, "configurable": address}
         self._options: RunOptions = options
         self.call: StoredCall = call
@@ -72,15 +74,25 @@ class Request:
         self.context: Any = None
         """The caller's own object, which a repeated request changes as the tools have."""
 
+    @property
+    def thread(self) -> str:
+        return self.thread_of(self._id)
+
+    def thread_of(self, id: str) -> str:
+        """The thread that has the checkpoints of the invocation with this id."""
+        return f"run:{digest(id)}" if self._thread is None else self._thread
+
     def join(self, workflow: hf.Run) -> None:
         """Makes the invocation a part of the workflow that calls the graph."""
         if not workflow.checkpoints:
             raise ValueError("a graph resumes from its checkpoints: declare its workflow with checkpoints=True")
-        self._workflow, self._id = workflow, numbered(workflow, f"{workflow.id}/{self.thread}")
+        # Calls that run side by side may begin in another order after a crash.
+        name: str = digest(described_input(self.input)) if self._thread is None else self._thread
+        self._workflow, self._id = workflow, numbered(workflow, f"{workflow.id}/{name}")
 
     def adopt(self, run: hf.Run) -> None:
         """Makes the invocation the whole of a run that a worker has taken."""
-        self._id, self._latest = run.id, [run.id, self._input, run.input, self.call.details.get("context", {})]
+        self._id, self._latest = run.id, [run.id, self.input, run.input, self.call.details.get("context", {})]
 
     def run(self, execute: Execute) -> Ending | None:
         """Returns None if `execute` has got to the end here, and otherwise how an earlier execution has ended."""
@@ -131,7 +143,9 @@ class Request:
 
     def _begin(self, run: hf.Run) -> tuple[Invocation, tuple[Any, RunnableConfig] | Ending]:
         invocation = Invocation(self._graph, self._saver, self.thread, self._id, run)
-        return invocation, invocation.begin(self._input, self._config, self._latest)
+        if self._thread is None:
+            self._config["configurable"] = self._config["configurable"] | {"thread_id": self.thread}
+        return invocation, invocation.begin(self.input, self._config, self._latest)
 
     def _end(self, invocation: Invocation) -> dict[str, Any]:
         result = self._result(invocation.end())
@@ -149,24 +163,24 @@ class Request:
 
     def earlier_ending(self, id: str | None = None) -> Ending:
         id = id or self._id
-        if (ending := self._ending or read_ending(self._saver, self.thread, id)) is None:
+        if (ending := self._ending or read_ending(self._saver, self.thread_of(id), id)) is None:
             raise hf.Error(f"the run {id} has completed, but its thread was deleted since: use a new id")
         return ending
 
     def order(self) -> Order:
-        described = shown(masked_value(described_input(self._input), self._mask))
+        described = shown(masked_value(described_input(self.input), self._mask))
         context = dict(self._options.context or {})
-        if self._input is None and (latest := self._unfinished()) is not None:
+        if self.input is None and (latest := self._unfinished()) is not None:
             # The engine takes a run up only for the same input and context. Earlier releases had no context.
-            self._id, self._input, described, *stored = latest
+            self._id, self.input, described, *stored = latest
             context = context or dict(*stored)
         is_unnamed: bool = not self._id or is_derived(self._id)
         # A start in a workflow's code gets an id that is the same in every execution.
         self._id = self._id or ("" if self.call.is_started else uuid.uuid4().hex)
-        self._latest = [self._id, self._input, described, context]
-        pack(self.call, self._input, self._saver, self._mask)
+        self._latest = [self._id, self.input, described, context]
+        pack(self.call, self.input, self._saver, self._mask)
         self.call.details["context"] = context
-        thread: str = f"{self._saver.name}/{self.thread}"
+        thread: str | None = None if self._thread is None else f"{self._saver.name}/{self._thread}"
         options = replace(self._options, context=context, id=self._id or None, thread=thread, client=self._saver.client)
         return replace(self._agent.order(self.call, described, options), is_unnamed=is_unnamed)
 

@@ -250,6 +250,10 @@ class HoldfastSaver(BaseCheckpointSaver[str]):
     async def adelete_thread(self, thread_id: str) -> None:
         await asyncio.to_thread(self.delete_thread, thread_id)
 
+    def _latest_id(self, thread: str) -> str | None:
+        found = self.thread_map(thread).range(_key("checkpoint", "", ""), reverse=True, limit=1)
+        return unquote(found[0][0].rpartition("/")[2]) if found else None
+
     def _threads(self) -> hf.Map:
         return hf.Map(own_map(self.client, f"{self.name}/threads", blocks=True))
 

@@ -17,7 +17,7 @@ import holdfast_agents as hf
 
 from .._adapters.authors import Author, SharedState
 from .._adapters.conversation import raise_if_ended, run_is_live
-from .._adapters.pages import Items
+from .._adapters.page_items import Items
 from .._adapters.tables import (
     reject_inside_step,
 )
@@ -31,7 +31,8 @@ from ._descriptions import readable
 from ._direct_calls import NodeCode
 from ._invocation import Invocation, current_invocation
 from ._keys import Task, current_task, is_functional
-from ._pages import EventWriter, show_update, shown_run
+from ._marks import shown_run
+from ._page_updates import EventWriter, show_update
 from ._private import (
     CONFIG_KEY_CALL,
     CONFIG_KEY_DURABILITY,
@@ -194,8 +195,7 @@ class _Attempts(Runnable[Any, Any]):
 def _show(task: Task) -> None:
     """The task's part is still open, so the page has the calls before the checkpoint, and loses them with it."""
     if (run := shown_run.get()) is not None and run is hf.current_run():
-        before = (channel.get() for channel in task.loop.channels.values() if channel.is_available())
-        show_update(Items(run, task.part), (value for _, value in task.task.writes), before)
+        show_update(Items(run, task.part), task)
 
 
 def _with_step(invocation: Invocation, task: PregelExecutableTask, rules: CallRules) -> Runnable[Any, Any]:

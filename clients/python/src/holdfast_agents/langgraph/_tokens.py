@@ -9,14 +9,15 @@ from uuid import UUID
 
 from langchain_core.callbacks import BaseCallbackHandler
 from langchain_core.outputs import LLMResult
-from langgraph.constants import TAG_NOSTREAM
 
 import holdfast_agents as hf
 
 from .._adapters.conversation import raise_if_aborted
+from .._adapters.page_items import Items
 from .._execution.emitter import Emitter
 from ..emitting import KeyedEmitter
 from ._keys import current_task
+from ._marks import HIDDEN_TEXT, marks_of, shown_run
 
 current_forwarder: ContextVar[TextForwarder | None] = ContextVar("holdfast_langgraph_forwarder", default=None)
 """LangChain adds it to the callbacks of every model."""
@@ -33,12 +34,14 @@ class TextForwarder(BaseCallbackHandler):
 
     def on_chat_model_start(self, serialized: dict[str, Any], messages: Any, *, run_id: UUID, **details: Any) -> None:
         task, call = current_task.get(), hf.current_call()
-        if task is None or current_forwarder.get() is not self or TAG_NOSTREAM in (details.get("tags") or ()):
+        if task is None or current_forwarder.get() is not self or HIDDEN_TEXT in marks_of(details):
             return
         if call is None:
             self._parts[run_id] = task.part.child(run_id.hex[-12:])
         elif call.name == task.task.name:  # The node is a step. A model inside a tool does not speak to the user.
             self._parts[run_id] = hf.emitter()
+        if run_id in self._parts and (run := hf.current_run()) is not None and run is shown_run.get():
+            Items(run, self._parts[run_id]).draft()
 
     def on_llm_new_token(self, token: Any, *, run_id: UUID, chunk: Any = None, **details: Any) -> None:
         if hf.current_call() is None and (run := hf.current_run()) is not None:

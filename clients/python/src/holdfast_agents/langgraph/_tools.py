@@ -230,7 +230,7 @@ def step_of_call(
             )
     # A call with an id comes from a model, and all calls of a graph's model have one author.
     author = Author(task.author) if id is None else Author(task.graph_author, lambda: readers(tools, request))
-    return Call(invocation, name, key, arguments, rules, SharedState(author, values), place)
+    return Call(invocation, name, key, arguments, rules, SharedState(author, values), place, id)
 
 
 def _for_delegate(request: ToolCallRequest, config: RunnableConfig) -> tuple[ToolCallRequest, RunnableConfig]:

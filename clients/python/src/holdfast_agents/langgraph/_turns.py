@@ -14,6 +14,7 @@ import holdfast_agents as hf
 
 from .._adapters.conversation import AskedCall, ModelTurn, record_turn
 from ._keys import current_task
+from ._marks import marks_of, shown_run
 
 current_recorder: ContextVar[TurnRecorder | None] = ContextVar("holdfast_langgraph_recorder", default=None)
 """LangChain adds it to the callbacks of every model, also if a node does not pass its config on."""
@@ -28,9 +29,17 @@ class TurnRecorder(BaseCallbackHandler):
         self._run: hf.Run = run
         self._errors: list[tuple[BaseException, str]] = errors
         self._models: dict[UUID, str] = {}
+        self._marks: dict[UUID, dict[str, bool]] = {}
 
     def on_chat_model_start(self, serialized: dict[str, Any], messages: Any, *, run_id: UUID, **details: Any) -> None:
         self._models[run_id] = str((details.get("metadata") or {}).get("ls_model_name") or "")
+        if shown_run.get() is self._run:
+            self._marks[run_id] = marks_of(details)
+
+    def on_llm_new_token(self, token: Any, *, run_id: UUID, chunk: Any = None, **details: Any) -> None:
+        # A node may put the answer together from its chunks.
+        if (marks := self._marks.get(run_id)) and hasattr(chunk, "message"):
+            chunk.message.response_metadata.update(marks)
 
     def on_llm_start(self, serialized: dict[str, Any], prompts: Any, *, run_id: UUID, **details: Any) -> None:
         self.on_chat_model_start(serialized, prompts, run_id=run_id, **details)
@@ -47,6 +56,7 @@ class TurnRecorder(BaseCallbackHandler):
         generation = response.generations[0][0]
         message = getattr(generation, "message", None)
         answer = message if isinstance(message, AIMessage) else AIMessage(generation.text)
+        answer.response_metadata.update(self._marks.pop(run_id, {}))
         # An answer inside a step is recorded with that step's result.
         if (task := current_task.get()) is not None and hf.current_call() is None:
             task.unrecorded_answers.append(answer)

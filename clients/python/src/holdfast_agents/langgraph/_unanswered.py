@@ -12,6 +12,7 @@ from langgraph.checkpoint.base import WRITES_IDX_MAP
 from langgraph.prebuilt import ToolNode
 from langgraph.pregel import Pregel
 
+from .._adapters.pages import NOT_MADE
 from .._adapters.tool_steps import as_text
 from ._descriptions import readable
 from ._keys import ANSWERED, answered_key
@@ -20,7 +21,6 @@ from ._records import Record
 from ._saver import HoldfastSaver
 from ._table import recorded_tools
 
-_NOT_MADE: str = "Not done: the request ended before this call was made."
 _UNKNOWN: str = (
     "The request ended before this call had a result. It may have taken effect, so do not make it again before you "
     "have checked that."
@@ -38,8 +38,11 @@ def answer_open_calls(
     """Stores the results as `Command(update=…)` does, so LangGraph applies them before the new input."""
     if (saved := saver.get_tuple(config)) is None:
         return
+    kept = _by_channel(graph, saved.config)
+    if not any(map(open_calls, kept.values())):
+        return
     # A new input discards what the tasks of the last checkpoint have written. Only the live state has that.
-    kept, live = _by_channel(graph, saved.config), _by_channel(graph, config)
+    live = _by_channel(graph, config)
     given = {_answered_id(message) for message in _items(input)}
     tool_nodes = [node.bound for node in graph.nodes.values() if isinstance(node.bound, ToolNode)]
     recorded = recorded_tools(tool for node in tool_nodes for tool in node.tools_by_name.values())
@@ -47,13 +50,12 @@ def answer_open_calls(
     for channel, messages in kept.items():
         if (answer := _last_answer(messages)) is None:
             continue
-        answered = given.union(map(_answered_id, messages[messages.index(answer) :]))
         finished = {_answered_id(message): message for message in live[channel][len(messages) :]}
         results = [
             finished.get(call["id"])
             or _result(call, _record(answer, call, records, mask), saver, call["name"] in recorded)
-            for call in answer.tool_calls
-            if call["id"] not in answered
+            for call in open_calls(messages)
+            if call["id"] not in given
         ]
         if results:
             writes.append((channel, messages + results if isinstance(graph.channels[channel], LastValue) else results))
@@ -62,6 +64,14 @@ def answer_open_calls(
         pending = saved.pending_writes or []
         earlier = [write[1:] for write in pending if write[0] == NULL_TASK_ID and write[1] not in WRITES_IDX_MAP]
         saver.put_writes(saved.config, earlier + writes, NULL_TASK_ID)
+
+
+def open_calls(messages: Any) -> list[ToolCall]:
+    """The calls without a result at the end of a channel's messages."""
+    if (answer := _last_answer(messages)) is None:
+        return []
+    answered = set(map(_answered_id, messages[messages.index(answer) :]))
+    return [call for call in answer.tool_calls if call["id"] not in answered]
 
 
 def _by_channel(graph: Pregel[Any], config: RunnableConfig) -> dict[str, Any]:
@@ -103,7 +113,7 @@ def _result(call: ToolCall, record: Record | None, saver: HoldfastSaver, is_reco
     if record is None or record.outcome is None:
         # A tool that has interrupted may have acted before.
         is_unknown = not is_recorded if record is None else record.is_uncertain or record.idempotency_key is not None
-        return message(_UNKNOWN, "success") if is_unknown else message(_NOT_MADE, "error")
+        return message(_UNKNOWN, "success") if is_unknown else message(NOT_MADE, "error")
     outcome = record.outcome
     value = saver.decode(outcome.value["value"]) if outcome.kind == "returned" else outcome.value
     status = "error" if outcome.kind == "failed" else getattr(value, "status", "success")

@@ -8,26 +8,18 @@ from __future__ import annotations
 
 import asyncio
 import json
-from dataclasses import dataclass
 from typing import Any
 
 import holdfast_agents as hf
 
 from .._adapters.conversation import own_map, own_thread
+from .._adapters.journal_steps import JournalStep, journal_steps
 from .._adapters.tool_steps import digest
 from ._models import qualified
 from ._rejections import is_rejected
 from ._tools import parsed_arguments
 
 _NAMESPACE: str = "openai-agents"
-
-
-@dataclass
-class _Step:
-    name: str
-    key: str
-    has_begun: bool = False
-    end: dict[str, Any] | None = None
 
 
 def session_map(run: hf.Run, session_id: str) -> hf.AsyncMap:
@@ -41,39 +33,24 @@ async def remember_run(run: hf.Run, session_id: str) -> None:
     await session_map(run, session_id).write(put={"run": run.id}, token=token)
 
 
-async def open_calls_of_earlier_run(run: hf.Run, session_id: str) -> list[Any]:
-    """The last answer of the session's previous run, with a result for each call. Empty if no call has begun."""
+async def open_calls_of_earlier_run(run: hf.Run, session_id: str, is_shown: bool = False) -> list[Any]:
+    """The last answer of the session's previous run, with a result for each call.
+
+    It is empty if no call has begun, unless a page `is_shown` these calls.
+    """
     client = run.client.aio
     (earlier,) = await session_map(run, session_id).read(["run"])
     info = None if earlier in (None, run.id) else await client.info(str(earlier))
     if info is None or not (info.status in ("cancelled", "stopped", "failed") or is_rejected(info)):
         return []
-    steps = _steps(await client.journal(info.id))
+    steps = journal_steps(await client.journal(info.id))
     for position in reversed(range(len(steps))):
         if (answer := _answer(steps[position])).get("session") == session_id:
-            return _with_results(answer, steps[position + 1 :])
+            return _with_results(answer, steps[position + 1 :], is_shown)
     return []
 
 
-def _steps(journal: list[dict[str, Any]]) -> list[_Step]:
-    places: dict[str, _Step] = {}
-    position = index = 0
-    for entry in journal:
-        kind, data = entry["kind"], entry["data"]
-        if kind == "planned":
-            position, index = position + 1, 0
-        if kind in ("planned", "joined"):
-            for step in data["steps"]:
-                places[f"{position}:{index}"] = _Step(step["tool"], step["id"])
-                index += 1
-        elif kind == "called":
-            places[data["call"]].has_begun, places[data["call"]].end = True, None
-        elif kind == "ended":
-            places[data["call"]].end = data
-    return list(places.values())
-
-
-def _answer(step: _Step) -> dict[str, Any]:
+def _answer(step: JournalStep) -> dict[str, Any]:
     if step.name != "model" or step.end is None:
         return {}
     try:
@@ -83,7 +60,7 @@ def _answer(step: _Step) -> dict[str, Any]:
     return answer if isinstance(answer, dict) else {}
 
 
-def _with_results(answer: dict[str, Any], later: list[_Step]) -> list[Any]:
+def _with_results(answer: dict[str, Any], later: list[JournalStep], is_shown: bool) -> list[Any]:
     if any(step.name == "session.add_items" and _has_succeeded(step) and _is_of(answer, step) for step in later):
         return []
     begun = [step for step in later if step.has_begun and step.name != "model" and not step.name.startswith("session.")]
@@ -99,18 +76,18 @@ def _with_results(answer: dict[str, Any], later: list[_Step]) -> list[Any]:
         {"type": "function_call_output", "call_id": call["call_id"], "output": _result(by_stem.get(stem), inner)}
         for call, stem in zip(calls, stems, strict=True)
     ]
-    return answer["output"] + results if begun and calls else []
+    return answer["output"] + results if (begun or is_shown) and calls else []
 
 
-def _is_of(answer: dict[str, Any], step: _Step) -> bool:
+def _is_of(answer: dict[str, Any], step: JournalStep) -> bool:
     return step.key.startswith(digest([answer["scope"], step.name]))
 
 
-def _has_succeeded(step: _Step) -> bool:
+def _has_succeeded(step: JournalStep) -> bool:
     return step.end is not None and "failed" not in step.end
 
 
-def _result(step: _Step | None, inner: list[_Step]) -> str:
+def _result(step: JournalStep | None, inner: list[JournalStep]) -> str:
     """A tool's own result is left out, because its guardrails have not seen it."""
     if step is None and inner:  # A tool that delegates is no step.
         made = "; ".join(f"{each.name}: {_result(each, [])}" for each in inner)

@@ -9,18 +9,20 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
-from .._adapters.pages import Closing, Turn, replayed_items
+from .._adapters.page_items import replayed_items
+from .._adapters.pages import Closing, Start, Turn
 from .._adapters.tool_steps import as_text
 from ._tools import parsed_arguments
 
 
-def page_input(turn: Turn) -> list[Any]:
-    return [*turn.earlier, {"role": "user", "content": [_part(each) for each in turn.content]}]
+def page_input(turn: Turn, start: Start) -> list[Any]:
+    return [*start.messages, {"role": "user", "content": [_part(each) for each in turn.content]}]
 
 
-def closing_of(result: dict[str, Any]) -> Closing:
+def closing_of(result: dict[str, Any], is_rejected: bool) -> Closing:
     """`result` is that of the run. It has the text for a guardrail's rejection too."""
-    return Closing("" if result["output"] is None else as_text(result["output"]))
+    text: str = "" if result["output"] is None else as_text(result["output"])
+    return Closing(text, ending="rejected" if is_rejected else "completed")
 
 
 def _part(part: dict[str, str]) -> dict[str, str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import inspect
 from collections.abc import Callable, Mapping
-from dataclasses import replace
+from dataclasses import asdict, replace
 from typing import Any
 
 from agents import Agent, Runner, RunResultStreaming, RunState, Session, StreamEvent, UserError
@@ -16,7 +16,7 @@ from .._adapters import contract
 from .._adapters.authors import conversation_path
 from .._adapters.conversation import input_text, original_thread, run_is_live, streaming
 from .._adapters.kept_state import KeptState
-from .._adapters.pages import PAGE, Turn, factories_of, page_agent, warn_of_page_tools
+from .._adapters.pages import PAGE, Start, Turn, factories_of, page_agent
 from .._adapters.stored_calls import INPUT, Factory, StoredCall, refusal
 from .._adapters.tables import (
     Tools,
@@ -25,8 +25,11 @@ from .._adapters.tables import (
 from .._adapters.tool_steps import recording_run, shown, wait_for
 from .._blocking import finish
 from .._client.options import Definition, Order, RunOptions
+from .._collisions import warn
 from .._rules import CallRules
+from ..web._turns import take_turn
 from ._hooks import refuse_unrecordable_run
+from ._page_memory import BranchSession, SessionMemory
 from ._pages import PageHooks, closing_of, page_input
 from ._plain_calls import tables
 from ._rejections import TRIPWIRES
@@ -37,7 +40,7 @@ from ._states import plain_input, run_id
 from ._streamed import Reader, StreamedResult
 from ._summary import is_interrupted, restored_result, summary
 from ._table import checked_table, reachable
-from ._thread_session import ThreadSession, has_items
+from ._thread_session import ThreadSession
 from ._trial import require_hooks
 
 _FRAMEWORK: str = "the OpenAI Agents SDK"
@@ -173,11 +176,21 @@ class DurableRunner:
             raise refusal(run, f"it began with the session {call.details['session']!r}", "let the factory open it")
         options: dict[str, Any] = call.values | made
         input = options.pop(INPUT, input_text(run))
-        if PAGE in call.details:
-            options["hooks"] = PageHooks(run, options.get("hooks"))
         await require_hooks()
-        result: dict[str, Any] = summary(await self._outcome(run, call, agent, input, None, options), agent)
-        return closing_of(result).added_to(result) if PAGE in call.details else result
+        if PAGE not in call.details:
+            return summary(await self._outcome(run, call, agent, input, None, options), agent)
+        options["hooks"] = PageHooks(run, options.get("hooks"))
+
+        async def converse(turn: Turn, start: Start) -> dict[str, Any]:
+            items: Any = page_input(turn, start) if turn.first else input
+            outcome: SDKResult | Exception = await self._outcome(run, call, agent, items, None, options)
+            result: dict[str, Any] = summary(outcome, agent)
+            return closing_of(result, isinstance(outcome, Exception)).added_to(result)
+
+        # Earlier releases stored the input, and no turn.
+        turn = Turn() if INPUT in call.values else Turn(**call.details[PAGE])
+        memory = SessionMemory(run.client, str(run.thread or original_thread(run)), options)
+        return await take_turn(run, turn, memory, converse)
 
     def _durable(self, agent: Agent[Any]) -> contract.DurableAgent:
         return contract.DurableAgent(agent.name, Definition(framework=_FRAMEWORK, limits=self._limits))
@@ -284,7 +297,9 @@ class DurableRunner:
         is_remote: bool = bool(options.get("previous_response_id") or options.get("auto_previous_response_id"))
         original: str | None = None if call is None else original_thread(run)
         if is_started and session is None and (thread := run.thread or original) and not is_remote:
-            session = ThreadSession(run, thread)
+            session = BranchSession(ThreadSession(run, thread), run, thread)
+        elif session is not None and call is not None and PAGE in call.details:
+            session = BranchSession(session, run, str(run.thread or original))
         options = options | {"session": None if session is None else RecordedSession(session, scope, bool(original))}
         result: SDKResult
         with scope.entered():
@@ -312,15 +327,17 @@ class _AgentPages:
         self._options: dict[str, Any] = options
         self.client: hf.Client = client or runner._client or hf.default_client()
 
-    async def remembers(self, thread: str) -> bool:
-        if (session := self._options.get("session")) is not None:
-            return bool(await session.get_items(1))
-        return await has_items(self.client, thread)
+    def memory(self, thread: str) -> SessionMemory:
+        return SessionMemory(self.client, thread, self._options)
+
+    def turn_of(self, stored: Any) -> Turn:
+        return Turn(**stored)
 
     def order(self, turn: Turn, options: RunOptions) -> Order:
-        warn_of_page_tools(turn, _FRAMEWORK)
-        call: StoredCall = StoredCall(_FRAMEWORK, details={PAGE: True})
-        order: Order = self._runner._order(call, self._agent, page_input(turn), self._options, {})
+        if turn.tools:  # Front ends offer tools that a back end need not use, so this only warns.
+            warn(f"an agent of {_FRAMEWORK} does not get the tools that its page offers: give it tools of its own")
+        call = StoredCall(_FRAMEWORK, details={PAGE: asdict(turn)})
+        order: Order = self._runner._order(call, self._agent, "", self._options, {})
         return replace(order, options=options)
 
     async def execute(self, run: hf.Run) -> dict[str, Any]:

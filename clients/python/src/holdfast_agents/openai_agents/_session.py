@@ -18,7 +18,7 @@ from ._scope import Scope
 
 _Items = list[TResponseInputItem]
 _Wrapper = RunContextWrapper[Any] | None
-_ALL: int = 2**31 - 1
+ALL: int = 2**31 - 1
 # What each execution has read and added, by session. A replay adds nothing, so a session in memory stays empty.
 _known: WeakKeyDictionary[hf.Run, dict[str, _Items]] = WeakKeyDictionary()
 
@@ -55,7 +55,7 @@ class RecordedSession:
             items = read[-1]
         elif (items := _find(recorded, self._known)) is None:
             # Without a limit, a session would apply its own, and the items that the run has added would count.
-            items = _find(recorded, await self._call("get_items", wrapper, _ALL))
+            items = _find(recorded, await self._call("get_items", wrapper, ALL))
         self._scope.lacks_history = items is None
         self._known[:] = items or []
         return items or []
@@ -89,8 +89,7 @@ class RecordedSession:
     async def _call(self, method: str, wrapper: _Wrapper, *arguments: Any) -> Any:
         if self._is_read_only and method != "get_items":
             return None
-        wrapper = _get_session_wrapper(self._session, wrapper)
-        return await _call_session_method(getattr(self._session, method), *arguments, wrapper=wrapper)
+        return await call_session(self._session, method, wrapper, *arguments)
 
     async def _step(self, method: str, effect: hf.Effect, function: Callable[[], Awaitable[Any]]) -> Any:
         async def call() -> str:
@@ -101,6 +100,12 @@ class RecordedSession:
             self._scope.run, "bookkeeping", call, name=name, key=self._scope.key(name), effect=effect
         )
         return json.loads(result) if isinstance(result, str) else result  # A person may have given the result.
+
+
+async def call_session(session: Session, method: str, wrapper: _Wrapper, *arguments: Any) -> Any:
+    """Passes the run's context only to a session that takes it."""
+    wrapper = _get_session_wrapper(session, wrapper)
+    return await _call_session_method(getattr(session, method), *arguments, wrapper=wrapper)
 
 
 def _find(recorded: dict[str, Any], items: _Items) -> _Items | None:

@@ -16,8 +16,8 @@ _ITEMS: str = "item/"
 _LATEST_STEP: str = "added"
 
 
-async def has_items(client: hf.Client, thread: str) -> bool:
-    return bool(await own_map(client, f"{_NAMESPACE}/thread/{thread}").range(_ITEMS, limit=1))
+async def thread_items(client: hf.Client, thread: str) -> list[Any]:
+    return [json.loads(text) for _, text in await own_map(client, f"{_NAMESPACE}/thread/{thread}").range(_ITEMS)]
 
 
 class ThreadSession:
@@ -37,10 +37,13 @@ class ThreadSession:
         # Masked items differ from the given ones, so only the key tells that an earlier attempt has added them.
         if call.attempt > 1 and await self._entries.read([_LATEST_STEP]) == [call.key]:
             return
+        await self.append(items, call.key)
+
+    async def append(self, items: list[TResponseInputItem], step: str = "") -> None:
         first: int = sum(int(key.removeprefix(_ITEMS)) + 1 for key, _ in await self._latest(1))
         texts: list[str] = [masked(self._run, json.dumps(item)) for item in items]
         put: dict[str, str] = {f"{_ITEMS}{number:010}": text for number, text in enumerate(texts, first)}
-        await self._entries.write(put=put | {_LATEST_STEP: call.key}, token=self._run.token)
+        await self._entries.write(put=put | {_LATEST_STEP: step}, token=self._run.token)
 
     async def pop_item(self) -> TResponseInputItem | None:
         return next(iter(await self._remove(1)), None)

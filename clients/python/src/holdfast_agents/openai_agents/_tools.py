@@ -34,6 +34,8 @@ import holdfast_agents as hf
 from .._adapters.answers import Place, place_among
 from .._adapters.authors import Author, Reader, SharedState, as_json, validated
 from .._adapters.kept_state import KeptState
+from .._adapters.page_calls import PageCall
+from .._adapters.page_items import mark_failed
 from .._adapters.tables import reject_inside_step
 from .._adapters.tool_steps import Outcome, ToolStep
 from .._rules import NO_RULES, CallRules
@@ -120,11 +122,14 @@ def _as_step(
         is_asked: bool = not scope.interrupts and await needs_approval(context, text, context.tool_call_id)
         if rules.effect == "delegate":
             if is_asked and not (answer := await scope.run.ask(name, {"call": key, "arguments": arguments})).approved:
-                return f"A person refused the call: {answer.reason}"
+                denial: str = f"A person refused the call: {answer.reason}"
+                mark_failed(scope.run, context.tool_call_id, denial, is_denied=True)
+                return denial
             try:
                 with scope.inner(key, reserved_for=tool._agent_instance).entered():
                     return await _execute(tool, rules, context, text)
             except hf.Refused as refusal:
+                mark_failed(scope.run, context.tool_call_id)
                 return decoded(Outcome("failed", str(refusal)))
 
         output: Any = None
@@ -153,7 +158,8 @@ def _as_step(
             shared=shared,
             state=KeptState("context", context.context, context.context is scope.context),
         )
-        outcome: Outcome = await recorded.perform(scope.run, call)
+        is_guarded: bool = bool(tool.tool_output_guardrails)
+        outcome: Outcome = await PageCall(scope.run, recorded, context.tool_call_id, is_guarded).perform(call)
         # The record differs from what was written if the engine has masked a secret, which the model must not read.
         is_live: bool = not outcome.note and json.dumps(written) == json.dumps([outcome.value])
         verdicts.expect(context, verdicts_in(outcome), has_value=is_live or not has_lost_object(outcome))

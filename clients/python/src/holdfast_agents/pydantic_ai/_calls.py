@@ -16,6 +16,7 @@ import holdfast_agents as hf
 from .._adapters.answers import Place, place_among
 from .._adapters.authors import SharedState, as_json, validated
 from .._adapters.conversation import masked
+from .._adapters.page_calls import PageCall
 from .._adapters.tool_steps import Outcome, ToolStep, as_text, digest, numbered
 from .._rules import CallRules
 from .._values.encoding import TEXTUAL
@@ -62,7 +63,7 @@ async def call_as_step(
     answer = digest([scope().name, context.run_step])
     state = scope().kept_state(context)
     step = ToolStep(name, key, given, rules, answer, readable, place=_place(context), shared=shared, state=state)
-    return _tool_result(await step.perform(run, call))
+    return _tool_result(await PageCall(run, step, context.tool_call_id).perform(call))
 
 
 def _place(context: RunContext[Any]) -> Place | None:

@@ -1,7 +1,7 @@
 """Keeps the messages of a thread in one fenced map, each of them once.
 
 turn/TOKEN         the new messages of a run that was started for the workers, by the run's first fencing token
-turn/0             the messages that a page had before the thread's first run
+turn/TOKEN+        what a page's turn adds before its run; `after` names the entry from which its branch goes on
 given/DIGEST       a message of a caller's own history, with the digest of those before it
 """
 
@@ -21,7 +21,7 @@ from .._adapters.tool_steps import digest, own_step
 
 HISTORY: str = "message_history"
 """The option of `agent.run`."""
-_NAMESPACE: str = "pydantic-ai"
+NAMESPACE: str = "pydantic-ai"
 _TURNS: str = "turn/"
 _GIVEN: str = "given/"
 _UNKNOWN: str = "The run ended before it read a result. The outcome is unknown, so ask before you make this call again."
@@ -41,13 +41,12 @@ class ThreadTurn:
         self._writing: asyncio.Lock = asyncio.Lock()
 
     @classmethod
-    async def begin(cls, run: hf.Run, thread: str, earlier: Sequence[ModelMessage] = ()) -> ThreadTurn:
+    async def begin(cls, run: hf.Run, thread: str) -> ThreadTurn:
         def place() -> str:
             return f"{_TURNS}{run.token:020}"
 
         if run.thread == thread:
-            first: str = json.dumps({"messages": dumped(earlier), "complete": True})
-            await _take(run, thread, {f"{_TURNS}0": first} if earlier else {})
+            await _take(run, thread, {})
         key: str = await own_step(run, "bookkeeping", place, name="session.turn", key="session.turn", effect="pure")
         (text,) = await _map(run.client, thread).read([key])
         return cls(run, thread, key, 0 if text is None else len(json.loads(text)["messages"]))
@@ -63,17 +62,41 @@ class ThreadTurn:
                 self._count = len(messages)
 
 
-async def has_turns(client: hf.Client, thread: str) -> bool:
-    return bool(await _map(client, thread).range(_TURNS, limit=1))
+async def last_turn(client: hf.Client, thread: str) -> str:
+    """The key of the thread's last entry. It is empty if there is none."""
+    return next((key for key, _ in await _map(client, thread).range(_TURNS, reverse=True, limit=1)), "")
+
+
+async def branch(run: hf.Run, thread: str, after: str, messages: Sequence[ModelMessage]) -> None:
+    """Lets the thread's next run go on from an earlier entry and these messages."""
+    key: str = f"{await last_turn(run.client, thread) or _TURNS}+"
+    text: str = json.dumps({"messages": dumped(messages), "complete": True, "after": after})
+    await _map(run.client, thread).write(put={key: masked(run, text)}, token=run.token)
 
 
 async def turns_before(client: hf.Client, thread: str, key: str) -> list[ModelMessage]:
+    return await _messages(client, thread, key, is_closed=False)
+
+
+async def turns_up_to(client: hf.Client, thread: str, key: str) -> list[ModelMessage]:
+    """The calls at the end stay open, for the caller to close."""
+    return await _messages(client, thread, f"{key}+", is_closed=True) if key else []
+
+
+async def _messages(client: hf.Client, thread: str, before: str, is_closed: bool) -> list[ModelMessage]:
+    """`is_closed` tells whether something else gives the last calls their results."""
     messages: list[ModelMessage] = []
-    for _, text in await _map(client, thread).range(_TURNS, before=key):
+    after: str | None = None
+    for key, text in reversed(await _map(client, thread).range(_TURNS, before=before)):
+        if after is not None and key > after:
+            continue
         turn: dict[str, Any] = json.loads(text)
-        messages += ModelMessagesTypeAdapter.validate_python(turn["messages"])
-        if not turn["complete"] and isinstance(last := messages[-1], ModelResponse) and (calls := last.tool_calls):
-            messages.append(ModelRequest([ToolReturnPart(one.tool_name, _UNKNOWN, one.tool_call_id) for one in calls]))
+        own: list[ModelMessage] = ModelMessagesTypeAdapter.validate_python(turn["messages"])
+        if not (turn["complete"] or is_closed) and isinstance(own[-1], ModelResponse) and (calls := own[-1].tool_calls):
+            own.append(ModelRequest([ToolReturnPart(one.tool_name, _UNKNOWN, one.tool_call_id) for one in calls]))
+        messages[:0] = own
+        after = turn.get("after")
+        is_closed = after is not None
     return messages
 
 
@@ -105,9 +128,9 @@ async def given_history(client: hf.Client, thread: str, key: str) -> list[ModelM
 
 async def _take(run: hf.Run, thread: str, entries: dict[str, str]) -> None:
     """Fences the thread's former owner off, and keeps the map for as long as this run."""
-    await asyncio.to_thread(own_thread, run, _NAMESPACE, thread)
+    await asyncio.to_thread(own_thread, run, NAMESPACE, thread)
     await _map(run.client, thread).write(add=entries, token=run.token)
 
 
 def _map(client: hf.Client, thread: str) -> hf.AsyncMap:
-    return own_map(client, f"{_NAMESPACE}/thread/{thread}")
+    return own_map(client, f"{NAMESPACE}/thread/{thread}")

@@ -17,6 +17,7 @@ from pydantic_core import to_json
 import holdfast_agents as hf
 
 from .._adapters.authors import SharedState, as_json
+from .._adapters.page_calls import PageCall
 from .._adapters.tool_steps import ToolStep, as_text, digest, numbered
 from .._rules import CallRules
 from .._values.encoding import UNIONS, Mismatch
@@ -84,7 +85,7 @@ async def output_as_step(
     answer = digest([scope().name, context.run_step])
     shared, state = SharedState(author(context)), scope().kept_state(context)
     step = ToolStep(name, key, arguments, rules, answer, readable, shared=shared, state=state)
-    outcome = await step.perform(run, execute)
+    outcome = await PageCall(run, step, None).perform(execute)
     if outcome.kind == "failed":
         raise ModelRetry(outcome.value)
     if outcome.kind == "settled":

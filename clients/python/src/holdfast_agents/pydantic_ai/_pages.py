@@ -18,16 +18,14 @@ from pydantic_ai import (
     ExternalToolset,
     ImageUrl,
     ModelMessage,
-    ModelRequest,
-    ModelResponse,
     RunContext,
     TextPart,
     ToolCallPart,
     ToolDefinition,
     ToolDenied,
+    ToolFailed,
     ToolReturnPart,
     UserContent,
-    UserPromptPart,
     VideoUrl,
 )
 from pydantic_ai.agent import AbstractAgent
@@ -38,7 +36,8 @@ from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
-from .._adapters.pages import Closing, Items, Pending, Turn, replayed_items
+from .._adapters.page_items import Items, mark_failed, replayed_items
+from .._adapters.pages import Closing, Pending, Turn
 from .._adapters.tool_steps import as_text, numbered
 from ._history import HISTORY
 from ._ui_events import events_in
@@ -48,20 +47,11 @@ _HIDDEN: str = "The result is not shown."
 _LINKS: dict[str, Any] = {"image": ImageUrl, "audio": AudioUrl, "video": VideoUrl}
 
 
-def earlier_messages(turn: Turn) -> list[ModelMessage]:
-    return [
-        ModelRequest([UserPromptPart(each["content"])])
-        if each["role"] == "user"
-        else ModelResponse([TextPart(each["content"])])
-        for each in turn.earlier
-    ]
-
-
 def page_arguments(
     run: hf.Run, turn: Turn, agent: AbstractAgent[Any, Any], options: dict[str, Any]
 ) -> tuple[Any, dict[str, Any]]:
     """Returns the prompt and the options. `options` has the thread's history."""
-    left: dict[str, ToolCallPart] = _open_calls(options[HISTORY])
+    left: dict[str, ToolCallPart] = open_calls(options[HISTORY])
     options = options | {
         "event_stream_handler": _Handler(run, set(left)),
         "deferred_tool_results": _results(turn, left),
@@ -105,7 +95,7 @@ def _file(url: str, media_type: str) -> UserContent:
     return link
 
 
-def _open_calls(history: list[ModelMessage]) -> dict[str, ToolCallPart]:
+def open_calls(history: list[ModelMessage]) -> dict[str, ToolCallPart]:
     calls: dict[str, ToolCallPart] = {}
     for part in (part for message in history for part in message.parts):
         if isinstance(part, ToolCallPart):
@@ -126,7 +116,7 @@ def _results(turn: Turn, calls: dict[str, ToolCallPart]) -> DeferredToolResults 
     for id in calls:
         answer: dict[str, Any] = answers.get(id, {"kind": "result", "value": _UNANSWERED})
         if answer["kind"] != "approval":
-            results.calls[id] = answer["value"]
+            results.calls[id] = ToolFailed(answer["value"]) if answer.get("is_error") else answer["value"]
         elif answer["value"]["approved"]:
             results.approvals[id] = True
         else:
@@ -169,6 +159,8 @@ class _Handler:
         if visibility == "redacted":
             items.result(key, id, _HIDDEN, is_error)
             return
+        if isinstance(part, ToolReturnPart) and part.outcome == "denied":
+            mark_failed(self._run, id, as_text(part.content), is_denied=True)
         # A page that has the result has the events too.
         for number, own in enumerate(events_in(getattr(part, "metadata", None))):
             items.event(f"{key}/{number}", own["type"], own)

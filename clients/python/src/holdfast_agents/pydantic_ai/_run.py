@@ -19,18 +19,20 @@ import holdfast_agents as hf
 from .._adapters import contract
 from .._adapters.conversation import original_thread
 from .._adapters.kept_state import KeptState
-from .._adapters.pages import PAGE, Turn, factories_of, page_agent
+from .._adapters.pages import PAGE, Start, Turn, factories_of, page_agent
 from .._adapters.served import workflow_of
 from .._adapters.stored_calls import Factory, StoredCall
 from .._adapters.tool_steps import shown, wait_for
 from .._blocking import finish
 from .._client.options import Definition, Order, RunOptions
 from .._execution.recording import setting
+from ..web._turns import take_turn
 from ._arguments import FRAMEWORK, restored_arguments, stored_call
 from ._durability import HoldfastDurability
-from ._history import HISTORY, GivenHistory, ThreadTurn, dumped, has_turns, turns_before
+from ._history import HISTORY, GivenHistory, ThreadTurn, dumped, turns_before
 from ._outputs import restored_output, stored_output
-from ._pages import closing_of, earlier_messages, page_arguments
+from ._page_memory import ThreadMemory
+from ._pages import closing_of, page_arguments
 from ._scope import Started, started
 
 _Output = TypeVar("_Output")
@@ -156,8 +158,11 @@ class _AgentPages:
         self._options: dict[str, Any] = options
         self.client: hf.Client = client or hf.default_client()
 
-    async def remembers(self, thread: str) -> bool:
-        return await has_turns(self.client, thread)
+    def memory(self, thread: str) -> ThreadMemory:
+        return ThreadMemory(self.client, thread)
+
+    def turn_of(self, stored: Any) -> Turn:
+        return Turn(**stored)
 
     def order(self, turn: Turn, options: RunOptions) -> Order:
         inspect.signature(self._agent.run).bind(**self._options)
@@ -179,7 +184,13 @@ async def _continue(
     agent: AbstractAgent[Any, Any], run: hf.Run, call: StoredCall, made: dict[str, Any]
 ) -> dict[str, Any]:
     prompt, options = await restored_arguments(run, call, made)
-    return (await _converse(run, call, agent, prompt, options))[1]
+    if PAGE not in call.details:
+        return (await _converse(run, call, agent, prompt, options))[1]
+
+    async def converse(turn: Turn, start: Start) -> dict[str, Any]:
+        return (await _converse(run, call, agent, prompt, options, turn))[1]
+
+    return await take_turn(run, Turn(**call.details[PAGE]), ThreadMemory(run.client, call.details["thread"]), converse)
 
 
 def _durable(agent: AbstractAgent[Any, Any]) -> contract.DurableAgent:
@@ -209,17 +220,21 @@ async def _start(agent: AbstractAgent[Any, Any], prompt: Any, given: dict[str, A
 
 
 async def _converse(
-    run: hf.Run, call: StoredCall | None, agent: AbstractAgent[Any, Any], prompt: Any, options: dict[str, Any]
+    run: hf.Run,
+    call: StoredCall | None,
+    agent: AbstractAgent[Any, Any],
+    prompt: Any,
+    options: dict[str, Any],
+    page: Turn | None = None,
 ) -> tuple[AgentRunResult[Any], dict[str, Any]]:
     """Returns the agent's result, and that of the run."""
     turn: ThreadTurn | None = None
-    page: Turn | None = Turn(**call.details[PAGE]) if call is not None and PAGE in call.details else None
     is_started: bool = call is not None and (call.is_started or page is not None)
     if call is not None and is_started:
         # A fork reads the thread of its original. Earlier releases had that only in the stored call.
         thread: str | None = run.thread or original_thread(run) or call.details.get("thread")
         if thread is not None and options.get(HISTORY) is None and options.get("conversation") is None:
-            turn = await ThreadTurn.begin(run, thread, earlier_messages(page) if page else ())
+            turn = await ThreadTurn.begin(run, thread)
             options = options | {HISTORY: await turns_before(run.client, *turn.address)}
     if page is not None:
         prompt, options = page_arguments(run, page, agent, options)

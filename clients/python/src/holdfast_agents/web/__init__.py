@@ -9,40 +9,50 @@ async def chat(request: Request, user: Annotated[str, Depends(current_user)]):
 
 from __future__ import annotations
 
-from typing import Any
+from collections.abc import Collection
+from typing import Any, Literal
 
 from ..errors import Invalid
-from ._exchange import Exchange
+from ._conversation import Conversation, Route
+from ._page import is_chat_id
 from ._servers import respond
 from ._vercel import VercelPage
+from ._vercel_history import vercel_history
 
-__all__ = ["ag_ui", "vercel_ai"]
+__all__ = ["ag_ui", "history", "stop", "vercel_ai"]
 
 
-async def ag_ui(request: Any, agent: object, *, owner: str | None, **options: Any) -> Any:
+async def ag_ui(
+    request: Any, agent: object, *, owner: str | None, owner_approves: bool | Collection[str] = True, **options: Any
+) -> Any:
     """Answer a request of AG-UI with a durable run, and return the response that streams it.
 
     The run goes on if the page is closed. The same message leads to the same run on any server, so a resent request
-    continues that run, or replays it if it has ended.
+    continues that run, or replays it if it has ended. Edit and Regenerate begin a branch of the conversation.
 
     Args:
         request: The request of FastAPI, Starlette or Django.
         agent: A durable graph, an agent with `HoldfastDurability`, or an agent of OpenAI's SDK.
         owner: The user whom you have authenticated. Each owner has threads of their own, and nobody else can read
             them or approve their calls. With None, everybody who knows a thread's id can do so.
+        owner_approves: The names of the tools and nodes whose approvals the owner gives, or True for all of them. The
+            other approvals belong to your staff: the page says that it waits, and cannot answer them.
         **options: `run_context`, `secrets`, `labels`, `budget`, `limits` and `client` are those of the run. The others
             go to the framework, such as `deps`, `context` and `config`. An agent of OpenAI's SDK needs its `runner`.
             For a graph, `shared` lists the keys of its state that the page may read and write.
     """
-    try:
-        from ._ag_ui import AGUIPage
-    except ImportError as error:
-        raise ImportError('AG-UI needs its own package: run `pip install "holdfast-agents[ag-ui]"`') from error
-    return await respond(request, AGUIPage, Exchange(agent, owner, options))
+    return await respond(request, _ag_ui_page(), Route(agent, owner, owner_approves, options))
 
 
 async def vercel_ai(
-    request: Any, agent: object, *, owner: str | None, sdk_version: int = 6, chat: str | None = None, **options: Any
+    request: Any,
+    agent: object,
+    *,
+    owner: str | None,
+    owner_approves: bool | Collection[str] = True,
+    sdk_version: int = 6,
+    chat: str | None = None,
+    **options: Any,
 ) -> Any:
     """Like `ag_ui`, in the UI message stream of Vercel's AI SDK.
 
@@ -54,7 +64,68 @@ async def vercel_ai(
     """
     if sdk_version < 5:
         raise Invalid(f"the UI message stream needs version 5 of the AI SDK or a later one, not {sdk_version}")
-    exchange: Exchange = Exchange(agent, owner, options)
+    route = Route(agent, owner, owner_approves, options)
     if chat is not None:
-        return await respond(request, lambda _: VercelPage.resuming(chat, sdk_version), exchange)
-    return await respond(request, lambda body: VercelPage.of(body, sdk_version), exchange)
+        return await respond(request, lambda _: VercelPage.resuming(chat, sdk_version), route)
+    return await respond(request, lambda body: VercelPage.of(body, sdk_version), route)
+
+
+async def history(
+    agent: object,
+    *,
+    owner: str | None,
+    chat: str,
+    protocol: Literal["ag_ui", "vercel_ai"],
+    sdk_version: int = 6,
+    **options: Any,
+) -> dict[str, Any]:
+    """Return a conversation as the JSON that its page loads, with open questions and with answers that nobody has read.
+
+    `messages` has the newest branch in the protocol's own form. `status` is that of the last answer: "running",
+    "waiting", "completed", "cancelled", "failed", or "rejected" by a guardrail. For AG-UI, the result also has the
+    open `interrupts` and the shared `state`. An unknown conversation has no messages.
+
+    Args:
+        agent: The agent that answers the page.
+        owner: The user whom you have authenticated.
+        chat: The id that the page has given the conversation.
+        protocol: The function that answers the page.
+        sdk_version: The major version of the AI SDK, as for `vercel_ai`.
+        **options: The `client`, `runner` and `session` of the route that answers the page, if it has them.
+    """
+    if protocol not in ("ag_ui", "vercel_ai"):
+        raise Invalid(f'protocol must be "ag_ui" or "vercel_ai", not {protocol!r}')
+    write = _ag_ui_page().history if protocol == "ag_ui" else vercel_history
+    return write(await _conversation_of(agent, owner, chat, options).history(can_approve=sdk_version >= 6))
+
+
+async def stop(agent: object, *, owner: str | None, chat: str, **options: Any) -> bool:
+    """Stop a conversation's answer on whichever server has it, and close its questions. Returns whether there was one.
+
+    A call with an effect that has begun still ends, and the model learns of it. An answer that waits for an operator
+    because of an unknown outcome is not stopped.
+
+    Args:
+        agent: The agent that answers the page.
+        owner: The user whom you have authenticated. Nobody can stop the answers of another owner.
+        chat: The id that the page has given the conversation.
+        **options: The `client`, `runner` and `run_context` of the route that answers the page, if it has them.
+    """
+    conversation: Conversation = _conversation_of(agent, owner, chat, options)
+    answer = await conversation.latest(await conversation.log.chat())
+    return answer is not None and await conversation.stop(answer, "its user has stopped it")
+
+
+def _conversation_of(agent: object, owner: str | None, chat: str, options: dict[str, Any]) -> Conversation:
+    if not is_chat_id(chat):
+        raise Invalid("chat must be the id of a conversation, which is a str of 1 to 100 bytes")
+    owner_approves: bool | Collection[str] = options.pop("owner_approves", True)
+    return Conversation(Route(agent, owner, owner_approves, options), chat)
+
+
+def _ag_ui_page() -> Any:
+    try:
+        from ._ag_ui import AGUIPage
+    except ImportError as error:
+        raise ImportError('AG-UI needs its own package: run `pip install "holdfast-agents[ag-ui]"`') from error
+    return AGUIPage

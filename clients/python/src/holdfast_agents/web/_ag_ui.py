@@ -5,18 +5,17 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import asdict
 from datetime import datetime, timezone
 from typing import Any
 
 from ag_ui import core
 from ag_ui.core import RunFinishedCancelledOutcome  # Versions before 1.0 lack it, and fail here.
-from pydantic import ValidationError
+from pydantic import BaseModel, ValidationError
 
 from .._adapters.pages import Pending, Turn
-from .._adapters.tool_steps import as_text
-from ._page import Page, Refusal, Sent, file_part, text_of
-from ._transcript import Call, Changes, Event, Item, Result, Text
+from .._adapters.tool_steps import as_text, digest
+from ._page import Declined, History, Page, Refusal, Sent, Shown, file_part, text_of, trail_of, value_of
+from ._transcript import Call, Changes, Event, Item, Result, State, Text
 
 _APPROVAL: dict[str, Any] = {
     "type": "object",
@@ -48,7 +47,26 @@ class AGUIPage(Page):
         """What the page has of the answer."""
         self._shown: list[Item] = []
         self._open: list[Text] = []
-        self.sent = Sent(self._input.thread_id, self._history[-1].id, self._turn(), self._answers())
+        self.left_open = frozenset(call.id for call in _calls(self._history)).difference(_results(self._history))
+        has_answer: bool = bool(self._had) or any(each.status == "resolved" for each in self._input.resume or ())
+        self.sent = Sent(self._input.thread_id, self._turn(), self._answers(), "continue" if has_answer else "unclear")
+
+    @staticmethod
+    def history(history: History) -> dict[str, Any]:
+        messages = (message for turn in history.turns for message in [*_said(turn), *_messages(turn.items)])
+        return {
+            "messages": [json.loads(_data(message)) for message in messages],
+            "status": history.status,
+            "interrupts": [json.loads(_data(_interrupt(each))) for each in history.pending if each.kind != "result"],
+            "state": history.state or {},
+        }
+
+    def close_earlier(self, results: list[Result]) -> Iterator[str]:
+        for result in results:
+            _insert_result(self._history, result)
+            yield _result_event(result)
+        if results and not self._had:
+            yield self._snapshot()
 
     def begin(self, run: str) -> Iterator[str]:
         yield _data(core.RunStartedEvent(thread_id=self._input.thread_id, run_id=self._input.run_id))
@@ -64,7 +82,7 @@ class AGUIPage(Page):
             known: int = self._count_known(added)
             self._shown, added, self._had = added[:known], added[known:], []
             yield self._snapshot()
-        elif any(not isinstance(item, Event) for item in changes.removed):
+        elif any(not isinstance(item, Event | State) for item in changes.removed):
             removed: set[Item] = set(changes.removed)
             yield from self._end_texts([text for text in self._open if text in removed])
             self._shown = [item for item in self._shown if item not in removed]
@@ -84,7 +102,11 @@ class AGUIPage(Page):
 
     def fail(self, text: str, is_cancelled: bool) -> Iterator[str]:
         yield from self._end_texts(self._open)
-        yield self._finished(RunFinishedCancelledOutcome()) if is_cancelled else _data(core.RunErrorEvent(message=text))
+        if is_cancelled:
+            # A client before 1.0 names no version. It would reject this outcome, and keep its interrupts open.
+            yield self._finished(RunFinishedCancelledOutcome() if self._input.protocol_version else None)
+        else:
+            yield _data(core.RunErrorEvent(message=text))
 
     def _turn(self) -> Turn:
         *before, last = self._history
@@ -97,14 +119,21 @@ class AGUIPage(Page):
         # A page may have answered the calls of its own tools without a request, and send the results only now.
         since: int = max((index for index, message in enumerate(before) if message.role == "user"), default=0)
         names: set[str] = {tool.name for tool in self._input.tools or ()}
-        calls = (call for message in before[since:] for call in getattr(message, "tool_calls", None) or ())
-        own: set[str] = {call.id for call in calls if call.function.name in names}
+        own: set[str] = {call.id for call in _calls(before[since:]) if call.function.name in names}
         results = (item for item in _results(before[since:]).items() if item[0] in own)
-        answers = [asdict(Pending("result", id, id)) | {"value": value} for id, value in results]
-        return Turn(_content(last.content), answers, earlier, tools, self._input.state)
+        return Turn(
+            content=_content(last.content),
+            answers=[value_of(Pending("result", id, id), value) for id, value in results],
+            earlier=earlier,
+            tools=tools,
+            state=self._input.state,
+            message=last.id,
+            trail=trail_of([message.id for message in before]),
+            request=digest(self._input.run_id),
+        )
 
     def _answers(self) -> dict[str, Any]:
-        cancelled: dict[str, Any] = {"approved": False, "reason": "The user has cancelled it."}
+        cancelled = Declined("The user has cancelled it.")
         resumed = self._input.resume or ()
         answers = {entry.interrupt_id: entry.payload if entry.status == "resolved" else cancelled for entry in resumed}
         return _results(self._had) | answers
@@ -112,7 +141,7 @@ class AGUIPage(Page):
     def _count_known(self, items: list[Item]) -> int:
         """The page has all items up to the last one that it has whole. It has applied the events among them."""
         texts = {(message.id, message.content) for message in self._had if message.role == "assistant"}
-        calls = {call.id for message in self._had for call in getattr(message, "tool_calls", None) or ()}
+        calls = {call.id for call in _calls(self._had)}
         results = _results(self._had)
 
         def is_known(item: Item) -> bool:
@@ -123,22 +152,13 @@ class AGUIPage(Page):
         return max((count for count, item in enumerate(items, 1) if is_known(item)), default=0)
 
     def _snapshot(self) -> str:
-        messages: dict[str, Any] = {}
-        for item in self._shown:
-            if isinstance(item, Text):
-                messages[item.id] = core.AssistantMessage(id=item.id, content=item.text)
-            elif isinstance(item, Call):
-                answer = messages.setdefault(item.message, core.AssistantMessage(id=item.message))
-                function = core.FunctionCall(name=item.name, arguments=json.dumps(item.arguments))
-                answer.tool_calls = [*(answer.tool_calls or ()), core.ToolCall(id=item.id, function=function)]
-            elif isinstance(item, Result):
-                id: str = _result_id(item)
-                messages[id] = core.ToolMessage(id=id, tool_call_id=item.call.id, content=as_text(item.output))
-        return _data(core.MessagesSnapshotEvent(messages=[*self._history, *messages.values()]))
+        return _data(core.MessagesSnapshotEvent(messages=[*self._history, *_messages(self._shown)]))
 
     def _add(self, item: Item) -> Iterator[str]:
         if isinstance(item, Event):
             yield _data(_event(item))
+        elif isinstance(item, State):
+            yield _data(core.StateSnapshotEvent(snapshot=item.data))
         elif isinstance(item, Text):
             self._open.append(item)
             yield _data(core.TextMessageStartEvent(message_id=item.id, role="assistant"))
@@ -153,8 +173,9 @@ class AGUIPage(Page):
             yield _data(core.ToolCallEndEvent(tool_call_id=id))
         elif isinstance(item, Result):
             yield from self._end_texts(self._open)
-            fields: dict[str, Any] = {"tool_call_id": item.call.id, "content": as_text(item.output), "role": "tool"}
-            yield _data(core.ToolCallResultEvent(message_id=_result_id(item), **fields))
+            yield _result_event(item)
+            if item.is_error:  # Only a message has a field for an error.
+                yield self._snapshot()
 
     def _end_texts(self, texts: list[Text]) -> Iterator[str]:
         self._open = [text for text in self._open if text not in texts]
@@ -164,7 +185,7 @@ class AGUIPage(Page):
         return _data(core.RunFinishedEvent(thread_id=self._input.thread_id, run_id=self._input.run_id, outcome=outcome))
 
 
-def _data(event: core.BaseEvent) -> str:
+def _data(event: BaseModel) -> str:
     return event.model_dump_json(by_alias=True)
 
 
@@ -172,8 +193,57 @@ def _result_id(result: Result) -> str:
     return f"{result.call.message}-{result.call.id}"
 
 
+def _result_event(result: Result) -> str:
+    fields: dict[str, Any] = {"tool_call_id": result.call.id, "content": as_text(result.output), "role": "tool"}
+    return _data(core.ToolCallResultEvent(message_id=_result_id(result), **fields))
+
+
+def _messages(items: list[Item]) -> list[Any]:
+    answers: dict[str, core.AssistantMessage] = {}
+    for item in items:
+        if isinstance(item, Text):
+            answers[item.id] = core.AssistantMessage(id=item.id, content=item.text)
+        elif isinstance(item, Call):
+            answer = answers.setdefault(item.message, core.AssistantMessage(id=item.message))
+            function = core.FunctionCall(name=item.name, arguments=json.dumps(item.arguments))
+            answer.tool_calls = [*(answer.tool_calls or ()), core.ToolCall(id=item.id, function=function)]
+    messages: list[Any] = list(answers.values())
+    for result in (item for item in items if isinstance(item, Result)):
+        _insert_result(messages, result)
+    return messages
+
+
+def _insert_result(messages: list[Any], result: Result) -> None:
+    """A result follows the message with its call, and that message's earlier results."""
+    place: int = next((count for count, each in enumerate(messages, 1) if each.id == result.call.message), 0)
+    while place < len(messages) and messages[place].role == "tool":
+        place += 1
+    text: str = as_text(result.output)
+    fields: dict[str, Any] = {"content": text, "error": text if result.is_error else None}
+    messages.insert(place, core.ToolMessage(id=_result_id(result), tool_call_id=result.call.id, **fields))
+
+
+def _said(turn: Shown) -> list[core.UserMessage]:
+    parts: list[Any] = [{"type": "text"} | part if "text" in part else _media(**part) for part in turn.content]
+    content: Any = parts[0]["text"] if len(parts) == 1 and "text" in parts[0] else parts
+    return [core.UserMessage(id=turn.message, content=content)] if parts else []
+
+
+def _media(url: str, media_type: str) -> dict[str, Any]:
+    kind: str = media_type.partition("/")[0]
+    is_data: bool = url.startswith("data:")
+    source = {"type": "data", "value": url.partition(",")[2]} if is_data else {"type": "url", "value": url}
+    source["mimeType"] = media_type
+    return {"type": kind if kind in ("image", "audio", "video") else "document", "source": source}
+
+
+def _calls(messages: list[Any]) -> Iterator[core.ToolCall]:
+    return (call for message in messages for call in getattr(message, "tool_calls", None) or ())
+
+
 def _results(messages: list[Any]) -> dict[str, Any]:
-    return {each.tool_call_id: each.error or _text(each.content) for each in messages if each.role == "tool"}
+    results = (message for message in messages if message.role == "tool")
+    return {each.tool_call_id: Declined(each.error) if each.error else _text(each.content) for each in results}
 
 
 def _text(content: Any) -> str:

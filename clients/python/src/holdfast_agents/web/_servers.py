@@ -12,6 +12,7 @@ from contextlib import aclosing
 from typing import Any
 
 from ..errors import Invalid
+from ._conversation import Route
 from ._exchange import Exchange
 from ._page import Page, Refusal
 
@@ -22,7 +23,7 @@ _HEARTBEAT: float = 15.0
 _loops: dict[int, asyncio.AbstractEventLoop] = {}
 
 
-async def respond(request: Any, read: Callable[[Any], Page], exchange: Exchange) -> Any:
+async def respond(request: Any, read: Callable[[Any], Page], route: Route) -> Any:
     """`read` gets the request's JSON, or None if it is a GET."""
     packages: set[str] = {kind.__module__.partition(".")[0] for kind in type(request).__mro__}
     if packages.isdisjoint({"django", "starlette"}):
@@ -30,7 +31,8 @@ async def respond(request: Any, read: Callable[[Any], Page], exchange: Exchange)
     is_django: bool = "django" in packages
     try:
         page: Page = read(_json(request, request.body if is_django else await request.body()))
-        events: AsyncGenerator[str, None] | None = await exchange.open(page)
+        exchange = Exchange(route, page)
+        events: AsyncGenerator[str, None] | None = await exchange.open()
     except Refusal as refusal:
         return _whole(is_django, refusal.status, json.dumps({"detail": str(refusal)}))
     if events is None:
@@ -38,7 +40,9 @@ async def respond(request: Any, read: Callable[[Any], Page], exchange: Exchange)
     body: AsyncGenerator[str, None] = _framed(events)
     headers: dict[str, str] = _HEADERS | page.headers
     if not is_django:
-        return _starlette().StreamingResponse(body, media_type=_EVENTS, headers=headers)
+        from ._starlette import RunResponse
+
+        return RunResponse(body, exchange, _EVENTS, headers)
     content: Any = body if hasattr(request, "scope") else _blocking(body)
     return _django().StreamingHttpResponse(content, content_type=_EVENTS, headers=headers)
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Literal
 
-from .._adapters.pages import Pending, Turn
+from .._adapters.pages import NOT_MADE, Pending, Turn
 from .._adapters.tool_steps import as_text
-from ._page import Page, Refusal, Sent, file_part, text_of
-from ._transcript import Call, Changes, Event, Item, Result, Text
+from ._page import Declined, Page, Refusal, Sent, file_part, text_of, trail_of, value_of
+from ._transcript import Call, Changes, Event, Item, Result, State, Text
 
 _DONE: str = "[DONE]"
 _HELD: str = "This call waits for the approval of another one."
@@ -37,8 +37,9 @@ class VercelPage(Page):
         self._had: dict[str, dict[str, Any]] = {part["toolCallId"]: part for part in parts if "toolCallId" in part}
         """The calls that the page has already."""
         last: int = max((count for count, part in enumerate(parts, 1) if "toolCallId" in part), default=0)
-        self._had_texts: list[str] = [str(part["text"]) for part in parts[last:] if part["type"] == "text"]
+        self._had_texts: list[str] = [part["text"] for part in _texts({"parts": parts[last:]})]
         """The texts that it has after them."""
+        self._unclosed: list[str] = [id for id, part in self._had.items() if not _has_output(part)]
         self._is_first: bool = True
         self._step: list[Item] | None = None
         """The items of the open step."""
@@ -59,8 +60,11 @@ class VercelPage(Page):
             last: dict[str, Any] = messages[users[-1]]
             files = [file_part(part["url"], part["mediaType"]) for part in last["parts"] if part["type"] == "file"]
             answer: dict[str, Any] | None = messages[-1] if messages[-1]["role"] == "assistant" else None
-            turn: Turn = Turn(files + _texts(last), earlier=earlier)
-            return cls(Sent(body["id"], str(last["id"]), turn, _answers(answer)), version, answer)
+            trail: list[str] = trail_of([message.get("id") for message in messages[: users[-1]]])
+            results: list[dict[str, Any]] = _last_results(messages[users[-1] - 1]) if users[-1] else []
+            turn = Turn(files + _texts(last), results, earlier, message=str(last["id"]), trail=trail)
+            intent = "continue" if answer is not None else _intent(body, last["id"])
+            return cls(Sent(body["id"], turn, _answers(answer), intent), version, answer)
         except (AttributeError, LookupError, TypeError) as error:
             raise Refusal(422, f"this is no request of the AI SDK's useChat: {error!r}") from None
 
@@ -96,21 +100,30 @@ class VercelPage(Page):
             for call in (item for item in self._step or () if isinstance(item, Call)):
                 if not call.has_result and call.id not in asked:
                     yield _chunk("tool-output-available", toolCallId=call.id, output=_HELD, preliminary=True)
-        ends_with_calls: bool = bool(self._had) if self._step is None else any(type(e) is Call for e in self._step)
-        if ends_with_calls and not pending:
-            # A page may send its next request by itself whenever the last step has only answered calls.
-            yield from self._begin_step()
-        yield from self._end_step()
+        yield from self._end_step() if pending else self._come_to_rest()
         yield from (_chunk("finish"), _DONE)
 
     def fail(self, text: str, is_cancelled: bool) -> Iterator[str]:
-        yield from self._end_step()
+        if is_cancelled:
+            # These are the questions that `_ask` has made into calls.
+            yield from (_chunk("tool-output-error", toolCallId=id, errorText=NOT_MADE) for id in self._unclosed)
+        yield from self._come_to_rest()
         yield from (_chunk("abort") if is_cancelled else _chunk("error", errorText=text), _DONE)
+
+    def _come_to_rest(self) -> Iterator[str]:
+        """A page may send its next request by itself whenever the last step has only answered calls."""
+        ends_with_calls: bool = bool(self._had) if self._step is None else any(type(e) is Call for e in self._step)
+        if ends_with_calls:
+            yield from self._begin_step()
+            # The SDK adds a step to the page's message only together with a part.
+            yield from (_chunk("text-start", id="end"), _chunk("text-end", id="end"))
+        yield from self._end_step()
 
     def _is_known(self, item: Item) -> bool:
         if isinstance(item, Result):
             part: dict[str, Any] = self._had.get(item.call.id, {})
-            return str(part.get("state")).startswith("output-") and not part.get("preliminary")
+            # A failed run that goes on can still make a call that the page has seen closed.
+            return _has_output(part) and item.is_error == (part["state"] != "output-available")
         return isinstance(item, Call) and item.id in self._had
 
     def _add(self, item: Item) -> Iterator[str]:
@@ -132,6 +145,8 @@ class VercelPage(Page):
             yield self._output(item)
         elif isinstance(item, Event):
             yield _event(item)
+        elif isinstance(item, State):
+            yield _chunk("data-state", id="state", data=item.data)
 
     def _remove(self, removed: set[Item]) -> Iterator[str]:
         step: list[Item] = self._step or []
@@ -164,6 +179,7 @@ class VercelPage(Page):
 
     def _output(self, result: Result) -> str:
         id: str = result.call.id
+        self._unclosed = [each for each in self._unclosed if each != id]
         if (self._had.get(id, {}).get("approval") or {}).get("approved") is False and result.is_error:
             return _chunk("tool-output-denied", toolCallId=id)
         if result.is_error:
@@ -194,14 +210,34 @@ def _texts(message: dict[str, Any]) -> list[dict[str, str]]:
     return [{"text": str(part["text"])} for part in message["parts"] if part["type"] == "text" and part["text"]]
 
 
+def _has_output(part: dict[str, Any]) -> bool:
+    return str(part.get("state")).startswith("output-") and not part.get("preliminary")
+
+
+def _intent(body: dict[str, Any], message: Any) -> Literal["continue", "edit", "regenerate"]:
+    if body.get("trigger") == "regenerate-message":
+        return "regenerate"
+    return "edit" if body.get("messageId") == message else "continue"
+
+
 def _answers(message: dict[str, Any] | None) -> dict[str, Any]:
     answers: dict[str, Any] = {}
     for part in () if message is None else message["parts"]:
         if part.get("state") == "approval-responded":
             answers[part["approval"]["id"]] = {name: part["approval"].get(name) for name in ("approved", "reason")}
-        elif part.get("state") in ("output-available", "output-error"):
-            answers[part["toolCallId"]] = part.get("output", part.get("errorText"))
+        elif part.get("state") == "output-error":
+            answers[part["toolCallId"]] = Declined(str(part.get("errorText")))
+        elif part.get("state") == "output-available" and _has_output(part):
+            answers[part["toolCallId"]] = part.get("output")
     return answers
+
+
+def _last_results(message: dict[str, Any]) -> list[dict[str, Any]]:
+    """A page may have answered the calls of its own tools without a request, and send the results only now."""
+    parts: list[dict[str, Any]] = message.get("parts", [])
+    start: int = max((index for index, part in enumerate(parts) if part["type"] == "step-start"), default=0)
+    given: dict[str, Any] = _answers({"parts": list(filter(_has_output, parts[start:]))})
+    return [value_of(Pending("result", id, id), value) for id, value in given.items()]
 
 
 def _event(event: Event) -> str:
