@@ -41,6 +41,12 @@ def journal_steps(journal: list[dict[str, Any]]) -> list[JournalStep]:
             continue
         elif kind == "decided":
             known.is_approved = data["verdict"] == "approve"
+            # No entry `ended` needs to follow these two answers.
+            if data["verdict"] == "settle":
+                known.end = {"result": data["result"]}
+            elif data["verdict"] == "deny":
+                is_unknown: bool = known.has_begun
+                known.end = {"failed": data["reason"], "mayHaveTakenEffect": is_unknown, "denied": not is_unknown}
         elif kind == "called":
             known.has_begun = True
             known.end = None
