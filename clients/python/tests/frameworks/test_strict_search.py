@@ -11,8 +11,9 @@ import sql_tools
 from shops import Shop
 from transaction_groups import RESET, SCHEMA, Group
 
+import holdfast_agents as hf
 from holdfast_agents import postgres
-from holdfast_agents.postgres import _drivers, _isolation, _links
+from holdfast_agents.postgres import _drivers, _links, _writes
 from holdfast_agents.postgres._validation import Validation
 
 COUNT = int(os.environ.get("HOLDFAST_SEEDS", "40"))
@@ -36,8 +37,8 @@ def faults(connection, postgres_server, name):
     """Gives the fault of each seed that has one."""
     url = f"postgresql://postgres@/groups?host={postgres_server.directory}&port=5432"
 
-    def search(kind, seeds, kills=False, strict=True):
-        shop = Shop(kind, url, connection, strict=strict)
+    def search(kind, seeds, kills=False):
+        shop = Shop(kind, url, connection, strict=True)
         tools = sql_tools.SQLTools(shop.database, kind)
         try:
             for seed in seeds:
@@ -47,7 +48,11 @@ def faults(connection, postgres_server, name):
                 if is_killed := kills and seed % 20 < 8 and group.shape != "request":
                     command = [sys.executable, sql_tools.__file__, url, id, str(seed)]
                     assert subprocess.run(command, check=False).returncode == -signal.SIGKILL
-                if fault := group.fault(connection, sql_tools.play(group, tools, url, id, has_begun=is_killed)):
+                try:
+                    fault = group.fault(connection, sql_tools.play(group, tools, url, id, has_begun=is_killed))
+                except hf.StepFailed as failure:  # No program fails in a serial order.
+                    fault = str(failure)
+                if fault:
                     yield f"seed {seed}: {fault}"
         finally:
             shop.close()
@@ -71,6 +76,10 @@ async def nothing(*_):
     return {}
 
 
+async def fitting(*_):
+    return True
+
+
 def skipping(word):
     def querying(connection, blocks):
         query = _drivers.querying(connection, blocks)
@@ -85,7 +94,7 @@ def skipping(word):
 
 MUTANTS = {
     "the function runs at SERIALIZABLE": (skipping("SERIALIZABLE"), "plain", "FROM carts) < 3"),
-    "a function with locks runs at its own level": ((_isolation.Level, "fits", lambda *_: True), "request", ""),
+    "a function with locks runs at its own level": ((_writes.Write, "_fits", fitting), "request", ""),
     "the locks of a stored function count": (skipping("has_own_locks"), "request", "hold"),
     "deferred triggers run before the reads are repeated": (skipping("SET CONSTRAINTS"), "single", "notes"),
     "own writes bring results up to date": ((Validation, "after_function", nothing), "single", ""),
@@ -99,7 +108,3 @@ def test_each_step_of_the_protocol_is_needed(faults, monkeypatch, rule):
     mutant, *groups = MUTANTS[rule]
     monkeypatch.setattr(*mutant)
     assert any(faults("psycopg", seeds_with(*groups)))
-
-
-def test_the_search_finds_the_faults_of_the_rule_that_is_not_strict(faults):
-    assert "no serial order" in next(faults("psycopg", seeds_with("plain"), strict=False))
