@@ -12,6 +12,7 @@ from typing import Any
 import holdfast_agents as hf
 
 from .._adapters import contract
+from .._adapters.conversation import run_is_live
 from .._adapters.page_calls import follow_calls
 from .._adapters.pages import Closing, Memory, Start, Turn
 from .._execution import recording
@@ -63,7 +64,9 @@ async def _start(run: hf.Run, turn: Turn, log: ChatLog) -> Start:
     if start is None and turn.content:
         return await _open(run, turn, log, chat)
     if chat.head is not None and (chat.head.run != turn.first or chat.head.ending is not None):
-        raise hf.WrongState(f"the run {run.id} cannot continue, because its conversation has gone on with another turn")
+        # After an error here, a worker would wait for code that fits the journal, and the run would keep its thread.
+        await run.client.aio.cancel(run.id, reason="its conversation has gone on with another turn")
+        await run_is_live(run)
     return start or Start()
 
 
