@@ -11,7 +11,8 @@ FSYNC ?= never
 PREFIX ?= /usr/local
 DESTDIR ?=
 # Of make test-release. test-install makes the packages.
-PARTS ?= test-upgrade test-pythons test-frameworks other-locks test-service test-costs test-install test-docker
+PARTS ?= test-upgrade test-pythons test-frameworks other-locks known-races test-service test-costs test-install \
+	test-docker
 # `make` lists these first.
 EVERYDAY := demo build check test-core test-quick test test-python format docs package
 # Of make test-quick: the beginnings of the names of its tests.
@@ -152,6 +153,11 @@ search-spellings: setup ## spell the waits of 2,000 Python workflows in every wa
 search-reads: setup ## disturb 2,000 generated workflows between their reads and writes, and look for a lost update
 	@scripts/build.sh --product holdfast
 	@HOLDFAST_SEEDS=2000 scripts/python-tests.sh tests/search/test_read_search.py
+
+.PHONY: search-transactions
+search-transactions: setup ## race 2,000 generated groups of strict transactions, and compare them with serial orders
+	@scripts/build.sh --product holdfast
+	@HOLDFAST_SEEDS=2000 scripts/python-tests.sh tests/frameworks/test_strict_search.py
 
 failovers: setup-tools ## 200 seeded failovers of the store under load, on Redis and Valkey
 	@scripts/build.sh --product holdfast
@@ -309,6 +315,11 @@ bench-gateway: setup-tools ## the gateway beside the Swift API and a bare HTTP r
 other-locks: setup-tools ## find the known bugs of lock libraries from PyPI, and pass their repairs (some 10 minutes)
 	@scripts/build.sh --product holdfast
 	@scripts/other_locks.py --holdfast "$$($(SWIFT) build --show-bin-path)/holdfast"
+
+.PHONY: known-races
+known-races: setup ## find the published races of projects from PyPI, and pass their repairs
+	@scripts/build.sh --product holdfast
+	@scripts/known_races.py --holdfast "$$($(SWIFT) build --show-bin-path)/holdfast"
 
 .PHONY: other-agents
 other-agents: setup-tools ## test small agents for crashes and races, on other frameworks and on ours

@@ -39,7 +39,7 @@ def test_a_fenced_value_passes(bank):
 
 
 def test_transaction_steps_pass(bank):
-    accounts = postgres.Database(bank.url)
+    accounts = postgres.Database(bank.url, strict=True)
 
     @accounts.read
     def balance(connection) -> int:
