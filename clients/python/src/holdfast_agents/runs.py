@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import inspect
 from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, ParamSpec, Protocol, TypeVar, overload
@@ -17,7 +16,7 @@ from ._execution.execution import Execution
 from ._rules import CallRules, Names
 from ._run_values import _ValueSteps
 from ._run_view import _View
-from ._values.encoding import Mismatch, from_json, from_text, to_json
+from ._values.encoding import Mismatch, from_json, from_text, signature_of, to_json
 from .client import Client
 from .errors import Diverged, Invalid, ReceiveTimeout
 from .reports import Answer
@@ -227,7 +226,7 @@ class Run(_ValueSteps):
         name = function if isinstance(function, str) else f"{function.__module__}.{function.__qualname__}"
         if self._execution.revision > 0 and (own := rules_of(function)).given and callable(function):
             rules = own.overridden(rules)
-            parameters = inspect.signature(function).parameters.values() if own.is_guarded else ()
+            parameters = signature_of(function).parameters.values() if own.is_guarded else ()
             arguments = {one.name: one.default for one in parameters if one.default is not one.empty} | (
                 arguments or {}
             )

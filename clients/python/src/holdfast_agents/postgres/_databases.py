@@ -14,6 +14,7 @@ from .._blocking import finish
 from .._durations import Seconds
 from .._execution.recording import setting
 from .._rules import Approve, Names
+from .._values.encoding import read_signature
 from ..errors import Invalid
 from ..retries import Retry
 from ..tools import Tool
@@ -50,14 +51,15 @@ class _Declared:
     """A user's function without its first parameter."""
 
     def __init__(self, database: BaseDatabase, function: Callable[..., Any], name: str) -> None:
-        parameters = list(inspect.signature(function).parameters.values())
+        signature = read_signature(function, with_types=True)
+        parameters = list(signature.parameters.values())
         if any(one.kind not in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY) for one in parameters):
             raise Invalid(f"the transaction {name} can take only arguments with names")
         if database._passes_handle and not parameters:
             raise Invalid(f"the transaction {name} must take its connection or session as its first argument")
         self._database, self._function = database, function
         self._handle = parameters[0].name if database._passes_handle else None
-        self.signature = inspect.signature(function).replace(parameters=parameters[bool(self._handle) :])
+        self.signature = signature.replace(parameters=parameters[bool(self._handle) :])
         self.transact: Callable[[Mapping[str, Any]], Any]
 
     def invoke(self, handle: Any, arguments: Mapping[str, Any]) -> Any:
@@ -92,7 +94,9 @@ class _Declared:
         outer: Any = waiting if inspect.iscoroutinefunction(self._function) else blocking
         functools.update_wrapper(outer, self._function)
         outer.__signature__ = self.signature
-        outer.__annotations__ = {name: hint for name, hint in outer.__annotations__.items() if name != self._handle}
+        hints = {name: parameter.annotation for name, parameter in self.signature.parameters.items()}
+        hints["return"] = self.signature.return_annotation
+        outer.__annotations__ = {name: hint for name, hint in hints.items() if hint is not inspect.Signature.empty}
         return outer  # type: ignore[no-any-return]
 
 

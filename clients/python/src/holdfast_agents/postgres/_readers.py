@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import inspect
 import json
 import threading
 import uuid
@@ -12,7 +11,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from .._values.encoding import Mismatch, hints, to_json
+from .._values.encoding import Mismatch, hints, signature_of, to_json
 from .._values.results import record, replay
 from ..errors import NotStorable
 from ._check import Sighting
@@ -142,7 +141,7 @@ class Reader:
         if note.is_complete:
             return arguments
         # Another process has made the read. A framework gives the same context to the write.
-        names = inspect.signature(self.function).parameters
+        names = signature_of(self.function).parameters
         return {name: value for name, value in of_write.items() if name in names} | arguments
 
 
