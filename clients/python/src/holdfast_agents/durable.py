@@ -19,6 +19,7 @@ from ._execution import patches, recording, threads
 from ._execution.causes import record_origin
 from ._execution.continuation import Continuation, continuation_in
 from ._execution.execution import Execution
+from ._execution.greenlets import own_event_loop
 from ._execution.implicit_steps import CheckpointedCode, ReplayedCode
 from ._execution.slots import slot_field
 from ._values.encoding import from_text, to_text
@@ -320,7 +321,8 @@ async def execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Exc
     if execution.is_suspended:
         return None
     try:
-        failure = await _execute(run, function, blocks)
+        with own_event_loop():
+            failure = await _execute(run, function, blocks)
         if execution.state.interrupt is not None:  # In a step that has outlasted the code.
             raise execution.state.interrupt
         return failure

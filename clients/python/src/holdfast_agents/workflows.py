@@ -16,6 +16,7 @@ from typing import Any, Concatenate, Generic, Protocol, cast, overload
 from ._blocking import finish, refuse_running_loop
 from ._client.options import Definition, Order, RunOptions
 from ._collisions import warn
+from ._execution.greenlets import own_event_loop
 from ._typing import P, T, runs, runs_async, starts, starts_async
 from ._values.encoding import from_json, from_text, hints, signature_of, to_json
 from ._values.results import hinted_json
@@ -204,8 +205,9 @@ class Workflow(Generic[P, T]):
                 `cancel_with_caller`, as `hf.run_async` has them.
         """
         if not self._blocks:
-            refuse_running_loop(f"{self.name}.run", f"{self.name}.run_async")
-            return asyncio.run(self.run_async(*args, **keywords))
+            with own_event_loop():
+                refuse_running_loop(f"{self.name}.run", f"{self.name}.run_async")
+                return asyncio.run(self.run_async(*args, **keywords))
         return self._result(finish(attach(self._order_of_run(args, keywords), self._code, blocks=True)))
 
     @runs_async

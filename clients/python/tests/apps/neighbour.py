@@ -17,6 +17,7 @@ from concurrent.futures import ThreadPoolExecutor  # noqa: E402
 import holdfast_agents as hf  # noqa: E402
 
 calls = []
+meeting = threading.Barrier(4)
 
 
 def install():
@@ -100,6 +101,38 @@ async def cleaning_up(run):
         await asyncio.gather(run.step(note, "cleaned"))
 
 
+def meet(what):
+    """Returns when two runs are both in the middle of their steps."""
+    meeting.wait(60)
+    return what
+
+
+async def echo(what):
+    return what
+
+
+@hf.workflow(name=f"blocking-{uuid.uuid4().hex}")
+def blocking(run):
+    return [*run.all(hf.Step(meet, 1), hf.Step(meet, 2)), run.step(echo, 3)]
+
+
+@hf.workflow(name=f"awaiting-{uuid.uuid4().hex}")
+async def awaiting(run):
+    return await run.all(hf.Step(meet, 1), hf.Step(meet, 2), hf.Step(echo, 3))
+
+
+async def on_a_worker():
+    async with hf.serving(blocking, awaiting):
+        handles = [await workflow.start_async() for workflow in (blocking, awaiting)]
+        return [await handle.result(60) for handle in handles]
+
+
+def side_by_side():
+    with ThreadPoolExecutor(2) as requests:
+        results = list(requests.map(hf.Workflow.run, [blocking, blocking, awaiting, awaiting]))
+    return results + asyncio.run(on_a_worker())
+
+
 def outcome(code):
     workflow, id = hf.Workflow(code, name=code.__name__), uuid.uuid4().hex
     while True:
@@ -115,4 +148,4 @@ if order == "after":
     hf.run_sync("first", lambda run: None)
 install()
 outcomes = [outcome(code) for code in (threads, skipping_an_approval, tasks, cleaning_up)]
-print(json.dumps([outcomes, sorted(calls)]))
+print(json.dumps([outcomes, sorted(calls), side_by_side()]))
