@@ -17,6 +17,7 @@ from ._blocking import finish, refuse_running_loop
 from ._client.options import Definition, Order, RunOptions
 from ._collisions import warn
 from ._execution.captures import digest
+from ._execution.greenlets import own_event_loop
 from ._inputs import arguments_of
 from ._typing import P, T, runs, runs_async, starts, starts_async
 from ._values.encoding import Mismatch, from_text, hints, signature_of, to_json, to_text
@@ -206,8 +207,9 @@ class Workflow(Generic[P, T]):
                 `cancel_with_caller`, as `hf.run_async` has them.
         """
         if not self._blocks:
-            refuse_running_loop(f"{self.name}.run", f"{self.name}.run_async")
-            return asyncio.run(self.run_async(*args, **keywords))
+            with own_event_loop():
+                refuse_running_loop(f"{self.name}.run", f"{self.name}.run_async")
+                return asyncio.run(self.run_async(*args, **keywords))
         return self._result(finish(attach(self._order_of_run(args, keywords), self._code, blocks=True)))
 
     @runs_async
