@@ -26,6 +26,7 @@ class Findings:
     is_strict: bool = False
     """Whether the call is itself a strict transaction."""
     check: Check | None = None
+    is_by_model: bool = False
     origin: Mapping[str, Any] | None = None
     """Tells the call from others that have had its idempotency key, and has the receipts of its run."""
     receipts: dict[str, str] = field(default_factory=dict)

@@ -90,6 +90,20 @@ def test_a_later_turn_repeats_a_read_that_takes_its_frameworks_context(open_shop
     assert (turn("mail"), mail.sent) == ("sent", ["hello"] * 2)
 
 
+@pytest.mark.parametrize("framework", FRAMEWORKS)
+def test_a_model_reads_that_its_own_sql_names_no_column(open_shop, scripted, mail, name, framework):
+    shop = open_shop("psycopg", strict=True)
+
+    @shop.database.read
+    def select(db, sql: str) -> int:
+        """Reads."""
+        return db.execute(sql).fetchone()[0]
+
+    turns = [call("select", sql="SELECT price FROM orders"), call("mail", text="sorry") | {"expect": "does not exist"}]
+    scripted([*turns, {"say": "Done.", "expect": "sent"}])
+    assert BUILDERS[framework]([select, mail], None)("Look.", name) == "Done."
+
+
 def test_thirty_agents_on_one_row_need_five_requests_at_most(open_shop, scripted, name):
     shop, all_have_read, arrivals = open_shop("sqlalchemy", strict=True), threading.Barrier(20), itertools.count()
     model = scripted(adding(lambda: next(arrivals) < 20 and all_have_read.wait(PATIENCE)))

@@ -154,6 +154,7 @@ class StepRequest:
         arguments = event.get("arguments", asked)
         is_checked = self._execution.revision > 0 and not step._rules.is_guarded
         findings = Findings.of(event, step._rules.effect, step._rules.tags, functools.partial(self._check, number))
+        findings.is_by_model = "readers" in self._fields
         call = Call._of(step.name, event, arguments, is_checked, findings, lambda: request.connection)
         is_own = step is self._step and not event.get("look_up") and not call._is_repeat
         if is_own:

@@ -82,6 +82,7 @@ class Host:
             return {"error": to_answer(Refused(f"the tool {event['tool']} no longer exists"))}
         tool, arguments = self._tools[event["tool"]], event.get("arguments", {})
         findings = Findings.of(event, tool.effect, tool.tags, self._check)
+        findings.is_by_model = True
         call = calls.Call._of(tool.name, event, arguments, not tool._rules.is_guarded, findings, _connection)
         calls.current.set(call)
         self._call = call

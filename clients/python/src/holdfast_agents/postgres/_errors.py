@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 
+from ..calls import current_call
 from ..errors import Unavailable
 from ._drivers import causes, is_of, sqlstate
 
@@ -73,6 +74,9 @@ class Progress:
         """Whether a step waits although the server answers, because a migration or a failover is under way."""
         meaning = meaning_of(error)
         if meaning is Meaning.MISFIT:
+            # A model may have written the SQL, and no migration would bring the column that it has made up.
+            if (call := current_call()) is not None and call._findings.is_by_model:
+                return False
             # Code that has made an exception of its own from this one has expected it.
             return type(error).__module__.partition(".")[0] in _LIBRARIES
         if not self.has_called:

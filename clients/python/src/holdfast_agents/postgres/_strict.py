@@ -120,8 +120,13 @@ class StrictReads:
             read = StrictRead.parse(tag)
             if (reader := self._readers.get(read.tool)) is None or (arguments := read.restored(reader)) is None:
                 continue
-            async with link.discarded():
-                outcome = await reader.call(link, arguments, None)
+            try:
+                async with link.discarded():
+                    outcome = await reader.call(link, arguments, None)
+            except Exception as error:
+                # A missing column is no reason to wait if the author has read just that error.
+                if not tag.startswith(reader.digest(outcome := Outcome(error=error))):
+                    raise
             if outcome.error is not None and was_cut_off(outcome.error):
                 raise outcome.error
             outcomes[name] = (reader, outcome)
