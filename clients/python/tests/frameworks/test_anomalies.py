@@ -12,7 +12,7 @@ from support import eventually
 import holdfast_agents as hf
 
 REFERENCE = Path(__file__).parents[4] / "docs/reference/transactions.md"
-TABLE = re.findall(r"^\| ([\w-]+) \| .* \| (prevented|possible) \| (prevented|possible) \|$", REFERENCE.read_text(), re.M)
+TABLE = re.findall(r"^\| ([\w-]+) \| .* \| (p\w+) \| (p\w+) \|$", REFERENCE.read_text(), re.M)
 
 
 def setting(id, cents):
@@ -46,7 +46,8 @@ class Scenes:
         with ThreadPoolExecutor() as thread:
 
             def start():
-                second = thread.submit(hf.run_sync, "second", lambda _: self.tools.change([setting(1, 2), setting(2, 2)]))
+                both = [setting(1, 2), setting(2, 2)]
+                second = thread.submit(hf.run_sync, "second", lambda run: self.tools.change(both))
                 eventually(lambda: self.shop.sql("SELECT 1 FROM pg_locks WHERE NOT granted"))
                 return second
 

@@ -28,7 +28,7 @@ public struct SharedNames: Sendable, Hashable {
     /// Whether the tool finds its names while it runs. A pure call reports a tag for each. A call with an effect gets
     /// the tags of its author, and compares them with its store as it writes. See `ToolContext.report(tag:of:)`.
     public var usesTags: Bool = false
-    /// Whether the tool is a transaction under the ``StrictRule``. With an effect, it repeats its author's reads itself.
+    /// Whether the tool is a transaction under the ``StrictRule``. A write repeats its author's reads itself.
     package var isStrict: Bool = false
     /// For a write with tags: the tools with which its author must have read.
     package var requiredReaders: [String] = []

@@ -34,7 +34,8 @@ class SQLAlchemyLink(Link):
     @asynccontextmanager
     async def commit_hooks(self) -> AsyncIterator[None]:
         self.has_committed = False
-        self._hooks = sessions = []
+        sessions: list[SessionHooks] = []
+        self._hooks = sessions
         try:
             yield
             self.has_committed = True
@@ -94,7 +95,10 @@ class SQLAlchemyLink(Link):
         return self._blocking if bind is self._blocking.engine else bind
 
     async def _run(self, function: Callable[[], None]) -> None:
-        await self._returned(function() if self.blocks else sqlalchemy.util.greenlet_spawn(function))
+        if self.blocks:
+            function()
+        else:
+            await sqlalchemy.util.greenlet_spawn(function)
 
 
 class SQLAlchemyDriver(Driver):

@@ -293,7 +293,7 @@ BEGIN
 END $$;
 
 -- Whether this transaction holds a lock that its function has asked for. The check of a foreign key leaves the same
--- RowShareLock as FOR UPDATE. Where a foreign key explains that lock, the client looks at its statements, and this looks
+-- RowShareLock as FOR UPDATE. Where a foreign key explains that lock, the client reads its statements, and this looks
 -- for a stored function that locks rows and names the table.
 CREATE OR REPLACE FUNCTION holdfast.has_own_locks() RETURNS jsonb LANGUAGE plpgsql SET jit = off AS $$
 DECLARE
