@@ -95,13 +95,14 @@ def main() -> None:
             return float(hf.run_sync("transactions", code, client=client))
 
         def loop(orders: int) -> float:
-            def handle(run: Any, id: int) -> None:
-                with run.read_scope():
-                    read(id)
-                    write(id)
+            def handle(run: Any, count: int) -> None:
+                for id in range(count):
+                    with run.read_scope():
+                        read(id)
+                        write(id)
 
             def code(run: Any) -> float:
-                return milliseconds(lambda count: [handle(run, id) for id in range(count)], orders)
+                return milliseconds(lambda count: handle(run, count), orders)
 
             return float(hf.run_sync("transactions", code, client=client))
 
