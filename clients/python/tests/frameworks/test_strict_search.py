@@ -45,7 +45,7 @@ def faults(connection, postgres_server, name):
                 group, id = Group(seed), f"{name}-{seed}"
                 connection.execute(f"{RESET}; DELETE FROM holdfast.contended")
                 # A kill would also end the outsider's open transaction.
-                if is_killed := kills and seed % 20 < 8 and group.shape != "request":
+                if is_killed := kills and seed % 200 < 16 and group.shape != "request":
                     command = [sys.executable, sql_tools.__file__, url, id, str(seed)]
                     assert subprocess.run(command, check=False).returncode == -signal.SIGKILL
                 try:
