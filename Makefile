@@ -11,8 +11,8 @@ FSYNC ?= never
 PREFIX ?= /usr/local
 DESTDIR ?=
 # Of make test-release. test-install makes the packages.
-PARTS ?= test-upgrade test-pythons test-frameworks other-locks known-races test-service test-costs test-install \
-	test-docker
+PARTS ?= test-slow test-upgrade test-pythons test-frameworks other-locks known-races test-service test-costs \
+	test-install test-docker
 # `make` lists these first.
 EVERYDAY := demo build check test-core test-quick test test-python format docs package
 # Of make test-quick: the beginnings of the names of its tests.
@@ -69,6 +69,10 @@ test: setup ## build, check the model, and run all tests but the slow ones; says
 
 test-slow: setup ## the rest: chaos, sweeps, loads under faults, other projects' programs, other versions of Redis
 	@scripts/test.sh --slow
+
+.PHONY: test-slow-short
+test-slow-short: setup ## CI's part of test-slow: brief chaos, the releases' data, transactions, races and chats
+	@scripts/test.sh --slow-short
 
 .PHONY: test-core
 test-core: setup-program ## build and test only the rules of runs, without servers

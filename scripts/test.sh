@@ -3,6 +3,7 @@
 #
 #   scripts/test.sh                      the model and all tests but the slow ones (`make test`)
 #   scripts/test.sh --slow               the chaos battery, the slow tests, and other servers (`make test-slow`)
+#   scripts/test.sh --slow-short         the part of those that CI has time for (`make test-slow-short`)
 #   scripts/test.sh --filter TidyTests   the tests that these arguments choose, as for `swift test`
 #   scripts/test.sh --suite NAME [...]   one suite, for which only the modules that it needs are built (`make test-core`)
 set -euo pipefail
@@ -21,6 +22,10 @@ case "${1:-}" in
     --slow)
         battery=slow
         make --no-print-directory --jobs=3 test-smoke test-slow-packages test-python-packages
+        ;;
+    --slow-short)
+        battery=short
+        make --no-print-directory --jobs=3 test-smoke test-packages test-python-packages
         ;;
     --suite)
         battery=chosen
@@ -123,10 +128,21 @@ case "$battery" in
         start scripts/python-tests.sh --slow --ignore-glob '*/frameworks/test_[a-s]*' >"$output/python" 2>&1
         start other_versions >"$output/servers" 2>&1
         ;;
+    short)
+        folder="$PWD/clients/python/tests"
+        start lane searches --filter '\.(CallSearch|StepCrash)Tests/'
+        start scripts/python-tests.sh --slow "$folder"/frameworks/test_{released_*,docstrings,framework_versions}.py \
+            "$folder"/frameworks/test_{whole_answers,framework_conflicts,web_{branches,endings,graphs,search}}.py \
+            "$folder"/frameworks/suite/test_kept_state.py >"$output/frameworks" 2>&1
+        start scripts/python-tests.sh --slow "$folder"/races/test_race_{clients,guide,limits,mistakes}.py \
+            "$folder"/frameworks/test_{strict_*,anomalies,shared_state_guide,outbox,database_conditions}.py \
+            "$folder"/frameworks/test_{transactions,transaction_restores,support_example}.py >"$output/python" 2>&1
+        ;;
     chosen) lane 0 "$@" || status=$? ;;
 esac
 finish
 [[ "$battery" != slow ]] || cat "$output/api" "$output/chaos" "$output/frameworks" "$output/servers"
+[[ "$battery" != short ]] || cat "$output/frameworks"
 [[ "$battery" == chosen ]] || cat "$output/python" "$output/times"
 
 # What failed, once more: where it happened is thousands of lines above.
