@@ -143,7 +143,8 @@ add(
     [
         module(
             "HoldfastRedis",
-            ["CHiredis", "HoldfastProcess", "HoldfastRuntime", "HoldfastValues", log, nioCore, nioPosix, nioTLS, deque]),
+            ["CHiredis", "HoldfastProcess", "HoldfastRuntime", "HoldfastValues", log, nioCore, nioPosix, nioTLS, deque]
+        ),
         module("HoldfastRedisTLS", ["HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", nioCore, nioSSL]),
         module("HoldfastLocks", ["HoldfastRedis", "HoldfastRuntime", "HoldfastValues", log, deque, metrics, tracing]),
         module(
