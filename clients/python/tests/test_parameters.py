@@ -1,6 +1,8 @@
 """Releases of a workflow that differ in their parameters, or in the fields of a reply, work side by side."""
 
+import asyncio
 import dataclasses
+import threading
 
 import pytest
 from support import PATIENCE, eventually, until_waiting, worker
@@ -73,6 +75,35 @@ def test_a_parent_fits_when_its_child_has_gained_a_parameter(client, name, is_di
     with worker(*release(two)):
         handle.send("go")
         assert handle.result(PATIENCE) == [["a"], None]
+
+
+def test_a_parent_that_was_stopped_inside_its_child_fits_when_that_has_gained_a_parameter(client, name):
+    has_begun = threading.Event()
+
+    async def pack():
+        if not has_begun.is_set():
+            has_begun.set()
+            await asyncio.Event().wait()
+
+    async def old(run, order: str):
+        await run.perform(hf.Step(pack).options(effect="idempotent"))
+
+    async def new(run, order: str, express: bool = False):
+        await old(run, order)
+        return [order, express]
+
+    def release(function):
+        async def parent(run):
+            return await child.run_async("a")
+
+        child = hf.Workflow(function, name=f"{name}-child")
+        return hf.Workflow(parent, name=name), child
+
+    with worker(*release(old), grace=0):
+        handle = client.start(name)
+        assert has_begun.wait(PATIENCE)
+    with worker(*release(new)):
+        assert handle.result(PATIENCE) == ["a", False]
 
 
 def test_a_reply_may_gain_a_field_with_a_default(client, name):

@@ -105,7 +105,7 @@ extension AnyTool {
                 request.inherited?.timeLimit = timeLimit
             }
             let id: String = context.childID
-            try await runs.startChild(request, id: id, generation: context.generation)
+            try await runs.startChild(request, id: id, for: context)
             try await execute?.body(call, context)
             throw ToolWait.run(id)
         }
@@ -128,7 +128,8 @@ extension AnyTool {
 
 extension AgentRuns {
     /// Starts the run of a call. In a later generation it resumes that run, so that its finished calls stay done.
-    fileprivate func startChild(_ request: RunRequest, id: String, generation: Int) async throws {
+    fileprivate func startChild(_ request: RunRequest, id: String, for context: ToolContext) async throws {
+        let generation: Int = context.generation
         if request.inherited?.depth ?? 0 < 0 {
             throw ToolError.refused("too many agents have passed this task on: do it without asking another one")
         }
@@ -144,6 +145,8 @@ extension AgentRuns {
             if case .otherRequest = error, generation > 0 {
                 throw ToolError.outcomeUnknown("the run \(id) has begun, and cannot be resumed with another input")
             }
+            // An earlier attempt has started the run. Its release may have written the same input in another form.
+            if case .otherRequest = error, context.attempt > 1, try await info(id)?.parent == request.parent { return }
             throw ToolError.refused(error.description)
         }
         guard reply.array?.first?.text == "ending" else { return }
