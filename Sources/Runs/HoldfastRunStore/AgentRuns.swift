@@ -38,6 +38,8 @@ public struct AgentRuns: Sendable {
     /// The lock nodes for the ``SharedNames`` of tools and steps. Nil means those of the witness, or else those of the
     /// worker's `HandlerRegistry`.
     public var locks: LockCluster?
+    /// The tools of workflows whose undos these workers execute for an operator. An agent's tools need not be here.
+    public var undoableTools: [any Tool] = []
     package var processes: ProcessWatch = .live
     package var store: PartitionedRunStore
 
@@ -149,6 +151,7 @@ public struct AgentRuns: Sendable {
         do { if request.parent == nil { try await store.client.checkEviction() } } catch { throw .store(error) }
         var request: RunRequest = request
         if request.startedBy == nil, !by.isEmpty { request.startedBy = by }
+        request.startedIn = request.startedIn ?? StartingCall.current
         let cancellation = RunEvent.cancelled(reason: "the run \(id) replaces it", by: by)
         let sent: Instant = client.runtime.now
         let digest: String = RunNames.digest(request.identity.text)

@@ -9,6 +9,10 @@ import Logging
 package enum Audit {
     package enum Action: String, Sendable {
         case answer, cancel, resume, fork, delete, erase, attach
+        case undo
+        case setSwitch = "set_switch"
+        case setCap = "set_cap"
+        case removeCap = "remove_cap"
         case activateKey = "activate_key"
         case refuseToken = "refuse_token"
     }

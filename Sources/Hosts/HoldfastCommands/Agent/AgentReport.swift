@@ -147,7 +147,7 @@ struct AgentReport: Sendable {
         case .marked(.timerFired): "    timeout  a time limit of the code has passed"
         case .marked(.patched(let name)): "    patched  \(name)"
         case .finished(let end): summary(end)
-        case .joined, .marked(.timerSet), .reported: nil
+        case .joined, .marked(.timerSet), .reported, .reserved, .returned: nil
         case .created, .begun, .answered, .planned, .called, .retrying, .observed, .carried, .ended: nil
         }
     }

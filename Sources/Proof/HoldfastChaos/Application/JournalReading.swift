@@ -22,7 +22,7 @@ struct JournalReading {
             case .deferred(let place, .until(let time, _), _): open[place] = time > horizon ? .waits : .unfinished
             case .deferred(let place, .run(let other), _): open[place] = live.contains(other) ? .waits : .unfinished
             case .blocked(let place, let blockage):
-                open[place] = blockage.run.map(live.contains) == true ? .waits : .unfinished
+                open[place] = blockage.isHeld || blockage.run.map(live.contains) == true ? .waits : .unfinished
             case .retrying(let place, let time, _, _): open[place] = time > horizon ? .waits : .unfinished
             case .deferred(let place, _, _), .decided(let place, _), .called(let place, _), .lookUp(let place, _):
                 open[place] = .unfinished

@@ -63,8 +63,21 @@ public struct StoreMigration: Sendable {
                 if target.isPartitioned { try await pin(try await partitionNames(in: found)) }
                 progress(count)
             }
+            try await spreadControls()
             try await target.send(RedisCommand("DEL", mark).idempotent)
             return count
+        }
+    }
+
+    /// Each partition needs its own copy of the switches and caps of effects.
+    private func spreadControls() async throws(RedisError) {
+        let name = "\(keys.prefix):hf:controls"
+        guard let value = try await source.send(RedisCommand("DUMP", RedisArgument(name)).idempotent).bytes else {
+            return
+        }
+        for partition in target.partitions.dropFirst() {
+            let key = RedisArgument(partition.configuration.key(name))
+            try await partition.send(RedisCommand("RESTORE", key, 0, RedisArgument(value), "REPLACE").idempotent)
         }
     }
 

@@ -35,7 +35,7 @@ extension Worker {
             ("queues", queues.map(\.text).joined(separator: ",")), ("pid", String(process.processIdentifier)),
             ("hostname", host), ("ip_address", host), ("version", "holdfast"), ("python_version", "Swift 6"),
             ("state", "idle"), ("successful_job_count", "0"), ("failed_job_count", "0"), ("total_working_time", "0"),
-            (EarlierRelease.absentField, "1"),
+            (EarlierRelease.absentField, "1"), (RQKeys.controlsField, "1"),
         ]
         var arguments = [
             RedisArgument(name), RedisArgument(instanceID), RedisArgument(WorkerConfiguration.staysListed),

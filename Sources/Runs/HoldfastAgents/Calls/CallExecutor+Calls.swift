@@ -55,7 +55,9 @@ extension CallExecutor {
             var attempt: AgentLoop.PlannedCall = attempt
             (attempt.context.output, attempt.context.stop) = (output, stop)
             let outcome: ToolOutcome = await StreamPart.$ofStep.withValue(output) {
-                if let write { await write.attempt(attempt, with: runner) } else { await runner.attempt(attempt) }
+                await StartingCall.$current.withValue(attempt.context.startingCall) {
+                    if let write { await write.attempt(attempt, with: runner) } else { await runner.attempt(attempt) }
+                }
             }
             switch outcome {
             case .succeeded, .later: break
@@ -77,20 +79,25 @@ extension CallExecutor {
     mutating func announce(_ attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder]) async throws(RunError)
         -> Bool
     {
-        let events: [RunEvent] = attempts.flatMap { attempt -> [RunEvent] in
-            let called: RunEvent = .called(state.calls.place(attempt.context.index), attempt: attempt.context.attempt)
-            return senderEntry(of: attempt).map { [$0, called] } ?? [called]
+        let events: [JournalEvent] = attempts.flatMap { attempt -> [JournalEvent] in
+            let index: Int = attempt.context.index
+            let called = JournalEvent(
+                .called(state.calls.place(index), attempt: attempt.context.attempt),
+                effect: effectNote(of: index, orders[index]))
+            return senderEntry(of: attempt).map { [JournalEvent($0), called] } ?? [called]
         }
-        let mustWait: Bool = attempts.contains { state.calls.caller == .model || $0.tool.effect != .pure }
+        let hasEffects: Bool = attempts.contains { $0.tool.effect != .pure }
+        let mustWait: Bool = hasEffects || state.calls.caller == .model
         guard mustWait || journal.hasPending && writeTime <= runtime.now else {
             for event in events { record(event) }
             return true
         }
-        guard case .written = try await journal.commit(unlessWoken: events, summary: state.summary) else {
+        let answer = try await journal.commit(unlessWoken: events, checksControls: hasEffects, summary: state.summary)
+        guard case .written = answer else {
             apply(try await journal.news())
             return false
         }
-        for event in events { state.apply(event, at: runtime.wallTime) }
+        for entry in events { state.apply(entry.event, at: runtime.wallTime) }
         // A write that was repeated after a lost reply may have been overtaken by a cancellation.
         apply(try await journal.news())
         guard Task.isCancelled || state.calls.cancellation != nil else {
@@ -226,7 +233,10 @@ extension CallExecutor {
         (context.values, context.thread) = (host.context, state.request?.thread)
         context.inheritedThread = state.request?.inherited?.thread
         context.generation = call.generation
-        if order.tool.effect != .pure { context.origin = state.calls.origin(of: index, in: run) }
+        if order.tool.effect != .pure {
+            context.origin = state.calls.origin(of: index, in: run)
+            context.startingCall = state.request.map { StartingCall(key: context.idempotencyKey, in: $0) }
+        }
         context.mayHaveActed = state.calls.mayHaveActed(index, order.tool)
         if state.calls.caller == .program { context.resultType = AttemptType() }
         if order.tool.isDelegating, let request = state.request {
@@ -243,6 +253,10 @@ extension CallExecutor {
         // An attempt that the worker has cut off stays recorded as begun. The next worker decides by its effect.
         if case .unknown = end.outcome, Task.isCancelled { return }
         observe(end, order)
+        if let excess = excess(of: end, order) {
+            let index: Int = end.attempt.context.index
+            return try await pause(index, with: state.calls.question(about: excess, index, order))
+        }
         let type: JSONValue? = end.attempt.context.resultType?.value.map(mask.masked)
         let stop: WallTime? = hasStopped(end.attempt) ? runtime.wallTime : nil
         try await settle(

@@ -8,12 +8,13 @@ extension CallExecutor {
     ///   - isPure: Whether the tool of this name is known to have no effect.
     ///   - memory: What the thread remembers of the run, in JSON.
     ///   - marks: Further marks for the last entry.
-    /// - Returns: nil if nothing was written, because a message or a cancellation has arrived.
+    /// - Returns: nil if nothing was written, because a message or a cancellation may have arrived.
     mutating func finish(
         _ wanted: RunEnd, _ orders: [CallOrder], isPure: (String) -> Bool, marks: [String] = [],
         memory: (State) async throws(RunError) -> String? = { _ in nil }
     ) async throws(RunError) -> RunStatus? {
         await flushOutput()
+        if try await giveUpReservations() { return nil }
         let news: [RunEntry] = try await journal.news()
         apply(news)
         guard news.isEmpty else { return nil }
@@ -23,7 +24,7 @@ extension CallExecutor {
         let successor: Successor? = end.next.flatMap { state.successor(of: run, $0) }
         if let successor { (end.successor, end.reason) = (successor.id, "continued as \(successor.id)") }
         end.unused = wanted.unused + (successor == nil ? state.unread : []) + state.calls.unusedApprovals
-        if end.status != .completed, state.request?.parent != nil {
+        if end.status != .completed, state.request?.parent != nil || state.request?.undoes != nil {
             end.effects = state.calls.effects(isPure: isPure, undone: state.undone)
         }
         if end.status == .failed, end.effects != nil, state.calls.caller == .program {

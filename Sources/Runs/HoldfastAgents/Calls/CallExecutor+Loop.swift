@@ -44,6 +44,7 @@ extension CallExecutor {
             }
             try await makeCalls(&source)
             if state.calls.open == 0 || mustStop { continue }
+            try await returnReservations()
             source.prepareWait(&self)
             try await commit()
             if state.calls.open == 0 || mustStop { continue }
@@ -79,9 +80,10 @@ extension CallExecutor {
             var (isListening, isWatching): (Bool, Bool) = (false, false)
             do throws(RunError) {
                 while true {
+                    try await returnReservations()
                     await narrowPolls(&agenda)
                     let choice: Choice = try await choose(from: source, running, &agenda)
-                    let (attempts, checks) = await prepare(choice.attempts, source.orders, &passed)
+                    let (prepared, checks) = await prepare(choice.attempts, source.orders, &passed)
                     for index in choice.lookUps {
                         running.insert(index)
                         let work: @Sendable () async -> LookUpEnd = lookUpWork(index, source.orders[index])
@@ -95,6 +97,7 @@ extension CallExecutor {
                             }
                         }
                     }
+                    guard let attempts = try await passControls(prepared, source.orders, &passed) else { continue }
                     if !attempts.isEmpty, try await !announce(attempts, source.orders) { continue }
                     for attempt in attempts {
                         let index: Int = attempt.context.index

@@ -65,7 +65,10 @@ struct CallExecutor<State: RunProjection>: Sendable {
         mask = SecretMask(context: host.context)
         keepsOneRead = entries.runKind.map { $0.isCode && $0.revision == 0 } ?? false
         witness = host.marks.map { WitnessedRun($0, entries: entries, runtime: host.runtime) }
-        for entry in entries { self.state.apply(entry) }
+        for entry in entries {
+            self.state.apply(entry)
+            self.journal.effects.apply(entry.event, entry.effect)
+        }
         stream = StreamWriter(journal, host.stream, mask, at: self.state.progress)
         codeOutput = stream.codePart()
         self.timeLimit = [timeLimit, self.state.request?.inherited?.timeLimit].compactMap(\.self).min()
@@ -97,6 +100,7 @@ struct CallExecutor<State: RunProjection>: Sendable {
         apply(try await journal.commit(.running, summary: state.summary))
         // A person may have settled a call, or the last worker was lost before it closed the claims.
         try await closeClaims(of: state.calls.current.indices.filter { state.calls[$0].outcome != nil })
+        try await returnReservations()
     }
 
     /// Applies an event, and writes it with the next commit.

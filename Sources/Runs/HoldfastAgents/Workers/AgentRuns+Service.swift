@@ -144,7 +144,8 @@ extension AgentRuns.Service {
     ) async throws -> (RunPerformer, String?)? {
         var isUnknown: Bool = false
         do {
-            if let known = try await directory(request) {
+            if request.agent == UndoOrder.runName { return (.program(runs.effects.undoProgram), nil) }
+            if let known = try await runs.effects.performer(of: request, in: directory) {
                 router?.learn(request.agent)
                 guard let reason = JournalKind(entries).stated.flatMap(known.mismatch) else { return (known, nil) }
                 let refusal: String = "the run \(record.run) of \(request.agent) is left alone: \(reason)"

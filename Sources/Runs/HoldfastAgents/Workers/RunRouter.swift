@@ -143,7 +143,7 @@ final class RunRouter: Subqueues {
                 let unfit: UnfitRoute? = UnfitRoute(key)
                 if unfit?.refusers.contains(where: state.refusers.contains) == true { continue }
                 let name: String = unfit?.name ?? key
-                if state.known.contains(name) {
+                if state.known.contains(name) || name == UndoOrder.runName {
                     watched.insert(queue)
                 } else if !isComplete, state.refused[name] == nil {
                     tried.insert(queue)

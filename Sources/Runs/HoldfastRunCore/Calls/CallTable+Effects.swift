@@ -28,7 +28,7 @@ extension CallTable {
             case .succeeded?: effects.done.append(words)
             case .unknown?: effects.uncertain.append(words)
             case .failed?: if call.mayHaveTakenEffect { effects.done.append("\(words) (perhaps, or in part)") }
-            case nil: if call.attempt > 0 { effects.uncertain.append(words) }
+            case nil: if call.mayHaveTakenEffect { effects.uncertain.append(words) }
             }
         }
         return RunEffects(done: Self.cut(effects.done), uncertain: Self.cut(effects.uncertain))

@@ -67,8 +67,11 @@ package struct CallTable: Sendable {
         package var lookUp: LookUpFacts = LookUpFacts()
         /// Valid once the call has ended.
         package var details: CallDetails = CallDetails(mayHaveTakenEffect: true)
+        package var controls = ControlFacts()
 
-        package var mayHaveTakenEffect: Bool { outcome == nil ? attempt > 0 : details.mayHaveTakenEffect }
+        package var mayHaveTakenEffect: Bool {
+            outcome == nil ? attempt > 0 && !controls.isRolledBack : details.mayHaveTakenEffect
+        }
 
         /// When the call can go on without anybody's help.
         package var due: WallTime? {
@@ -115,6 +118,8 @@ package struct CallTable: Sendable {
     package private(set) var writes: OwnWrites = OwnWrites()
     private(set) var nearNames: NearNames = NearNames()
     private(set) var origins = CallOrigins()
+    /// The reservations that no call needs any more, and that may not have been given back yet.
+    package private(set) var voidReservations: [CapReservation] = []
     /// Whether the store has lost calls of this run. A key may then have been used for two different calls.
     private(set) var hasLostCalls: Bool = false
     /// Whether a failure in the journal proves that nothing happened. Otherwise a step that is repeated after it must
@@ -216,8 +221,10 @@ package struct CallTable: Sendable {
             if !question.lostActivations.isEmpty { hasLostCalls = true }
             change(place) { call in
                 if case .unknownOutcome = question.reason { call.doubt() }
+                if question.control?.rows != nil { call.rollBack() }
                 (call.stage, call.blockage) = (.asking(question), nil)
             }
+            voidUnusedReservation(at: place)
         case .observed(let place, let observation):
             let author: Author = isOpen(place) ? author(of: place.index) : .root
             func learn(_ reads: inout ReadSet) {
@@ -232,6 +239,10 @@ package struct CallTable: Sendable {
             }
         case .blocked(let place, let blockage):
             change(place) { ($0.blockage, $0.blockages) = (blockage, $0.blockages + 1) }
+            voidUnusedReservation(at: place)
+        case .reserved(let place, let reservation?): change(place) { $0.controls.reservation = reservation }
+        case .reserved(let place, nil): voidUnusedReservation(at: place)
+        case .returned(let ids): voidReservations.removeAll { ids.contains($0.id) }
         case .conflicted(let place, let conflict):
             if isOpen(place) { reads.apply(conflict, by: author(of: place.index), in: answer(of: place.index, nil)) }
             change(place) { $0.conflict = conflict }
@@ -257,6 +268,16 @@ package struct CallTable: Sendable {
         place.step == steps.count && current.indices.contains(place.index) && self[place.index].outcome == nil
     }
 
+    /// A call that has not acted keeps no share of a cap while it waits, nor after its end.
+    private mutating func voidUnusedReservation(at place: CallPlace) {
+        guard place.step == steps.count, current.indices.contains(place.index),
+            let reservation = self[place].controls.reservation,
+            !self[place].mayHaveTakenEffect || self[place].details.isRolledBack
+        else { return }
+        voidReservations.append(reservation)
+        steps[place.step - 1][place.index].controls.reservation = nil
+    }
+
     /// Changes an open call. Entries about other calls are ignored.
     private mutating func change(_ place: CallPlace, _ body: (inout Call) -> Void) {
         let last: Int = steps.count - 1
@@ -265,6 +286,7 @@ package struct CallTable: Sendable {
         guard let outcome = self[place.index].outcome else { return }
         openIndexes.firstIndex(of: place.index).map { _ = openIndexes.remove(at: $0) }
         steps[last][place.index].basis = nil
+        voidUnusedReservation(at: place)
         if let observation = self[place.index].observation {
             let hasSucceeded: Bool = if case .succeeded = outcome { true } else { false }
             let author: Author = author(of: place.index)
@@ -304,6 +326,14 @@ extension CallTable.Call {
         lookUp.hasEarlierDoubt = (hadUnknownOutcome || wasInterrupted) && !isCleared
         (stage, attempt, isAbandoned, blockage) = (.begun, number, false, nil)
         (firstAttempt, lastAttempt) = (firstAttempt ?? time, time)
+        controls.isRolledBack = false
+    }
+
+    /// The database has shown that no attempt has committed, and that none ever will.
+    fileprivate mutating func rollBack() {
+        hadUnknownOutcome = false
+        wasInterrupted = false
+        controls.isRolledBack = true
     }
 
     fileprivate mutating func doubt() { (hadUnknownOutcome, isCleared) = (true, false) }
@@ -315,7 +345,12 @@ extension CallTable.Call {
         switch decision.verdict {
         case .approve(let arguments):
             (edited, isApproved) = (arguments ?? edited, true)
-            (isConflictAccepted, conflict) = (conflict != nil, nil)
+            if let control = question.control {
+                controls.waived.formUnion([control.waives].compactMap(\.self))
+                controls.approvedRows = control.rows ?? controls.approvedRows
+            } else {
+                (isConflictAccepted, conflict) = (conflict != nil, nil)
+            }
             guard case .unknownOutcome = question.reason else { return }
             (isCleared, failures, firstAttempt, lookUp.absences) = (true, 0, nil, 0)
             interruptions = 0

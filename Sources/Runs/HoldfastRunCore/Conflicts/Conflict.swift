@@ -80,10 +80,12 @@ public struct Conflict: Sendable, Hashable, CustomStringConvertible {
 /// Why a call that writes must wait. This is no attempt, and has no effect.
 public struct Blockage: Sendable, Hashable {
     public let reason: String
-    /// The run whose write of one of the names is still open. Nil if the call waits for a lock or for lock nodes.
+    /// The run whose write of one of the names is still open. Nil if the call waits for something else.
     public let run: String?
     /// When the call is checked again at the latest.
     public let until: WallTime
+    /// Whether an operator's switch holds the call.
+    public package(set) var isHeld = false
 
     package init(reason: String, run: String?, until: WallTime) {
         self.reason = reason

@@ -158,6 +158,7 @@ extension Blockage {
     var members: [String: JSONValue] {
         var members: [String: JSONValue] = ["reason": .string(reason), "until": .integer(until.microseconds)]
         members["run"] = run.map { .string($0) }
+        if isHeld { members["held"] = true }
         return members
     }
 
@@ -165,6 +166,7 @@ extension Blockage {
         self.init(
             reason: try reader.string("reason"), run: reader.json["run"]?.string,
             until: WallTime(microseconds: Int64(try reader.int("until"))))
+        isHeld = reader.json["held"] == true
     }
 }
 

@@ -11,6 +11,10 @@ public struct CallDetails: Sendable, Hashable {
     /// Whether the step has taken an event from the run's ``Mailbox``.
     package var hasReceived: Bool = false
 
+    /// Whether the call's transaction was rolled back, although a wrapper of its tool has made a result of that.
+    package var isRolledBack: Bool { type?[Self.rolledBack] == true }
+    package static let rolledBack = "rolled_back"
+
     package init(mayHaveTakenEffect: Bool, isDenied: Bool = false) {
         self.mayHaveTakenEffect = mayHaveTakenEffect
         self.isDenied = isDenied
@@ -42,11 +46,14 @@ package struct JournalEvent: Sendable {
     package var details: CallDetails?
     /// See ``RunEntry/runKind``.
     let runKind: RunKind?
+    /// See ``RunEntry/effect``.
+    package let effect: EffectNote?
 
-    package init(_ event: RunEvent, details: CallDetails? = nil, runKind: RunKind? = nil) {
+    package init(_ event: RunEvent, details: CallDetails? = nil, runKind: RunKind? = nil, effect: EffectNote? = nil) {
         self.event = event
         self.details = details
         self.runKind = runKind
+        self.effect = effect
     }
 
     package var json: JSONValue {
@@ -54,6 +61,7 @@ package struct JournalEvent: Sendable {
         var further: [String: JSONValue] = [:]
         if let details, case .ended(_, let outcome, _) = event { further = details.members(for: outcome) }
         further["runKind"] = runKind?.json
+        further["effect"] = effect?.json
         guard !further.isEmpty, case .object(let members) = json else { return json }
         return .object(members.merging(further) { own, _ in own })
     }

@@ -24,7 +24,7 @@ public struct RunQuestion: Sendable, Hashable {
     public var arguments: JSONValue
     /// After this time an unanswered question counts as denied. Nil sets no limit.
     public var expires: WallTime?
-    /// Why the call needs permission, if its tool alone does not say so: it repeats an earlier call.
+    /// Why the call needs permission, if its tool alone does not say so: it repeats an earlier call, or exceeds a cap.
     public var note: String?
     /// The tool's description, and the JSON Schema of its arguments. Nil for a question of a workflow.
     public var description: String?
@@ -35,6 +35,13 @@ public struct RunQuestion: Sendable, Hashable {
     public var excludesStarter: Bool = false
     /// The activations whose calls the store has lost, if the question is about those; see ``LostCalls``.
     package var lostActivations: [WallTime] = []
+    package var control: ControlQuestion?
+
+    /// Whether a switch or a cap has caused the question. The customer of the run must not answer it.
+    public var isForOperator: Bool { control != nil }
+
+    /// The reason for clients. One that lets a customer give permissions must not take an operator's question for one.
+    package var reasonWord: String { reason != .permission ? "unknown" : isForOperator ? "operator" : "permission" }
 }
 
 /// A person's answer to a question.

@@ -19,6 +19,8 @@ extension RunEvent {
         case .lookUp: "lookup"
         case .observed: "observed"
         case .blocked: "blocked"
+        case .reserved: "reserved"
+        case .returned: "returned"
         case .conflicted: "conflicted"
         case .carried: "carried"
         case .ended: "ended"
@@ -65,6 +67,8 @@ extension RunEvent {
         case .lookUp(let place, let event): .object(event.members, "call", place.json)
         case .observed(let place, let observation): .object(observation.members, "call", place.json)
         case .blocked(let place, let blockage): .object(blockage.members, "call", place.json)
+        case .reserved(let place, let reservation): .object(["call": place.json], "reservation", reservation?.json)
+        case .returned(let ids): ["reservations": .texts(ids)]
         case .conflicted(let place, let conflict): .object(conflict.storedMembers, "call", place.json)
         case .carried(let reads): ["reads": reads.json]
         case .ended(let place, let outcome, let spent): Self.ended(place, outcome, spent)
@@ -128,6 +132,8 @@ extension RunEvent {
         case "lookup": self = .lookUp(try reader.place(), try LookUpEvent(reader))
         case "observed": self = .observed(try reader.place(), CallObservation(json))
         case "blocked": self = .blocked(try reader.place(), try Blockage(reader))
+        case "reserved": self = .reserved(try reader.place(), CapReservation(stored: json["reservation"]))
+        case "returned": self = .returned(reservations: json.texts("reservations"))
         case "conflicted": self = .conflicted(try reader.place(), Conflict(json))
         case "carried": self = .carried(ReadSet(stored: json["reads"]))
         case "ended": self = .ended(try reader.place(), try CallOutcome(reader), spent: reader.usage)
@@ -374,6 +380,7 @@ extension RunQuestion {
         members["note"] = note.map { .string($0) }
         members["description"] = description.map { .string($0) }
         members["parameters"] = parameters
+        members["control"] = control?.json
         if approvers != 1 { members["approvers"] = .integer(Int64(approvers)) }
         if excludesStarter { members["excludesStarter"] = true }
         if reason != .permission { members["lost"] = .array(lostActivations.map { .integer($0.microseconds) }) }
@@ -387,6 +394,7 @@ extension RunQuestion {
         expires = reader.json["expires"]?.integer.map { WallTime(microseconds: $0) }
         (note, description) = (reader.json["note"]?.string, reader.json["description"]?.string)
         parameters = reader.json["parameters"]
+        control = reader.json["control"].map(ControlQuestion.init(stored:))
         approvers = Int(reader.json["approvers"]?.integer ?? 1)
         excludesStarter = reader.json["excludesStarter"]?.bool ?? false
         lostActivations = (reader.json["lost"]?.array ?? []).compactMap(\.integer).map { WallTime(microseconds: $0) }

@@ -14,6 +14,8 @@ public struct RunEntry: Sendable, Hashable {
     public let omittedBytes: Int?
     /// Set for the entry with which the first worker begins the run.
     let runKind: RunKind?
+    /// Set for the entry `called` of a call with an effect.
+    package let effect: EffectNote?
 
     public init(number: Int, at: WallTime, event: RunEvent) {
         let json: JSONValue =
@@ -32,11 +34,12 @@ public struct RunEntry: Sendable, Hashable {
         details = if case .ended = event { CallDetails(stored: json) } else { nil }
         omittedBytes = json["omitted"]?.integer.map { Int($0) }
         runKind = if case .begun = event { RunKind(stored: json["runKind"]) } else { nil }
+        effect = if case .called = event { EffectNote(stored: json["effect"]) } else { nil }
     }
 
     /// The event with its details, as a JSON object.
     public var data: JSONValue {
-        let json: JSONValue = JournalEvent(event, details: details, runKind: runKind).json
+        let json: JSONValue = JournalEvent(event, details: details, runKind: runKind, effect: effect).json
         guard let omittedBytes, let members = json.object else { return json }
         return .object(members.merging(["omitted": .integer(Int64(omittedBytes))]) { own, _ in own })
     }
@@ -70,8 +73,12 @@ public enum RunEvent: Sendable, Hashable {
     case lookUp(CallPlace, LookUpEvent)
     /// The versions of the names that a call has read, or the claim of a call that is about to write.
     case observed(CallPlace, CallObservation)
-    /// A call that writes must wait for a lock, or for another call's write.
+    /// A call must wait for a lock, for another call's write, or for an operator's switch.
     case blocked(CallPlace, Blockage)
+    /// A call is about to reserve its shares of caps. Nil says that it no longer needs them.
+    case reserved(CallPlace, CapReservation?)
+    /// The caps have got the shares of these reservations back.
+    case returned(reservations: [String])
     /// A call would rest on a stale read. The next entry ends it, or asks a person if it may have taken effect before.
     case conflicted(CallPlace, Conflict)
     /// The reads that the run leaves to its thread or its parent. The run's end follows.
@@ -143,7 +150,7 @@ extension RunEvent {
         switch self {
         case .begun, .answered, .planned, .called, .deferred, .retrying, .ended, .asked, .waiting: true
         case .lookUp, .observed, .blocked, .conflicted, .carried, .forgot, .shortened, .finished: true
-        case .joined, .withdrawn, .marked, .reported: true
+        case .joined, .withdrawn, .marked, .reported, .reserved, .returned: true
         case .created, .decided, .said, .sent, .requested, .cancelled, .reopened: false
         }
     }

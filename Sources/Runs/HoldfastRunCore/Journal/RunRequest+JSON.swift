@@ -10,7 +10,7 @@ extension RunRequest {
         (request.settings, request.retention) = (.null, RunRetention())
         (request.limits, request.delay, request.budget) = (RunLimits(), nil, RunBudget())
         (request.kind, request.originals, request.originalThread) = (nil, [], nil)
-        (request.published, request.due) = ([:], nil)
+        (request.published, request.due, request.startedIn) = ([:], nil, nil)
         // The digest of a request must be the same in every release.
         (request.isOfEarlierRelease, request.history) = (true, nil)
         return request.json
@@ -42,6 +42,8 @@ extension RunRequest {
         members["due"] = due.map { .integer($0.microseconds) }
         if !originals.isEmpty { members["originals"] = .texts(originals) }
         members["originalThread"] = originalThread.map(JSONValue.string)
+        members["startedIn"] = startedIn?.json
+        members["undoes"] = undoes.map(JSONValue.string)
         members["keptMilliseconds"] = retention.age.map { .integer($0.milliseconds) }
         members["keptRuns"] = retention.runs.map { .integer(Int64($0)) }
         return .object(members)
@@ -76,6 +78,8 @@ extension RunRequest {
         due = reader.json["due"]?.integer.map(WallTime.init(microseconds:))
         originals = reader.json.texts("originals")
         originalThread = reader.json["originalThread"]?.string
+        startedIn = StartingCall(reader.json["startedIn"])
+        undoes = reader.json["undoes"]?.string
         retention.age = reader.json["keptMilliseconds"]?.integer.map { .milliseconds($0) }
         retention.runs = reader.json["keptRuns"]?.integer.map { Int($0) }
     }

@@ -61,6 +61,10 @@ public struct RunRequest: Sendable, Hashable {
     var tokens: Int?
     /// Set if a call of the parent has started the run.
     package var inherited: RunInheritance?
+    /// Set if a call of any run has started this one.
+    package var startedIn: StartingCall?
+    /// The id of the effect that the run undoes for an operator; see ``UndoOrder``.
+    package var undoes: String?
     /// Whether an earlier release has started the run. Those recorded a job that may have acted as a plain failure.
     var isOfEarlierRelease: Bool = false
 
@@ -89,5 +93,6 @@ public struct RunRequest: Sendable, Hashable {
     package mutating func detach() {
         (thread, parent, tokens, inherited, startedBy) = (nil, nil, nil, nil, nil)
         (isOfEarlierRelease, delay, forwardsEvents, link) = (false, nil, false, nil)
+        (startedIn, undoes) = (nil, nil)
     }
 }

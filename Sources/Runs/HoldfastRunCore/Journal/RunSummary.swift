@@ -15,6 +15,8 @@ package struct RunSummary: Sendable {
     var depth: Int = AgentLimits().depth
     /// See ``RunKind/framework``.
     package var framework: String?
+    /// See ``EffectTerms``.
+    package var effects: [String] = []
 
     package var json: JSONValue {
         var usage: TokenUsage = own
@@ -29,6 +31,7 @@ package struct RunSummary: Sendable {
             ]
         }
         members["framework"] = framework.map(JSONValue.string)
+        if !effects.isEmpty { members["effects"] = .texts(effects) }
         // The summary is written with every step, and a workflow without a model has no more to say.
         if left == RunBudget(), own == TokenUsage() { return .object(members) }
         let used: RunBudget = RunBudget(

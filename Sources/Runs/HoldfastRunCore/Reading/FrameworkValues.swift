@@ -44,6 +44,11 @@ package enum FrameworkValues {
         }
     }
 
+    /// Whether a step's result is an error that Pydantic AI has passed to its model.
+    static func isToolError(_ result: JSONValue) -> Bool {
+        ["model_retry", "tool_failed"].contains(result["$returned"]?.string.flatMap(parsed)?["kind"]?.string)
+    }
+
     /// The answer in the result of a step `model`, as Pydantic AI or OpenAI's SDK writes it.
     static func response(_ result: JSONValue) -> ModelResponse? {
         guard let stored = (result["$returned"] ?? result).string.flatMap(parsed) else { return nil }

@@ -73,7 +73,7 @@ package struct RunReplay: Sendable {
             messages -= count
             return []
         case .created, .deferred, .cancelled, .waiting, .shortened, .finished, .reopened: return []
-        case .lookUp, .observed, .blocked, .conflicted, .carried, .withdrawn, .marked: return []
+        case .lookUp, .observed, .blocked, .conflicted, .carried, .withdrawn, .marked, .reserved, .returned: return []
         }
     }
 

@@ -47,6 +47,11 @@ public struct AnyTool: Tool {
         set { rules.lookUp = newValue }
     }
 
+    public var undo: ToolUndo? {
+        get { rules.undo }
+        set { rules.undo = newValue }
+    }
+
     package static let missingRun: ToolError = .refused("the call's locks need a durable run")
     /// Stripe and others keep a key for 24 hours.
     static let usualKeyLifetime: Duration = .seconds(23 * 3600)
@@ -76,7 +81,7 @@ public struct AnyTool: Tool {
             try await tool.call(try Self.decode(json, for: tool), context: context)
         }
         (approval, keyLifetime, onRepeat) = (tool.approval, tool.keyLifetime, tool.onRepeat)
-        (sharedNames, retry, lookUp) = (tool.sharedNames, tool.retry, tool.lookUp)
+        (sharedNames, retry, lookUp, undo) = (tool.sharedNames, tool.retry, tool.lookUp, tool.undo)
     }
 
     /// Whether a call may run at the same time as its neighbours. Jobs and other runs are started to work side by side.

@@ -27,6 +27,8 @@ public protocol Tool<Arguments>: Sendable {
     var sharedNames: SharedNames { get }
     /// Asks the other side about a call with an unknown outcome, before a person is asked. The default is none.
     var lookUp: LookUp? { get }
+    /// Lets an operator take a call back. The default is none.
+    var undo: ToolUndo? { get }
 
     /// Performs the call.
     /// - Throws: `ToolError.refused` for a mistake that the model can correct, and ``ToolWait`` when the result comes
@@ -43,4 +45,5 @@ extension Tool {
     public var onRepeat: RepeatPolicy { .allow }
     public var sharedNames: SharedNames { SharedNames() }
     public var lookUp: LookUp? { nil }
+    public var undo: ToolUndo? { nil }
 }

@@ -30,6 +30,10 @@ public struct ToolContext: Sendable, Hashable {
     package var resultType: AttemptType?
     /// Set for an attempt with an effect in a durable run.
     package var origin: CallOrigin?
+    /// Set with ``origin``, for the runs that the attempt starts.
+    package var startingCall: StartingCall?
+    /// Set if a cap limits the rows of the attempt's transaction.
+    package var rowCheck: RowCheck?
     /// Set for an attempt in a durable run.
     package var output: StreamPart?
     package var stop: RunStop?

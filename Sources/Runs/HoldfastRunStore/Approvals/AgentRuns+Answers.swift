@@ -6,10 +6,13 @@ import HoldfastValues
 /// The rules for who may answer a question, and with what.
 extension AgentRuns {
     /// Answers a question, like ``decide(_:asked:_:)``.
+    /// - Parameter isOperator: Whether the person may permit a call against a switch or beyond a cap.
     /// - Returns: how many more people must give the same answer. With 0 the run continues.
-    package func answer(_ id: String, asked time: WallTime?, _ decision: RunDecision) async throws(RunError) -> Int {
+    package func answer(
+        _ id: String, asked time: WallTime?, _ decision: RunDecision, isOperator: Bool = true
+    ) async throws(RunError) -> Int {
         let run: String = Self.run(ofCall: id) ?? id
-        let missing: Int = try await store.holding(run).answer(id, asked: time, decision)
+        let missing: Int = try await store.holding(run).answer(id, asked: time, decision, isOperator: isOperator)
         let verdict: String = decision.members["verdict"]?.string ?? ""
         Audit.record(.answer, run: run, by: decision.by, ["question": id, "verdict": verdict])
         return missing
@@ -17,8 +20,9 @@ extension AgentRuns {
 }
 
 extension RunStore {
-    fileprivate func answer(_ id: String, asked time: WallTime?, _ decision: RunDecision) async throws(RunError) -> Int
-    {
+    fileprivate func answer(
+        _ id: String, asked time: WallTime?, _ decision: RunDecision, isOperator: Bool
+    ) async throws(RunError) -> Int {
         var question: RunApproval? = try await questions([id]).first
         if question == nil, let run = AgentRuns.run(ofCall: id) {
             try await restore(run)
@@ -32,6 +36,10 @@ extension RunStore {
         var decision: RunDecision = decision
         let isCurrent: Bool = time == nil || time == approval.asked
         if isCurrent, !decision.isDenial {
+            guard isOperator || !approval.question.isForOperator else {
+                throw .wrongState(
+                    "a switch or a cap has stopped \(id), so only a token with the scope effects permits it")
+            }
             try approval.question.check(decision.verdict)
             try await checkApprover(decision.by, of: approval)
             if approval.question.approvers > 1, let votes = try await vote(decision, on: approval) {

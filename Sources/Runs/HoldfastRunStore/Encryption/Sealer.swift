@@ -93,7 +93,7 @@ package struct Sealer: Sendable {
     /// See `describe` of ``RunIndexScript``.
     private func membersOfRequest(_ request: JSONValue, _ run: String, _ ring: KeyRing) -> [String: JSONValue] {
         var members: [String: JSONValue] = ["preview": Self.preview(task: request["input"]?.string ?? "", run, ring)]
-        for name in ["startedBy", "labels", "context"] { members[name] = request[name] }
+        for name in ["startedBy", "startedIn", "labels", "context"] { members[name] = request[name] }
         members["settings"] = request["settings"]?["agent_file"]?["price"].map { ["agent_file": ["price": $0]] }
         return members
     }

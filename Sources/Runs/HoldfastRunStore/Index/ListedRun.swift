@@ -65,6 +65,14 @@ public struct ListedRun: Sendable, Hashable {
         return run
     }
 
+    /// The values of the run's context, such as the customer.
+    public var context: [String: String] {
+        let pairs = terms.filter { $0.hasPrefix("context:") }.map {
+            $0.dropFirst(8).split(separator: "=", maxSplits: 1)
+        }
+        return Dictionary(pairs.filter { $0.count == 2 }.map { (String($0[0]), String($0[1])) }) { $1 }
+    }
+
     /// Compares bytes, as the index does. Swift takes different spellings of a letter as equal.
     func has(_ term: String) -> Bool {
         terms.firstIndex(of: term).map { terms[$0].utf8.elementsEqual(term.utf8) } ?? false

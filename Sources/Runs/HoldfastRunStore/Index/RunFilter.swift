@@ -22,6 +22,8 @@ public struct RunFilter: Sendable, Hashable {
     public var since: WallTime?
     /// The status last changed before this time.
     public var until: WallTime?
+    /// Further groups of ``terms``.
+    package var furtherTerms: [[String]] = []
 
     public init() {}
 
@@ -36,7 +38,7 @@ public struct RunFilter: Sendable, Hashable {
         if let text {
             groups.append(["id", "label", "context", "value", "agent", "thread", "by"].map { "\($0):\(text)" })
         }
-        return groups
+        return groups + furtherTerms
     }
 
     /// The range of ``since`` and ``until`` in whole milliseconds, as the index has times. The upper bound is outside.

@@ -18,7 +18,8 @@ import HoldfastValues
 /// | `P:hf:usage`, `P:hf:usage:DAY` | tokens, cost and ended runs by `WHAT:AGENT`: in all, and of a day in UTC |
 ///
 /// The terms are `all`, `agent:NAME`, `thread:NAME`, `parent:ID`, `by:NAME`, `label:NAME=VALUE`, `value:VALUE`,
-/// `context:NAME=VALUE` and `failure:KEY`.
+/// `context:NAME=VALUE`, `call:KEY` for the call that has started a run without a parent, `failure:KEY`, and `effect:`
+/// before each of the ``EffectTerms``.
 package enum RunIndexScript {
     static let keptDays: Int = 400
 
@@ -103,6 +104,7 @@ package enum RunIndexScript {
           term('thread', fields.thread)
           term('parent', fields.parent)
           term('by', entry.by)
+          if fields.parent == '' then term('call', only('string', (only('table', request.startedIn) or {}).call)) end
           for name, value in pairs(only('table', request.labels) or {}) do
             entry.labels[name] = tostring(value)
             term('label', name .. '=' .. tostring(value))
@@ -191,8 +193,14 @@ package enum RunIndexScript {
             entry.failure = last.sealed and only('string', last.failure) or string.sub(redis.sha1hex(words), 1, 16)
             entry.sealedFailure = only('string', last.preview)
           end
+          local summary, terms = object(known.summary or ''), {}
+          for _, term in ipairs(entry.terms) do
+            if string.sub(term, 1, 7) ~= 'effect:' then terms[#terms + 1] = term end
+          end
+          for _, term in ipairs(only('table', summary.effects) or {}) do terms[#terms + 1] = 'effect:' .. term end
+          entry.terms = terms
           place(id, entry, true)
-          account(entry, object(known.summary or ''))
+          account(entry, summary)
           call('HSET', index, id, cjson.encode(entry))
           return status
         end

@@ -87,6 +87,8 @@ package enum RunField: String, Sendable, CaseIterable {
     case jobs
     /// The runs that wait for its end, and those that wait for one of its claims, as JSON.
     case waiters, blocked
+    /// Set if a switch has held the run; see ``ControlScripts``.
+    case held
     /// See ``RunConcurrency/lua`` and ``SharedGates``.
     case slots, gate, member
 

@@ -11,7 +11,7 @@ package struct RunJournal: Sendable {
     /// The result of a conditional write.
     package enum Answer: Sendable {
         case written
-        /// New entries have arrived. Nothing was written.
+        /// New entries have arrived, or other ``RunJournal/controls``. Nothing was written.
         case news
     }
 
@@ -26,6 +26,8 @@ package struct RunJournal: Sendable {
         var mostWakes: Int?
         /// The run that continues this one after its end.
         var successor: Successor?
+        /// Nothing is written unless the store has the ``RunJournal/controls``.
+        var checksControls = false
     }
 
     /// The most entries of a journal. A run with so many entries is stopped.
@@ -71,6 +73,9 @@ package struct RunJournal: Sendable {
     package private(set) var leftAbove: RunBudget?
     /// How long this worker has waited for its writes, and between its activations.
     package private(set) var waited: Duration = .zero
+    /// The switches and caps as this process has last seen them. The store compares them before each effect.
+    package private(set) var controls: EffectControls
+    package var effects = EffectTerms()
     private var lastReply: Instant = Instant(nanoseconds: 0)
     private var pending: [(event: JournalEvent, mark: String)] = []
 
@@ -105,6 +110,7 @@ package struct RunJournal: Sendable {
         position = owned
         self.wakes = wakes
         newest = seen
+        controls = store.knownControls
     }
 
     package var hasPending: Bool { !pending.isEmpty }
@@ -133,8 +139,22 @@ package struct RunJournal: Sendable {
     }
 
     /// Writes the collected events and these ones, unless the run was woken since the store last answered.
-    package mutating func commit(unlessWoken events: [RunEvent], summary: RunSummary) async throws(RunError) -> Answer {
-        try await write(adding: events.map { ($0, "") }, Change(mostWakes: wakes), summary)
+    /// - Parameter checksControls: Whether the events were judged by ``controls``, which must still be current.
+    package mutating func commit(
+        unlessWoken events: [JournalEvent], checksControls: Bool, summary: RunSummary
+    ) async throws(RunError) -> Answer {
+        try await write(
+            adding: events.map { ($0, "") }, Change(mostWakes: wakes, checksControls: checksControls), summary)
+    }
+
+    /// Asks whether ``controls`` are current, and gets the newer ones if they are not.
+    /// - Parameter isHeld: Whether they hold the run, so that their next change must wake it.
+    package mutating func confirmControls(isHeld: Bool) async throws(RunError) -> Bool {
+        let reply = try await store.call(
+            ControlScripts.confirm, [RedisArgument(controls.digest), RedisArgument(isHeld ? run : "")])
+        guard let text = reply.array?.first?.text else { return true }
+        controls = try store.learnControls(text)
+        return false
     }
 
     /// Lets the run wait, unless it was woken.
@@ -144,7 +164,7 @@ package struct RunJournal: Sendable {
         _ event: RunEvent, until due: WallTime?, after known: Int? = nil, summary: RunSummary
     ) async throws(RunError) -> Answer {
         let change = Change(status: .waiting, due: [due, deadline].compactMap(\.self).min(), mostWakes: known ?? wakes)
-        return try await write(adding: [(event, keeper ?? "")], change, summary)
+        return try await write(adding: [(JournalEvent(event), keeper ?? "")], change, summary)
     }
 
     /// Writes the end of the run, together with the collected events.
@@ -155,7 +175,7 @@ package struct RunJournal: Sendable {
     ) async throws(RunError) -> Answer {
         // A message or a cancellation either reaches the run, or its sender gets an error.
         let change: Change = Change(status: status, memory: memory, mostWakes: wakes, successor: successor)
-        let answer: Answer = try await write(adding: last, change, summary)
+        let answer: Answer = try await write(adding: last.map { (JournalEvent($0.event), $0.mark) }, change, summary)
         if case .written = answer, case .finished(let end)? = last.last?.event { ended(end) }
         return answer
     }
@@ -191,10 +211,14 @@ package struct RunJournal: Sendable {
     }
 
     private mutating func write(
-        adding more: [(event: RunEvent, mark: String)], _ change: Change, _ summary: RunSummary
+        adding more: [(event: JournalEvent, mark: String)], _ change: Change, _ summary: RunSummary
     ) async throws(RunError) -> Answer {
-        let events = pending + more.map { (JournalEvent($0.event), $0.mark) }
+        let events = pending + more
         if events.isEmpty && change.status == nil { return .written }
+        var effects = effects
+        for (entry, _) in events { effects.apply(entry.event, entry.effect) }
+        var summary = summary
+        summary.effects = effects.terms
         var size: Int = 0
         let start: Instant = store.client.runtime.now
         let reply: RedisReply = try await store.cipher.writing { sealer throws(RunError) in
@@ -219,7 +243,11 @@ package struct RunJournal: Sendable {
             position += events.count
             bytes += size
             pending = []
+            self.effects = effects
             return .written
+        case "controls":
+            controls = try store.learnControls(reply.array?.last?.text ?? "")
+            return .news
         case "lost": throw .lostOwnership(run: run)
         case "taken": throw .otherRequest(run: change.successor?.id ?? "")
         case "gap": throw .forgotten(run: run)
@@ -232,7 +260,8 @@ package struct RunJournal: Sendable {
     private func arguments(
         of events: [(event: JournalEvent, mark: String)], _ change: Change, _ summary: RunSummary, _ sealer: Sealer
     ) -> (arguments: [RedisArgument], size: Int) {
-        let successor: String = change.successor.map { sealer.successor($0).text } ?? ""
+        let condition: String = change.checksControls ? "=\(controls.digest)" : ""
+        let successor: String = change.successor.map { sealer.successor($0).text } ?? condition
         var arguments: [RedisArgument] = [
             RedisArgument(store.keys.prefix), RedisArgument(run), RedisArgument(activation.queue),
             RedisArgument(activation.job), RedisArgument(activation.execution), RedisArgument(position),

@@ -179,7 +179,8 @@ package enum RunLua {
             \(RunRetention.lua)
             local function finish(id, status, memory, most, rule)
               local known = record(run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
-                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm', 'first', 'latest')
+                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm', 'first', 'latest', 'held')
+              if known.held then call('SREM', P .. ':hf:controls:held', id) end
               disarm(known.home, known.alarm)
               move(id, status, known.status)
               if known.slots or known.gate then vacate(id) end

@@ -120,8 +120,9 @@ package enum RunScripts {
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; id; queue, job and execution of the activation; how many entries the run's workers wrote before
     ///   these; the number of wakes that the worker knows, or '' to write in any case; the new status or ''; when to
-    ///   wake a run that waits (Unix seconds), or the ``Successor`` of one that completes, or ''; a summary for lists,
-    ///   in JSON; the new memory of the thread, in JSON, or '';
+    ///   wake a run that waits (Unix seconds), or the ``Successor`` of one that completes, or without a status `=` and
+    ///   the digest of the controls that have let its calls begin, or ''; a summary for lists, in JSON;
+    ///   the new memory of the thread, in JSON, or '';
     ///   the most ended runs of a status to keep, or -1, with a space and a ``RunRetention/rule``; then four
     ///   arguments for each new entry: kind, data, a mark, and the whole data if those have only a beginning, or ''.
     ///   An `answered` with a mark begins no position.
@@ -137,8 +138,10 @@ package enum RunScripts {
     ///   `{'gap', count}` the store has lost entries of the workers. The status `running` adds a fencing token, and the
     ///   time of the entries if this call has written them. Tokens never stay behind the clock, so they also grow if
     ///   the store forgets their counter. `{'taken'}` another run has the id of the successor.
+    ///   `{'controls', data}` the store has other switches or caps, and nothing is written.
     /// Atomic: only the run's current worker writes, the parent of an ended run is always woken, and each token is
-    /// counted once. An event or a cancellation reaches either the run or its successor.
+    /// counted once. An event or a cancellation reaches either the run or its successor. No effect begins under
+    /// controls that have been replaced.
     package static let append = RedisScript(
         name: "agent.append",
         StoreCipher.guardLua(ids: "#ARGV % 4 == 1 and table.remove(ARGV) or ''") + RunLua.prelude + RunChain.startLua
@@ -176,6 +179,7 @@ package enum RunScripts {
             if owned == position + count then return reply('ok', {}) end
             if owned ~= position then return { 'gap', owned } end
             if ARGV[7] ~= '' and wakes ~= tonumber(ARGV[7]) then return reply('news', {}) end
+            \(ControlScripts.guardLua)
             local successor = status == 'completed' and ARGV[9] ~= '' and cjson.decode(ARGV[9])
             if successor and call('EXISTS', run(successor.id)) == 1 then return { 'taken' } end
             for at = 13, #ARGV, 4 do

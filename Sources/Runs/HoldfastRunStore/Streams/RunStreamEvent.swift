@@ -52,7 +52,7 @@ public struct RunStreamEvent: Sendable, Hashable {
         case .question(let id, let question):
             [
                 "id": .string(id), "name": .string(question.tool), "arguments": question.arguments,
-                "reason": question.reason == .permission ? "permission" : "unknown",
+                "reason": .string(question.reasonWord),
                 "expires": question.expires.map { .number($0.seconds) } ?? .null,
             ]
         case .decision(let id, let decision):

@@ -114,7 +114,7 @@ struct RunTimeline: Sendable {
         case .reported(let report):
             if let response = turns.turn(reported: report.response) { steps.append(turn(response, began: last, entry)) }
             unread = []
-        case .carried, .marked(.timerSet): break
+        case .carried, .marked(.timerSet), .reserved, .returned: break
         case .ended(let place, let outcome, _): finish(place, outcome, entry)
         case .said(let text, let by): say(.person, by, text, entry)
         case .sent(let name, let data, let by): say(.person, by, "sends the event \(name): \(Self.brief(data))", entry)

@@ -7,8 +7,8 @@ extension ToolRules {
     /// - Parameters:
     ///   - fields: `effect`, `on_unknown`, `approve`, `approve_within`, `approvers`, `starter_may_approve`, `locks`,
     ///     `reads`, `writes`, `recheck`, `must_read`, `commutative`, `tags`, `turn`, `attempts`, `retry`,
-    ///     `key_lifetime` and `on_repeat`. Spans are in seconds. A null counts as missing, and other fields are
-    ///     ignored.
+    ///     `key_lifetime`, `on_repeat`, `undo_name` and `counts_rows`. Spans are in seconds. A null counts as missing,
+    ///     and other fields are ignored.
     ///   - known: The effect if `fields` names none, as an MCP server has listed it.
     ///   - hasPlainStars: Whether a star in a name is a character like any other, as before release 0.3.0.
     package init(_ fields: JSONValue, effect known: ToolEffect? = nil, hasPlainStars: Bool = false) throws(Mistake) {
@@ -31,6 +31,8 @@ extension ToolRules {
             names.mustRead = try words.flag("must_read") ?? false
         }
         retry = try words.retry
+        remoteUndo = try words.texts("undo_name").first
+        countsRows = try words.flag("counts_rows") ?? false
         keyLifetime = try words.span("key_lifetime") ?? keyLifetime
         onRepeat =
             try words.choice("on_repeat", ["allow": .allow, "ask": .askHuman, "first_result": .firstResult]) ?? .allow

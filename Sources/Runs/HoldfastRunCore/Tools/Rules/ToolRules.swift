@@ -12,6 +12,12 @@ public struct ToolRules: Sendable {
     public var onRepeat: RepeatPolicy = .allow
     /// Asks the other side about a call with an unknown outcome, before a person is asked.
     public var lookUp: LookUp?
+    /// Lets an operator take a call back.
+    public var undo: ToolUndo?
+    /// The name of an undo that only the workers of a client have.
+    package var remoteUndo: String?
+    /// Whether the call is a transaction that follows its ``ToolContext/rowCheck``.
+    package var countsRows = false
     /// Whether the work may go on after the body has returned, and so needs `ToolContext.keptLease`.
     package var mayOutliveAttempt: Bool = false
     /// Whether the call starts a child run, which gets its author's reads.

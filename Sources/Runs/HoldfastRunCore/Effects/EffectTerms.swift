@@ -1,0 +1,47 @@
+/// The terms by which the index finds the runs that have had effects. They travel in the run's summary, so they cost a
+/// worker no command.
+package struct EffectTerms: Sendable {
+    package static let any = "any"
+    /// An effect has begun, and has not ended.
+    package static let open = "open"
+    /// The run has had further tools.
+    package static let otherTools = "tool"
+    private static let mostTools = 32
+
+    private var agents: [String] = []
+    /// The term of each tool, by its name.
+    private var tools: [String: String] = [:]
+    private var hasOtherTools = false
+    private var openCalls: Set<CallPlace> = []
+
+    package init() {}
+
+    /// The name of a step may hold users' data, which the index must not have in clear.
+    package static func term(ofTool name: String) -> String { "tool:\(RunNames.digest(name).prefix(8))" }
+
+    package static func term(ofAgent name: String) -> String { "agent:\(name)" }
+
+    package var terms: [String] {
+        guard !tools.isEmpty else { return [] }
+        return [Self.any] + agents.map(Self.term(ofAgent:)) + tools.values + (hasOtherTools ? [Self.otherTools] : [])
+            + (openCalls.isEmpty ? [] : [Self.open])
+    }
+
+    package mutating func apply(_ event: RunEvent, _ note: EffectNote?) {
+        switch event {
+        case .created(let request): agents = request.agents
+        case .called(let place, _):
+            guard let note else { return }
+            openCalls.insert(place)
+            guard tools[note.tool] == nil else { return }
+            if tools.count < Self.mostTools {
+                tools[note.tool] = Self.term(ofTool: note.tool)
+            } else {
+                hasOtherTools = true
+            }
+        case .ended(let place, _, _): openCalls.remove(place)
+        case .finished: openCalls = []
+        default: break
+        }
+    }
+}

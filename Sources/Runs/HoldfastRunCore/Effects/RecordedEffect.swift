@@ -1,0 +1,145 @@
+public import HoldfastRuntime
+import HoldfastValues
+
+/// A call that has changed something outside its run, or may have.
+public struct RecordedEffect: Sendable, Hashable {
+    /// New cases may be added; switch with a default.
+    public enum State: String, Sendable, Hashable {
+        case done
+        /// The call has begun, and has not ended.
+        case inFlight = "in_flight"
+        /// Nobody knows whether it has taken effect.
+        case unknown
+        /// Its workflow or an operator has undone it.
+        case undone
+    }
+
+    public let run: String
+    public let place: CallPlace
+    /// The agent or the workflow of its run.
+    public var agent: String { request.agent }
+    /// The values of its run's context.
+    public var context: [String: String] { request.context.values }
+    public var tool: String { note.tool }
+    /// When its last attempt began.
+    public internal(set) var time: WallTime
+    /// As a person may have changed them.
+    public internal(set) var arguments: JSONValue
+    /// In an agent of a framework, what the model has got.
+    public internal(set) var result: JSONValue?
+    public package(set) var state: State = .inFlight
+    /// The people who have permitted it.
+    public internal(set) var approvers: [String] = []
+    /// The runs that it has started.
+    public package(set) var startedRuns: [String] = []
+
+    package let request: RunRequest
+    var note: EffectNote
+    /// When its run was created. A later run may have the same id.
+    let created: WallTime
+    var observation: CallObservation?
+    /// Whether its own run undoes it if that fails or is cancelled, and has not completed.
+    var isUndoneByRun = false
+
+    /// `RUN:STEP:INDEX`, the idempotency key of the call.
+    public var id: String { "\(run):\(place)" }
+    /// Whether its tool has declared an undo.
+    public var hasUndo: Bool { note.undo != nil }
+
+    /// The id of the run that undoes it. There is only this one, so no effect is undone twice.
+    package var undoRun: String { "undo-\(RunNames.digest("\(id)@\(created.microseconds)").prefix(24))" }
+
+    /// The version that each name has got from the call.
+    package var writtenVersions: [String: NameRead] {
+        guard let write = observation?.write else { return [:] }
+        return write.before.mapValues { _ in NameRead(version: write.after, tool: "", time: write.time) }
+    }
+
+    package var json: JSONValue {
+        [
+            "id": .string(id), "run": .string(run), "agent": .string(agent), "context": JSONValue(texts: context),
+            "tool": .string(tool), "at": .number(time.seconds), "arguments": arguments, "result": result ?? .null,
+            "state": .string(state.rawValue), "approvers": .texts(approvers), "started_runs": .texts(startedRuns),
+            "has_undo": .bool(hasUndo),
+        ]
+    }
+}
+
+extension RecordedEffect {
+    /// The effects in a run's journal, from its last call to its first.
+    package static func all(in entries: [RunEntry], of run: String) -> [RecordedEffect] {
+        guard let first = entries.first, case .created(let request) = first.event,
+            entries.contains(where: { $0.effect != nil })
+        else { return [] }
+        let calls = CallTable(entries)
+        var effects: [CallPlace: RecordedEffect] = [:]
+        var approvers: [CallPlace: [String]] = [:]
+        var edits: [CallPlace: JSONValue] = [:]
+        // The calls that may have acted before their current attempt.
+        var doubted: Set<CallPlace> = []
+        var isCompleted = false
+        for entry in entries {
+            switch entry.event {
+            case .called(let place, _):
+                guard let note = entry.effect, let wanted = calls.wanted(at: place) else { continue }
+                if effects[place] != nil { doubted.insert(place) }
+                let arguments = edits[place] ?? (try? JSONValue(text: wanted.givenArguments)) ?? .null
+                effects[place] = RecordedEffect(
+                    run: run, place: place, time: entry.at, arguments: arguments, approvers: approvers[place] ?? [],
+                    request: request, note: note, created: first.at)
+            case .decided(let place, let decision):
+                if case .approve(let arguments) = decision.verdict {
+                    if approvers[place]?.contains(decision.by) != true {
+                        approvers[place, default: []] += [decision.by]
+                    }
+                    edits[place] = arguments ?? edits[place]
+                }
+                if case .settle(let result) = decision.verdict { effects[place]?.succeed(with: result) }
+            case .ended(let place, .succeeded(let result), _) where entry.details?.isRolledBack != true:
+                effects[place]?.succeed(with: result)
+            case .ended(let place, .unknown, _), .retrying(let place, _, _, _): effects[place]?.state = .unknown
+            case .ended(let place, let outcome, _):
+                if case .failed = outcome, entry.details?.mayHaveTakenEffect == true {
+                    effects[place]?.state = .unknown
+                } else {
+                    (effects[place], edits[place]) = (nil, nil)
+                    doubted.remove(place)
+                }
+            case .asked(let place, let question):
+                if question.control?.rows != nil { effects[place] = nil } else { effects[place]?.state = .unknown }
+            case .deferred(let place, .until, _) where !doubted.contains(place): effects[place] = nil
+            case .finished(let end):
+                isCompleted = end.status == .completed
+                for (place, effect) in effects where effect.state == .inFlight { effects[place]?.state = .unknown }
+            default: break
+            }
+        }
+        let undone = calls.caller == .program ? StepState(replaying: entries).undone : []
+        return effects.values.sorted { $0.place > $1.place }.map { found in
+            var effect = found
+            let call = calls[effect.place]
+            effect.observation = call.observation
+            effect.isUndoneByRun = calls.caller == .program && call.wanted.isUndoable && !isCompleted
+            if undone.contains(effect.place) { effect.state = .undone }
+            return effect
+        }
+    }
+
+    private mutating func succeed(with result: JSONValue) {
+        state = FrameworkValues.isToolError(result) ? .unknown : .done
+        self.result = FrameworkValues.toolResult(result) ?? result
+    }
+}
+
+extension CallTable {
+    fileprivate func wanted(at place: CallPlace) -> ToolCall? {
+        place.step <= steps.count && place.index < steps[place.step - 1].count ? self[place].wanted : nil
+    }
+}
+
+extension StepState {
+    fileprivate init(replaying entries: [RunEntry]) {
+        self.init()
+        for entry in entries { apply(entry) }
+    }
+}

@@ -1,0 +1,41 @@
+/// One effect of an ``UndoPlan``, as the run that carries out the plan has it.
+///
+/// That run starts one further run for each effect. Such a run has the context of the effect, and goes to the workers
+/// that have the tool. It begins with the reads that the effect has left, so the usual check refuses its step if the
+/// data has changed.
+package struct UndoOrder: Sendable, Hashable, Codable {
+    /// The name of the runs that carry out plans. Every worker knows it.
+    package static let runName = "holdfast.undo"
+
+    package let effect: String
+    package let tool: String
+    package let skipped: String?
+    /// For a name that the next effect has written too: the run that undoes that one. It leaves the name as this effect
+    /// has left it, but with another version.
+    package var restoredBy: [String: String] = [:]
+}
+
+extension RecordedEffect {
+    /// The request of its ``undoRun``. Nil if its tool has no undo.
+    /// - Parameter restored: The versions that stand for its own; see ``UndoOrder/restoredBy``.
+    package func undoRequest(restored: [String: NameRead]) -> RunRequest? {
+        guard let name = note.undo else { return nil }
+        let input: JSONValue = [
+            "agent": .string(agent), "tool": .string(name), "arguments": arguments, "result": result ?? .null,
+            "names": .texts(writtenVersions.keys.sorted()),
+        ]
+        var undo = RunRequest(agent: "\(UndoOrder.runName)/\(name)", input: input.text, settings: request.settings)
+        undo.context = RunContext(context)
+        undo.undoes = id
+        guard !note.isCommutative else { return undo }
+        var reads = writtenVersions.merging(restored) { $1 }.mapValues { [$0] }
+        for (tagged, tag) in observation?.writtenTags ?? [:] {
+            var read = NameRead(by: "")
+            read.source = NameRead.source(of: tagged, .null)
+            read.report([tagged: tag])
+            reads[ReadSet.tagKey, default: []].append(read)
+        }
+        undo.reads = ReadSet(reads)
+        return undo
+    }
+}

@@ -1,0 +1,31 @@
+/// The switches and caps that hold now.
+public struct ControlStatus: Sendable, Hashable {
+    public let switches: [EffectSwitch]
+    public let caps: [EffectCap]
+    /// What has been used of each cap that has one total, by the cap's name.
+    public let totals: [String: Double]
+    /// How many runs wait because of a switch.
+    public let heldRuns: Int
+    /// Say where the switches and caps do not hold.
+    public let warnings: [String]
+
+    package var json: JSONValue {
+        let list: [JSONValue] = caps.map { cap in
+            .object(cap.members.merging(["total": totals[cap.name].map(JSONValue.number) ?? .null]) { $1 })
+        }
+        return [
+            "switches": .array(switches.map(\.json)), "caps": .array(list), "held_runs": .integer(Int64(heldRuns)),
+            "warnings": .texts(warnings),
+        ]
+    }
+}
+
+/// What an operator must know after setting a switch or a cap.
+public struct ControlChange: Sendable, Hashable {
+    /// The effects of a switch's scope that had begun before it, and have not ended.
+    public var inFlight: [RecordedEffect] = []
+    /// Name each part of the scope that matches nothing, and each worker that would ignore the change.
+    public var warnings: [String]
+
+    package var json: JSONValue { ["in_flight": .array(inFlight.map(\.json)), "warnings": .texts(warnings)] }
+}

@@ -1,0 +1,71 @@
+import Foundation
+import HoldfastRuntime
+
+extension Effects {
+    /// The dry run of an undo of all effects that match. It changes nothing.
+    /// - Throws: ``RunError``, also `invalid` for more than 2,000 effects.
+    public func planUndo(of filter: EffectFilter) async throws(RunError) -> UndoPlan {
+        var found: [String: RecordedEffect] = [:]
+        var cursor: String?
+        repeat {
+            let page = try await list(filter, before: cursor, limit: 500)
+            // An undo is an effect too, which would be in each later plan for the same customer or time.
+            for effect in page.effects where effect.request.undoes == nil { found[effect.id] = effect }
+            try Self.check(count: found.count)
+            cursor = page.next
+        } while cursor != nil
+        return try await plan(Array(found.values))
+    }
+
+    /// The dry run of an undo of the effects with these ids.
+    /// - Throws: ``RunError``
+    public func planUndo(of ids: [String]) async throws(RunError) -> UndoPlan {
+        try Self.check(count: ids.count)
+        return try await plan(try await find(ids))
+    }
+
+    /// Starts the run that undoes each effect of a plan once, from the newest to the oldest. Switches and caps do not
+    /// hold it. Its result is JSON with the ids of the `undone` effects, and the `skipped` ones with their reasons.
+    ///
+    /// - Returns: the id of that run, which is ``UndoPlan/id``. The same plan starts it only once.
+    /// - Throws: ``RunError``
+    @discardableResult
+    public func undo(_ plan: UndoPlan, by: String = "") async throws(RunError) -> String {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        let input: Data
+        do { input = try encoder.encode(plan.orders) } catch { throw .invalid("\(error)") }
+        var request = RunRequest(agent: UndoOrder.runName, input: String(decoding: input, as: UTF8.self))
+        request.kind = RunKind(.replayed)
+        if try await runs.start(request, id: plan.id, by: by).isNew {
+            Audit.record(.undo, run: plan.id, by: by, ["effects": "\(plan.items.count)"])
+        }
+        return plan.id
+    }
+
+    /// Starts an undo for somebody who has seen its dry run in an earlier request.
+    /// - Parameter plan: Makes the plan again.
+    /// - Throws: `wrongState` if that is another one now.
+    package func undo(
+        confirmed id: String, by: String, plan: () async throws -> UndoPlan
+    ) async throws -> String {
+        // Once the run has begun, the same selection gives another plan.
+        if try await runs.info(id)?.agent == UndoOrder.runName { return id }
+        let current = try await plan()
+        guard current.id == id else {
+            throw RunError.wrongState("the effects are no longer those of the plan \(id.excerpt): make a new dry run")
+        }
+        return try await undo(current, by: by)
+    }
+
+    private func plan(_ effects: [RecordedEffect]) async throws(RunError) -> UndoPlan {
+        let tried = try await runs.listed(effects.filter(\.hasUndo).map(\.undoRun))
+        let times = Dictionary(tried.map { ($0.info.id, $0.info.updated) }) { $1 }
+        return UndoPlan(effects, attempts: times)
+    }
+
+    private static func check(count: Int) throws(RunError) {
+        guard count > UndoPlan.most else { return }
+        throw .invalid("one undo takes at most \(UndoPlan.most) effects: select a shorter time, and the latest first")
+    }
+}

@@ -1,0 +1,160 @@
+import HoldfastJobs
+import HoldfastRedis
+import HoldfastRuntime
+
+/// Bounds, stops, lists and undoes the effects of all runs. Get it as ``AgentRuns/effects``.
+///
+///     try await runs.effects.set(.hold, for: EffectScope(agent: "support"))
+///     let plan = try await runs.effects.planUndo(of: EffectFilter(EffectScope(agent: "support")))
+///     try await runs.effects.undo(plan)
+public struct Effects: Sendable {
+    package let runs: AgentRuns
+
+    private var store: PartitionedRunStore { runs.store }
+
+    /// Sets the switch of a scope. When this returns, no effect begins against it. After an error it may hold only for
+    /// some runs of a Redis Cluster, so repeat the call.
+    /// - Throws: ``RunError``
+    @discardableResult
+    public func set(
+        _ setting: EffectSwitch.Setting, for scope: EffectScope, reason: String = "", by: String = ""
+    ) async throws(RunError) -> ControlChange {
+        try scope.check()
+        guard reason.utf8.count <= 1000 else { throw .invalid("the reason of a switch has at most 1000 bytes") }
+        let new = EffectSwitch(setting, scope, reason: reason, by: by, at: runs.client.runtime.wallTime)
+        var wasSet = false
+        let controls = try await change(.setSwitch, by: by, scope.facts + ["setting": setting.rawValue]) {
+            wasSet = $0.switches.contains { $0.scope == scope }
+            $0.switches = $0.switches.filter { $0.scope != scope } + (setting == .allow ? [] : [new])
+        }
+        guard setting == .allow else {
+            return ControlChange(
+                inFlight: try await inFlight(in: scope), warnings: try await warnings(about: scope))
+        }
+        let remaining = controls.switches.filter { $0.scope.covers(scope) || scope.covers($0.scope) }
+        let others = remaining.map { "the switch for \($0.scope) is still set to \($0.setting.rawValue)" }
+        return ControlChange(warnings: (wasSet ? [] : ["there was no switch for \(scope)"]) + others)
+    }
+
+    /// Sets a cap. It counts the calls that begin from now on.
+    /// - Throws: ``RunError``
+    @discardableResult
+    public func set(_ cap: EffectCap, by: String = "") async throws(RunError) -> ControlChange {
+        try cap.check()
+        _ = try await change(.setCap, by: by, cap.scope.facts + ["cap": cap.name, "bound": cap.bound]) {
+            $0.caps = $0.caps.filter { $0.name != cap.name } + [cap]
+        }
+        return ControlChange(warnings: try await warnings(about: cap.scope))
+    }
+
+    /// Removes a cap. The questions that it has caused stay open.
+    /// - Returns: false if there was none.
+    /// - Throws: ``RunError``
+    @discardableResult
+    public func removeCap(_ name: String, by: String = "") async throws(RunError) -> Bool {
+        var wasSet = false
+        _ = try await change(.removeCap, by: by, ["cap": name]) {
+            wasSet = $0.caps.contains { $0.name == name }
+            $0.caps.removeAll { $0.name == name }
+        }
+        return wasSet
+    }
+
+    /// - Throws: ``RunError``
+    public func status() async throws(RunError) -> ControlStatus {
+        let controls = try await store.first.storedControls()
+        var totals: [String: Double] = [:]
+        for cap in controls.caps where cap.each == nil {
+            totals[cap.name] = try await CapLedgers(store).total(of: cap, group: "")
+        }
+        let held = try await store.partitions.gather { part throws(RunError) in try await part.heldRuns() }
+        return ControlStatus(
+            switches: controls.switches, caps: controls.caps, totals: totals, heldRuns: held.reduce(0, +),
+            warnings: try await gapWarnings())
+    }
+
+    /// Where the switches and caps do not hold.
+    package func gaps() async throws(RunError) -> [(problem: String, remedy: String)] {
+        let controls = try await store.first.storedControls()
+        var gaps: [(problem: String, remedy: String)] = []
+        let copies = try await store.partitions.gather { part throws(RunError) in try await part.storedControls() }
+        if copies.contains(where: { $0.digest != controls.digest }) {
+            gaps.append(("some partitions have other switches or caps than the first", "repeat the last change"))
+        }
+        guard !controls.isEmpty else { return gaps }
+        let workers = try await store.partitions.gather { part throws(RunError) in
+            try await part.workersWithoutControls()
+        }
+        return gaps
+            + Set(workers.joined()).sorted().map {
+                ("the worker \($0) is of an earlier release, and ignores switches and caps", "replace or stop it")
+            }
+    }
+
+    /// - Returns: the controls after the change.
+    private func change(
+        _ action: Audit.Action, by: String, _ facts: [String: String], _ edit: (inout EffectControls) -> Void
+    ) async throws(RunError) -> EffectControls {
+        while true {
+            let old = try await store.first.storedControls()
+            var new = old
+            edit(&new)
+            guard max(new.switches.count, new.caps.count) <= EffectControls.most else {
+                throw .invalid("there can be \(EffectControls.most) switches and as many caps: remove one first")
+            }
+            new.revision += 1
+            guard try await store.first.replace(old, with: new) else { continue }
+            Audit.record(action, run: nil, by: by, facts)
+            _ = try await store.partitions.concurrentMap { part throws(RunError) in try await part.followControls() }
+            return new
+        }
+    }
+
+    /// A misspelt name would leave the operator with a switch that stops nothing.
+    private func warnings(about scope: EffectScope) async throws(RunError) -> [String] {
+        var warnings: [String] = []
+        if let tool = scope.tool, try await !hasRuns(EffectFilter(EffectScope(tool: tool)).runFilter) {
+            warnings.append("no stored run has had an effect of a tool named \(tool)")
+        }
+        if let agent = scope.agent, try await !knows(agent: agent) {
+            warnings.append("no stored run belongs to an agent or a workflow named \(agent)")
+        }
+        var filter = RunFilter()
+        filter.context = scope.context
+        if !scope.context.isEmpty, try await !hasRuns(filter) {
+            warnings.append("no stored run has the context \(EffectScope(context: scope.context))")
+        }
+        return warnings + (try await gapWarnings())
+    }
+
+    private func gapWarnings() async throws(RunError) -> [String] {
+        try await gaps().map { "\($0.problem): \($0.remedy)" }
+    }
+
+    package func knows(agent: String) async throws(RunError) -> Bool {
+        var filter = RunFilter()
+        filter.agents = [agent]
+        return try await hasRuns(filter)
+    }
+
+    private func hasRuns(_ filter: RunFilter) async throws(RunError) -> Bool {
+        let page = try await runs.find(filter, limit: 1)
+        return !page.runs.isEmpty || page.next != nil
+    }
+}
+
+extension AgentRuns {
+    public var effects: Effects { Effects(runs: self) }
+}
+
+extension EffectScope {
+    /// For the audit log, which holds no values of a run.
+    fileprivate var facts: [String: String] {
+        let names = context.isEmpty ? nil : context.keys.sorted().joined(separator: ",")
+        return ["tool": tool, "agent": agent, "context": names].compactMapValues(\.self)
+    }
+}
+
+extension [String: String] {
+    fileprivate static func + (left: Self, right: Self) -> Self { left.merging(right) { $1 } }
+}

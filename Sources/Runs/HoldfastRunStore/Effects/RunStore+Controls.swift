@@ -1,0 +1,65 @@
+import HoldfastJobs
+import HoldfastRedis
+import Synchronization
+
+extension RunStore {
+    /// By the server and the prefix. An entry that is wrong costs one round trip, so none must ever be removed.
+    private static let lastControls = Mutex<[String: EffectControls]>([:])
+
+    private var controlsKey: String { "\(keys.prefix):hf:controls" }
+    private var cacheKey: String { "\(client.server) \(keys.prefix)" }
+
+    /// The controls as this process has last seen them in this partition.
+    var knownControls: EffectControls {
+        Self.lastControls.withLock { $0.isEmpty ? nil : $0[cacheKey] } ?? EffectControls()
+    }
+
+    func learnControls(_ text: String) throws(RunError) -> EffectControls {
+        let controls = try EffectControls(stored: text)
+        Self.lastControls.withLock { $0[cacheKey] = text.isEmpty ? nil : controls }
+        return controls
+    }
+
+    package func storedControls() async throws(RunError) -> EffectControls {
+        try EffectControls(stored: try await send(RedisCommand("HGET", RedisArgument(controlsKey), "data")).text ?? "")
+    }
+
+    /// - Returns: false if the partition no longer has `old`.
+    func replace(_ old: EffectControls, with new: EffectControls) async throws(RunError) -> Bool {
+        let text = new.text
+        let arguments = [text, EffectControls.digest(of: text), old.digest]
+        return try await call(ControlScripts.replace, arguments.map { RedisArgument($0) }).integer == 1
+    }
+
+    /// Gives this partition the controls of the first one, and wakes the runs that it has held.
+    func followControls() async throws(RunError) {
+        while true {
+            // The original is read after the copy, so the copy never goes back to older controls.
+            let copy = try await storedControls()
+            let original = try await installation.first.storedControls()
+            if copy.digest == original.digest { break }
+            if try await replace(copy, with: original) { break }
+        }
+        while try await call(ControlScripts.wake, []).integer ?? 0 > 0 {}
+    }
+
+    func heldRuns() async throws(RunError) -> Int {
+        Int(try await send(RedisCommand("SCARD", RedisArgument(controlsKey + ":held"))).integer ?? 0)
+    }
+
+    /// The live workers of runs that are of a release without switches and caps.
+    func workersWithoutControls() async throws(RunError) -> [String] {
+        let records =
+            try await send(RedisCommand("SMEMBERS", RedisArgument(keys.workers))).array?.compactMap(\.text) ?? []
+        let field = RedisArgument(RQKeys.controlsField)
+        let replies = try await read(
+            all: records.map { RedisCommand("HMGET", RedisArgument($0), "version", "queues", "death", field) })
+        return zip(records, replies).compactMap { record, reply in
+            let fields = (reply.array ?? []).map(\.text)
+            guard fields.count == 4, fields[0] == "holdfast", fields[2] == nil, fields[3] == nil,
+                fields[1]?.split(separator: ",").contains(where: { RunNames.isOfRuns(queue: String($0)) }) == true
+            else { return nil }
+            return String(record.dropFirst(keys.worker("").count))
+        }
+    }
+}
