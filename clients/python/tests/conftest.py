@@ -50,6 +50,18 @@ def name():
 
 
 @pytest.fixture
+def controls(cluster):
+    """The default client's `effects`. The test's switches, caps and undos end with it."""
+    yield (handle := hf.default_client().effects)
+    hf.tools.undos.clear()
+    status = handle.status()
+    for switch in status.switches:
+        handle.switch("allow", tool=switch.tool, agent=switch.agent, context=switch.context)
+    for cap in status.caps:
+        handle.uncap(cap.name)
+
+
+@pytest.fixture
 def effects(tmp_path, monkeypatch):
     """The ledger outside of Holdfast, which the applications in `apps` write to."""
     monkeypatch.setenv("LEDGER", str(tmp_path / "ledger"))

@@ -64,9 +64,7 @@ package struct PythonTool: Sendable {
         let event = fields.merging(["event": "tool", "tool": .string(name)]) { $1 }
         do {
             return try await pool.call(.object(event)) { request in
-                if request["op"] == "call.check" {
-                    return .bool(context.allowsCommit(RepeatedRead.all(request["results"])))
-                }
+                if request["op"] == "call.check" { return context.answer(toCheck: request.json) }
                 guard request["op"] == "emit" else { throw BridgeError(.invalid, "a tool has no job") }
                 context.output?.emit(request)
                 return .null

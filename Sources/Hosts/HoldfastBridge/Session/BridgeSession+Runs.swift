@@ -150,11 +150,11 @@ extension BridgeSession {
 
 extension RunApproval {
     fileprivate var json: JSONValue {
-        var (reason, message): (String, String?) = ("permission", question.note)
-        if case .unknownOutcome(let text) = question.reason { (reason, message) = ("unknown", text) }
+        var message: String? = question.note
+        if case .unknownOutcome(let text) = question.reason { message = text }
         return [
             "id": .string(id), "run": .string(run), "asked": .integer(asked.microseconds),
-            "tool": .string(question.tool), "arguments": question.arguments, "reason": .string(reason),
+            "tool": .string(question.tool), "arguments": question.arguments, "reason": .string(question.reasonWord),
             "message": .string(message ?? ""),
         ]
     }

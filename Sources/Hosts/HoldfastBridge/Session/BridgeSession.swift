@@ -179,7 +179,7 @@ package final class BridgeSession: Sendable {
             guard let call = peer.openCall(try fields.integer("call")) else {
                 throw BridgeError(.leaseLost, "the attempt has ended, so its transaction must not commit")
             }
-            return .bool(call.context.allowsCommit(RepeatedRead.all(fields["results"])))
+            return call.context.answer(toCheck: fields.json)
         case "call.keep": return try await keepLocks(request)
         case "call.release":
             await peer.letGo(of: try fields.integer("call"))
@@ -198,6 +198,13 @@ package final class BridgeSession: Sendable {
         case "outbox.seal": return try await sealOutboxRow(fields)
         case "outbox.open": return try await openOutboxRow(fields)
         case "outbox.erasures": return try await erasuresForOutbox(fields)
+        case "effects.switch": return try await setSwitch(fields)
+        case "effects.cap": return try await setCap(fields)
+        case "effects.uncap": return .bool(try await servers.runs().effects.removeCap(fields.text("name"), by: person))
+        case "effects.status": return try await servers.runs().effects.status().json
+        case "effects.list": return try await listEffects(fields)
+        case "effects.plan": return try await planUndo(fields).json
+        case "effects.undo": return try await undo(fields)
         case "store.id": return try await storeID()
         case "part.close": return try await closePart(fields)
         case "clock.advance": return try await advanceClock(fields)

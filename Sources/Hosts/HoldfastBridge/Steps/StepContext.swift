@@ -207,9 +207,18 @@ extension ToolContext {
         if access?.restsOnReads == true { fields["checked"] = true }
         if access?.isAgain == true { fields["again"] = true }
         fields["origin"] = origin?.json
+        fields["started_in"] = startingCall?.json
+        if rowCheck != nil { fields["count_rows"] = .string(RowCheck.statement) }
         fields["warning"] = access?.warning.map(JSONValue.string)
         if !values.secrets.isEmpty { fields["secrets"] = .texts(values.secrets.keys.sorted()) }
         return fields
+    }
+
+    /// Judges what a transaction has found: its counts of rows, or the results of its repeated reads.
+    func answer(toCheck request: JSONValue) -> JSONValue {
+        let counts: [String] = request.texts("rows")
+        guard counts.count == 2 else { return .bool(allowsCommit(RepeatedRead.all(request["results"]))) }
+        return .text(rowCheck?.refusal(before: counts[0], after: counts[1]))
     }
 
     /// The fields that ask for the repetition of strict reads.

@@ -12,6 +12,7 @@ extension Fields {
         request.limits = try Fields(self["limits"] ?? [:]).limits()
         request.delay = try span("delay")
         request.isUnnamed = flag("unnamed")
+        request.startedIn = StartingCall(self["started_in"])
         request.budget = RunBudget(tokens: try budget("tokens"), cost: try budget("cost"))
         request.kind = try self["kind"].map { kind throws(BridgeError) in
             try Fields(kind).kind(keepsCheckpoints: flag("checkpoints"))

@@ -1,6 +1,7 @@
 """Locks with fencing tokens, durable workflows, tools and jobs."""
 
 from ._chaos import chaos_point
+from ._client.effects import AsyncEffects, Effects
 from ._execution.emitter import Emitter
 from ._program import RELEASE
 from .calls import Call, add_step_hook, call, current_call
@@ -8,6 +9,7 @@ from .client import AsyncClient, Client, OnBusy, default_client, set_default_cli
 from .cluster import LocalCluster
 from .costs import Budget, Price
 from .durable import run_async, run_sync
+from .effects import Cap, ControlChange, ControlStatus, EffectPage, RecordedEffect, Switch, UndoItem, UndoPlan
 from .emitting import emit, emit_text, emitter
 from .errors import (
     Conflict,
@@ -66,6 +68,16 @@ __version__ = RELEASE
 __all__ = [
     "NOT_FOUND",
     "Answer",
+    "AsyncEffects",
+    "Cap",
+    "ControlChange",
+    "ControlStatus",
+    "EffectPage",
+    "Effects",
+    "RecordedEffect",
+    "Switch",
+    "UndoItem",
+    "UndoPlan",
     "AsyncClient",
     "AsyncJobHandle",
     "AsyncMap",

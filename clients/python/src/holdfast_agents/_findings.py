@@ -8,9 +8,9 @@ from typing import Any
 
 Ending = Callable[[BaseException | None, bool], Awaitable[None]]
 """Is awaited after the function, with its exception, and with whether it may block."""
-Check = Callable[[Mapping[str, Any], bool], Awaitable[bool]]
-"""Gives the engine the results of repeated reads, and learns whether the transaction may commit. It is told whether it
-may block."""
+Check = Callable[..., Awaitable[Any]]
+"""Gives the engine the `results` of repeated reads or the counts of `rows`, and learns whether the transaction may
+commit. Its first argument says whether it may block."""
 
 
 @dataclass
@@ -29,6 +29,10 @@ class Findings:
     is_by_model: bool = False
     origin: Mapping[str, Any] | None = None
     """Tells the call from others that have had its idempotency key, and has the receipts of its run."""
+    started_in: Mapping[str, Any] | None = None
+    """Goes with each run that the call starts, so that the switches and caps of its agent reach that run."""
+    count_rows: str | None = None
+    """Under a cap on rows, the statement that counts them."""
     receipts: dict[str, str] = field(default_factory=dict)
     """The idempotency key of the call's last write in each database."""
     reported: dict[str, str] = field(default_factory=dict)
@@ -42,6 +46,8 @@ class Findings:
         expected = event.get("tags", [])
         findings = cls(effect, bool(tags), expected, "checked" in event, "again" in event, tags == "strict", check)
         findings.origin = event.get("origin")
+        findings.started_in = event.get("started_in")
+        findings.count_rows = event.get("count_rows")
         return findings
 
     async def end(self, error: BaseException | None, blocks: bool) -> None:
@@ -52,6 +58,8 @@ class Findings:
         # A conflict or an unknown outcome counts even if a wrapper has made a result of it.
         if self.ruling is not None and ("error" in answer or self.ruling["code"] != "refused"):
             answer = {name: value for name, value in answer.items() if name != "ok"} | {"error": self.ruling}
+        elif self.ruling is not None and self.effect != "pure":
+            answer = answer | {"type": answer.get("type", {}) | {"rolled_back": True}}
         if self.receipts:
             answer = answer | {"type": answer.get("type", {}) | {"receipts": self.receipts}}
         return answer | {"tags": self.reported} if self.reported else answer

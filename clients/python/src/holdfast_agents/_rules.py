@@ -25,7 +25,7 @@ _PLACE: re.Pattern[str] = re.compile(r"\{(?!context\.)([^{}.]+)[^{}]*\}")
 
 @dataclass(frozen=True, kw_only=True)
 class CallRules:
-    """Each field has a row in the tests' grid. None stands for a rule that nobody has given."""
+    """Each public field has a row in the tests' grid. None stands for a rule that nobody has given."""
 
     effect: str | None = None
     lock: Names | None = None
@@ -43,6 +43,10 @@ class CallRules:
     look_up: LookUp | None = None
     tags: bool | None = None
     refusals: Exceptions | None = None
+    _undo_name: str | None = None
+    """The name under which workers know the undo of a tool."""
+    _counts_rows: bool | None = None
+    """Whether the function is a transaction, which follows a cap on rows."""
 
     def __post_init__(self) -> None:
         if (self.approve_within, self.timeout, self.turn) != (None, None, None):
@@ -149,6 +153,8 @@ class CallRules:
                 may_list = rule == "reads" and self.effect == "pure"
                 templates = [each for name in listed(value) for each in functions.templates(rule, name, may_list)]
                 fields["locks" if rule == "lock" else rule] = templates
+            elif rule.startswith("_"):
+                fields[rule[1:]] = value
             elif rule != "refusals":
                 fields[rule] = value._fields() if isinstance(value, Retry | LookUp) else to_json(value, rule)
         if self.retry is not None and self.retry._key_lifetime is not None:

@@ -127,6 +127,12 @@ def current_call() -> Call | None:
     return current.get()
 
 
+def started_in() -> dict[str, Any]:
+    """The field for a request that may start a run."""
+    call = current.get()
+    return {"started_in": call._findings.started_in} if call is not None and call._findings.started_in else {}
+
+
 def call() -> Call:
     """Return the call that this code runs in."""
     if (found := current.get()) is None:

@@ -12,6 +12,7 @@ from typing import Any
 
 from ._blocking import blocking, finish
 from ._bridge.connection import Connection
+from ._client.effects import AsyncEffects, Effects
 from ._client.jobs import _JobRequests
 from ._client.options import Order, RunOptions
 from ._client.records import _RecordRequests
@@ -73,6 +74,7 @@ class AsyncClient(_RecordRequests, _ScheduleRequests, _JobRequests):
 
     def __init__(self, child: _Child, blocks: bool) -> None:
         super().__init__(child.connection, blocks)
+        self.effects: AsyncEffects = AsyncEffects(self._twin_that(blocks=blocks))
 
     async def start(
         self,
@@ -322,6 +324,7 @@ class Client:
         self._child = _Child(program, settings, _retention_options(keep_for, keep_runs))
         self._twin = AsyncClient(self._child, blocks=True)
         self.aio = AsyncClient(self._child, blocks=False)
+        self.effects: Effects = Effects(self._twin.effects)
 
     def start(
         self,

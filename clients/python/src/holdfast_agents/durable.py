@@ -198,7 +198,7 @@ async def _attach(
     declared = definition.limits and definition.limits._fields()
     connection = client._child.connection()
     options: Message = {"independent": True, "keeps": True, "declared_limits": declared} | slot_field(connection)
-    request = connection.request("run.execute", **options, **fields)
+    request = connection.request("run.execute", **options, **fields, **calls.started_in())
     attachment = _Attachment(request, definition, client, function)
     reply = await (attachment.execute(blocks) if blocks else attachment.execute_in_task())
     info = RunInfo._read(result(reply))

@@ -14,8 +14,9 @@ class Question:
     run: str
     tool: str
     arguments: Any
-    reason: Literal["permission", "unknown"]
-    """Whether the call needs permission, or has begun and may have taken effect."""
+    reason: Literal["permission", "unknown", "operator"]
+    """Whether the call needs permission, has begun and may have taken effect, or was stopped by a switch or a cap. A
+    customer may answer only the first kind."""
     message: str
     asked: int
     """Microseconds since 1970. An answer counts for this question only, and for no later one about the same call."""

@@ -59,6 +59,9 @@ class Step(Generic[T]):
 
     _identity: Identity | None = None
     _is_undo: bool = False
+    _undone_result: Any = None
+    """In an operator's undo, the result of the effect."""
+    _undo_of_tool: Callable[..., Any] | None = None
     _rules: CallRules = NO_RULES
     _fields: Mapping[str, Any] = {}
     """Further fields for the protocol."""
@@ -82,6 +85,7 @@ class Step(Generic[T]):
         if isinstance(function, Tool):
             self._function, self._rules = function.function, function._rules
             self._options["name"] = function.name
+            self._undo_of_tool = function.undo
 
     def options(
         self,
@@ -174,6 +178,11 @@ class Step(Generic[T]):
         step = copy.copy(self)
         step._rules = hidden.overridden(self._rules)
         return step
+
+    def _with_undo_of_tool(self) -> Step[T]:
+        if self._undo_of_tool is None or self._is_undo or "undo" in self._options:
+            return self
+        return self.options(undo=self._undo_of_tool)
 
     def _undo(self) -> Step:
         """The step that undoes this one. It gets the same arguments."""

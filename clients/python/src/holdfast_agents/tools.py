@@ -26,10 +26,14 @@ Effect = Literal["pure", "idempotent", "unprotected", "unprotected-fail", "unpro
 """Tells Holdfast whether it may repeat a call whose outcome is unknown."""
 # With these, `inspect` takes a tool for its function, and sees whether that is `async`.
 _FUNCTION_ATTRIBUTES: tuple[str, ...] = ("__code__", "__defaults__", "__kwdefaults__", "__globals__", "__annotations__")
+undos: dict[str, Callable[..., Any]] = {}
+"""The undo of each tool of this process that has one, by the tool's name."""
 
 
 class Tool(Generic[P, T]):
     """A function with its rules, made by `@hf.tool`. In a run's code, each call of it is a step."""
+
+    _counts_rows: bool = False
 
     def __init__(
         self,
@@ -52,6 +56,7 @@ class Tool(Generic[P, T]):
         look_up: LookUp | None = None,
         tags: bool = False,
         refusals: Exceptions = (),
+        undo: Callable[..., Any] | None = None,
     ) -> None:
         functools.update_wrapper(self, function)
         self.function, self.name = function, name or function.__name__
@@ -66,6 +71,9 @@ class Tool(Generic[P, T]):
         if effect not in typing.get_args(Effect):
             raise Invalid(f"the effect of {self.name} must be one of {', '.join(typing.get_args(Effect))}")
         self._rules.check_arguments(self.name, self._parameters)
+        self.undo = undo
+        if undo is not None:
+            self._declare_undo(undo)
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> T:
         if (recorder := recording.active()) is not None:
@@ -96,6 +104,17 @@ class Tool(Generic[P, T]):
 
         def __getattr__(self, name: str) -> Any:
             return getattr(self.function, name) if name in _FUNCTION_ATTRIBUTES else object.__getattribute__(self, name)
+
+    def _declare_undo(self, undo: Callable[..., Any]) -> None:
+        if self.effect == "pure" or not callable(undo):
+            raise Invalid(f"the undo of {self.name} must be a function, and belongs to a tool with an effect")
+        if next(iter(self._parameters), None) in ("self", "cls"):
+            raise Invalid(f"{self.name} is a method, and no worker would have the object for its undo: use a function")
+        known = undos.get(self.name, undo)
+        if _origin(known) != _origin(undo):
+            raise Invalid(f"two tools named {self.name} have different undos: give one of them another name=…")
+        undos[self.name] = undo
+        self._undo_name = self.name
 
     def _report_skipped_rules(self, outer: str) -> None:
         if outer == self.name:
@@ -149,6 +168,11 @@ class Tool(Generic[P, T]):
             raise Refused(f"the arguments do not fit {self.name}: {error}") from None
 
 
+def _origin(function: Callable[..., Any]) -> tuple[str, str]:
+    """Is the same for a function that is declared again, as in a notebook."""
+    return getattr(function, "__module__", ""), getattr(function, "__qualname__", "")
+
+
 def tool_behind(function: object) -> Tool[..., Any] | None:
     """Find the tool behind partials, and behind decorators that use `functools.wraps`."""
     for _ in range(100):
@@ -187,6 +211,7 @@ def tool(
     look_up: LookUp | None = None,
     tags: bool = False,
     refusals: Exceptions = (),
+    undo: Callable[..., Any] | None = None,
 ) -> Callable[[Callable[P, T]], Tool[P, T]]: ...
 def tool(function: Callable[..., Any] | None = None, /, **rules: Any) -> Any:
     """Declare a tool. Its docstring and type hints tell the model what it does and takes.
@@ -217,6 +242,8 @@ def tool(function: Callable[..., Any] | None = None, /, **rules: Any) -> Any:
         look_up: Asks the other side about a call with an unknown outcome, before a person is asked.
         tags: Whether the function finds its names while it runs, with `hf.call().report_tag` and `tags`.
         refusals: The exceptions which, like `Refused`, say that the function has done nothing.
+        undo: Takes a call back. It gets the same arguments, and the result as `hf.call().result`. An operator calls it
+            through `client.effects`, and a workflow that fails or is cancelled calls it as the `undo` of its step.
     """
 
     def declare(function: Callable[..., Any]) -> Tool[..., Any]:

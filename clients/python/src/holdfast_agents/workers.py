@@ -35,7 +35,8 @@ def serve(
 
     Args:
         *workflows: Workflows, and durable agents of the frameworks. Their names must differ. For a
-            `postgres.Database` among them, the worker relays the starts and events of its transactions.
+            `postgres.Database` among them, the worker relays the starts and events of its transactions. Every
+            worker also executes the undos of the tools that it has imported, so a tool with an undo is enough.
         concurrency: The most runs that this process executes at once. A run that waits does not count.
         lease: If this machine fails, other workers get its runs after so many seconds.
         grace: The seconds that running steps have to finish when the worker stops.

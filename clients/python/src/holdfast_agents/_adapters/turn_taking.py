@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
 from typing import Any
 
@@ -14,8 +14,14 @@ from . import contract
 from .pages import is_derived
 
 NOTICE: str = "It is not certain whether the last action went through. A person is checking that, so do not repeat it."
+_HELD_NOTICE: str = "This action waits for a decision of our staff, so do not repeat it."
 BLOCKED_NOTICE: str = "A person must first check an earlier request. Please send this message again later."
 _PAUSE: float = 1.0
+
+
+def notice(questions: Iterable[hf.Question]) -> str:
+    """What a page's user reads while these questions wait for an operator."""
+    return _HELD_NOTICE if all(each.reason in ("operator", "permission") for each in questions) else NOTICE
 
 
 class Blocked(hf.Error):

@@ -14,7 +14,7 @@ from .._execution import recording
 from .._execution.request_keys import REQUESTS, key_in_step, lacks_key
 from .._execution.slots import slot_field
 from .._strict_reads import open_transaction, refuse_in_transaction
-from ..calls import Call, current_call
+from ..calls import Call, current_call, started_in
 from ..errors import Invalid, NotFound
 from ..postgres import _outbox
 
@@ -40,6 +40,8 @@ class _Requests:
 
         async def send(fields: Message) -> Message:
             connection = self._connect()
+            if op in ("run.start", "thread.send"):
+                fields = fields | started_in()
             return await connection.exchange(self._blocks, op, fields | slot_field(connection) if waits else fields)
 
         if (recorder := recording.active()) is not None:
@@ -60,7 +62,7 @@ class _Requests:
             raise Invalid(f"{op.partition('.')[2]} takes a transaction only in a step, which a replay does not repeat")
         if op == "run.start" and open_transaction.get() and (call := current_call()) and call._connect is not None:
             fields |= _inherited(call, fields)
-        await _outbox.write(transaction, op, fields, self._connect, self._blocks)
+        await _outbox.write(transaction, op, fields | started_in(), self._connect, self._blocks)
 
     def _twin_that(self, *, blocks: bool) -> _Requests:
         return _Requests(self._connect, blocks)

@@ -205,6 +205,9 @@ class Execution:
         if blocks and len(steps) > 1:
             with self.activity.waiting(None, blocks):
                 return asyncio.run(self.perform(steps, blocks=False))
+        # The chat of an agent that is cancelled must not take back what it has done.
+        if self._has_order and self.event.get("framework") is None:
+            steps = [step._with_undo_of_tool() for step in steps]
         described = [self._with_author(step._describe()) for step in steps]
         if self.is_suspended and self._may_clean_up(described[0]):
             return [await self._clean_up(step, fields, blocks) for step, fields in zip(steps, described, strict=True)]

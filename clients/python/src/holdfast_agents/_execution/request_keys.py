@@ -40,6 +40,8 @@ REQUESTS: dict[str, Repetition] = {
     "run.fork": Repetition("idempotent", "copy"),
     "job.enqueue": Repetition("idempotent", "job"),
     **dict.fromkeys(("run.send", "thread.send"), Repetition("idempotent", "key", keyword="key")),
+    **dict.fromkeys(("effects.status", "effects.list", "effects.plan"), Repetition("pure")),
+    **dict.fromkeys(("effects.switch", "effects.cap", "effects.uncap", "effects.undo"), Repetition("idempotent")),
     **dict.fromkeys(("run.decide", "run.reopen"), Repetition("unprotected")),
 }
 """The client sends no request that is missing here."""

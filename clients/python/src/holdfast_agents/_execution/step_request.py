@@ -6,7 +6,6 @@ import asyncio
 import contextvars
 import functools
 import threading
-from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from .. import calls
@@ -128,8 +127,8 @@ class StepRequest:
             raise
         connection.send({"op": "answer", "call": event["call"], **answer})
 
-    async def _check(self, number: int, results: Mapping[str, Any], blocks: bool) -> bool:
-        return bool(await self.request.connection.call(blocks, "call.check", call=number, results=results))
+    async def _check(self, number: int, blocks: bool, **found: Any) -> Any:
+        return await self.request.connection.call(blocks, "call.check", call=number, **found)
 
     async def _call_aside(self, event: Message) -> None:
         try:
@@ -144,6 +143,8 @@ class StepRequest:
         if "reread" in event:
             assert step._reread is not None
             step, asked = step._reread(event["reread"], event["arguments"]), event["arguments"]
+        if step._undone_result is not None:
+            event = event | {"result": step._undone_result}
         if "unread" in event:
             warn(
                 f"{step.name} writes a name that its agent has not read, so nothing checks that write. If the agent "

@@ -23,9 +23,11 @@ from ..errors import Error, Invalid
 from ..postgres._databases import BaseDatabase
 from ..postgres._relay import relay
 from ..runs import Run
+from ..tools import Tool
 from . import slots
 from .execution import Execution
 from .threads import in_thread
+from .undos import undo_workflows
 
 log: logging.Logger = logging.getLogger("holdfast_agents")
 
@@ -48,7 +50,8 @@ class Worker:
         keep_in_memory: Seconds | None,
     ) -> None:
         self._databases = [thing for thing in things if isinstance(thing, BaseDatabase)]
-        things = [thing for thing in things if not isinstance(thing, BaseDatabase)]
+        things = [thing for thing in things if not isinstance(thing, BaseDatabase) and not _has_undo(thing)]
+        things = [*things, *undo_workflows()]
         self._workflows = {workflow.name: workflow for workflow in map(workflow_of, things)}
         if not things or len(self._workflows) < len(things):
             raise Invalid("serve needs at least one workflow, and their names must differ")
@@ -148,6 +151,10 @@ class Worker:
         if message not in self._troubles:
             self._troubles[message] = now
             log.warning("%s", _indented(message))
+
+
+def _has_undo(thing: object) -> bool:
+    return isinstance(thing, Tool) and thing.undo is not None
 
 
 def _log_frozen(thread: int) -> None:

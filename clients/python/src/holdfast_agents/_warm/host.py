@@ -105,8 +105,8 @@ class Host:
             with self._channel.asking:
                 self._call = None
 
-    async def _check(self, results: Mapping[str, Any], blocks: bool) -> bool:
-        return bool(self._channel.request("call.check", results=results))
+    async def _check(self, blocks: bool, **found: Any) -> Any:
+        return self._channel.request("call.check", **found)
 
     async def _repeat(self, database: _strict_reads.Repeater, tags: Mapping[str, str], explains: bool) -> Any:
         work = database.repeat(tags, explains)

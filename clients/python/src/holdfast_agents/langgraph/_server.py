@@ -20,7 +20,7 @@ import holdfast_agents as hf
 
 from .._adapters.pages import derived_id
 from .._adapters.tool_steps import digest
-from .._adapters.turn_taking import NOTICE, TurnTaker
+from .._adapters.turn_taking import TurnTaker, notice
 from .._client.options import RunOptions
 from ._descriptions import described_input
 from ._invocation import LATEST
@@ -169,7 +169,7 @@ def _interrupt(questions: list[hf.Question]) -> Interrupt:
     """Has the form of LangChain's middleware for approvals, which front ends know."""
     id: str = _OURS + digest([[question.id, question.asked] for question in questions])
     if any(question.reason != "permission" for question in questions):
-        return Interrupt(NOTICE, id)
+        return Interrupt(notice(questions), id)
     requests = [{"name": each.tool, "args": each.arguments, "description": f"Allow {each.tool}?"} for each in questions]
     reviews = [{"action_name": each.tool, "allowed_decisions": ["approve", "reject"]} for each in questions]
     return Interrupt({"action_requests": requests, "review_configs": reviews}, id)

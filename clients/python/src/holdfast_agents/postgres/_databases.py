@@ -153,7 +153,9 @@ class BaseDatabase:
         writer = Writer(name, function, declared.invoke, self._readers, bool(self._strict), isolation)
         declared.transact = functools.partial(self._transactions.write, writer)
         retry = _UntilAnswered(total_time=_THIRTY_DAYS)
-        return Tool(declared.as_function(), name=name, effect="idempotent", retry=retry, **rules)
+        tool = Tool(declared.as_function(), name=name, effect="idempotent", retry=retry, **rules)
+        tool._counts_rows = True
+        return tool
 
     def _declared(self, function: Callable[..., Any], name: str) -> _Declared:
         if isinstance(function, Tool):
@@ -270,6 +272,7 @@ class Database(BaseDatabase):
         writes: Names = (),
         must_read: MustRead = False,
         isolation: Isolation | None = None,
+        undo: Callable[..., Any] | None = None,
     ) -> _Declares: ...
     def write(
         self,
@@ -283,6 +286,7 @@ class Database(BaseDatabase):
         writes: Names = (),
         must_read: MustRead = False,
         isolation: Isolation | None = None,
+        undo: Callable[..., Any] | None = None,
     ) -> Any:
         """Declare a tool that commits once, and only if its author's reads are still true.
 
@@ -300,9 +304,10 @@ class Database(BaseDatabase):
                 share. True accepts any read, or with `writes` a read of those names.
             isolation: The level of the transaction; "serializable" by default. In a strict database, a function that
                 takes locks runs at the connection's own level.
+            undo: Takes a call back, as for `hf.tool`. It is usually another function with this decorator.
         """
         rules = {"approve": approve, "approve_within": approve_within, "timeout": timeout, "turn": turn}
-        return self._write(function, name, must_read, isolation, writes=writes, **rules)
+        return self._write(function, name, must_read, isolation, writes=writes, undo=undo, **rules)
 
     @contextmanager
     def joined(self, connection: Any) -> Iterator[None]:
@@ -382,6 +387,7 @@ class DjangoDatabase(BaseDatabase):
         writes: Names = (),
         must_read: MustRead = False,
         isolation: Isolation | None = None,
+        undo: Callable[..., Any] | None = None,
     ) -> _DeclaresPlain: ...
     def write(
         self,
@@ -395,10 +401,11 @@ class DjangoDatabase(BaseDatabase):
         writes: Names = (),
         must_read: MustRead = False,
         isolation: Isolation | None = None,
+        undo: Callable[..., Any] | None = None,
     ) -> Any:
         """Like `Database.write`."""
         rules = {"approve": approve, "approve_within": approve_within, "timeout": timeout, "turn": turn}
-        return self._write(function, name, must_read, isolation, writes=writes, **rules)
+        return self._write(function, name, must_read, isolation, writes=writes, undo=undo, **rules)
 
     @contextmanager
     def joined(self) -> Iterator[None]:

@@ -14,6 +14,7 @@ from ._links import Link
 from ._origins import Origin, Superseded, Undecided
 from ._readers import Outcome, Reader
 from ._reads import Read, digest
+from ._row_caps import RowCount
 from ._statements import TransactionEnded, warn_once
 from ._strict import StrictRead, StrictReads, strict_tags
 from ._validation import Unconfirmed, Validation
@@ -84,6 +85,8 @@ class Transactions:
         )
         if writer.is_strict and findings.check is not None and (strict := strict_tags(findings.expected)):
             write.validation = Validation(writer.name, self._strict_reads, strict, findings.check)
+        if findings.count_rows is not None and findings.check is not None:
+            write.row_count = RowCount(findings.count_rows, findings.check)
         try:
             value, tags = await write.commit()
         except (Unavailable, Superseded):

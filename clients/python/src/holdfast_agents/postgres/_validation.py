@@ -48,7 +48,7 @@ class Validation:
 
     async def _confirm(self, results: Results, blocks: bool) -> None:
         elsewhere = {name: {"elsewhere": True} for name in self._tags if name not in self._own}
-        if not await self._check(results | elsewhere, blocks):
+        if not await self._check(blocks, results=results | elsewhere):
             raise Unconfirmed("the data has changed since it was read", names=list(self._changed(results)))
 
     def _changed(self, results: Results) -> dict[str, str]:

@@ -22,6 +22,7 @@ from ._links import Link
 from ._origins import Origin, OtherCall, Superseded
 from ._readers import Invoke, Reader
 from ._reads import Read, digest
+from ._row_caps import RowCount
 from ._statements import Escaped, Statements, TransactionEnded, warn_once
 from ._validation import Validation
 from ._watch import Watch
@@ -85,6 +86,7 @@ class Write:
     """The author's reads that are not strict."""
     validation: Validation | None = None
     """Set if the author has strict reads."""
+    row_count: RowCount | None = None
     fences: list[Statement] = field(default_factory=list)
     has_turn: bool = True
     has_stored: bool = False
@@ -136,6 +138,8 @@ class Write:
         repeated = await self._repeat(link, self.doubted.union(check.likely_doubts(self.writer.tables)))
 
         watch = Watch() if check.reads else None
+        if self.row_count is not None:
+            await self.row_count.before_function(link)
         value = await self._call(link, level, watch)
         data, shape = record(value, hints(self.writer.function).get("return", Any), f"the result of {self.writer.name}")
         if link.checker is not None:
@@ -148,6 +152,8 @@ class Write:
             write = await rows.footprint(link, watch or Watch())
             self.writer.remember(write)
             tags = await self._judge(link, check, write, repeated)
+        if self.row_count is not None:
+            await self.row_count.after_function(link)
         with timeouts_as_outages() if link.checker else nullcontext():
             if self.validation is not None:
                 tags |= await self.validation.after_function(link)

@@ -16,7 +16,7 @@ from .. import streams
 from .._adapters.journal_steps import JournalStep, journal_steps
 from .._adapters.pages import NOT_MADE, UNKNOWN, Closing, Effect, Pending, derived_id
 from .._adapters.tool_steps import as_text
-from .._adapters.turn_taking import NOTICE
+from .._adapters.turn_taking import notice
 from ._chat import Ending, Entry
 from ._log import ChatLog
 from ._steps import StepReport, effects_of
@@ -143,7 +143,7 @@ class Answer:
         own: list[Pending] = [each for each in self.pending() if self.staff_tool(each) is None]
         if own and (can_approve or all(each.kind != "approval" for each in own)):
             return own
-        self.transcript.add_notice(NOTICE if self.needs_operator else STAFF_NOTICE)
+        self.transcript.add_notice(notice(self.info.questions) if self.info and self.needs_operator else STAFF_NOTICE)
         return []
 
     async def records(self) -> Records:

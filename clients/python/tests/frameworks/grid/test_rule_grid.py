@@ -12,7 +12,7 @@ from holdfast_agents._rules import CallRules
 
 from . import cells, outside, rules, ways
 
-ROWS = [field.name for field in dataclasses.fields(CallRules)]
+ROWS = [field.name for field in dataclasses.fields(CallRules) if not field.name.startswith("_")]
 
 
 @pytest.fixture(scope="module")
