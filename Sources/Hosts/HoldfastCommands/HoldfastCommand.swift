@@ -49,8 +49,9 @@ public struct HoldfastCommand: AsyncParsableCommand {
             """,
         version: Version.text,
         subcommands: [
-            DemoCommand.self, ChaosCommand.self, VerifyCommand.self, AgentCommand.self, DocumentsCommand.self,
-            ClusterCommand.self, WorkerCommand.self, PoolCommand.self, EnqueueCommand.self, InfoCommand.self,
+            DemoCommand.self, ChaosCommand.self, VerifyCommand.self, AgentCommand.self, EffectsCommand.self,
+            DocumentsCommand.self, ClusterCommand.self, WorkerCommand.self, PoolCommand.self, EnqueueCommand.self,
+            InfoCommand.self,
             JobCommand.self, QueueCommand.self, FailedCommand.self, LimitsCommand.self, WorkersCommand.self,
             CronCommand.self, LockCommand.self, LocksCommand.self, MCPCommand.self, ServeCommand.self,
             BridgeCommand.self, BenchCommand.self,

@@ -15,7 +15,7 @@ enum ShardCoverage {
     private static var brief: [any ParsableCommand.Type] {
         let groups: [any ParsableCommand.Type] = [
             QueueCommand.self, JobCommand.self, FailedCommand.self, WorkersCommand.self, CronCommand.self,
-            AgentCommand.self,
+            AgentCommand.self, EffectsCommand.self,
         ]
         let lasting: [any ParsableCommand.Type] = [JobWait.self, CronRun.self, AgentRun.self, AgentWatch.self]
         let members: [any ParsableCommand.Type] = groups.flatMap { $0.configuration.subcommands }

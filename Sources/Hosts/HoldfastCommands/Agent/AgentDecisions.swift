@@ -68,7 +68,9 @@ struct AgentApprovals: AsyncParsableCommand {
             table.add([
                 .init(one.id), .init("\(one.asked.ago(now)) ago"),
                 .init("\(one.question.tool) \(one.question.arguments.text)"),
-                .init((one.question.unknown.map { "it may have happened: \($0)" } ?? "needs permission") + votes),
+                .init(
+                    (one.question.unknown.map { "it may have happened: \($0)" } ?? one.question.note
+                        ?? "needs permission") + votes),
                 .init(open.run.startedBy ?? ""),
             ])
         }

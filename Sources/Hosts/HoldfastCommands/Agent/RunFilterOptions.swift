@@ -36,7 +36,7 @@ struct RunFilterOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Only runs that last changed before then.", valueName: "time"), transform: time)
     var until: WallTime?
 
-    @Sendable private static func time(_ text: String) throws -> WallTime {
+    @Sendable static func time(_ text: String) throws -> WallTime {
         if let time = WallTime(rfc3339: text) { return time }
         guard let age = SpanArgument(argument: text)?.duration else {
             throw ValidationError("\(text) is neither a time such as 2026-01-31T09:30Z nor an age such as 2h.")

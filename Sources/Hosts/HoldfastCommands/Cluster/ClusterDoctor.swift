@@ -54,6 +54,7 @@ struct ClusterDoctor: AsyncParsableCommand {
         var gap: String?
         if let store { gap = await ofStore?.examineJobs(in: store, transport: transport) }
         if let store { await ofStore?.examineOutboxes(in: store, transport: transport) }
+        if let store { await ofStore?.examineControls(in: store, transport: transport) }
         var archive: ArchiveStatus?
         if let store { archive = await ofStore?.examineArchive(of: store, transport: transport) }
         var advice: [String] = []

@@ -14,7 +14,8 @@ struct ServeToken: AsyncParsableCommand {
 
             Scopes: read sees everything; run starts runs and jobs, follows its own runs, takes locks and writes \
             values; approve answers the questions of runs; operate repairs jobs, deletes runs, and changes many runs \
-            at once. A token with run and without read reaches only the runs that were started under its name.
+            at once; effects, together with read, sets switches and caps, and undoes effects. A token with run and \
+            without read reaches only the runs that were started under its name.
 
             A token with limits reaches only what they name. A name that ends with * stands for all names that begin \
             like it. A token with --context gives these values to its runs, and reaches no run without them.
@@ -41,9 +42,9 @@ struct ServeToken: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "What the token allows: \(AccessScope.allCases.map(\.rawValue).joined(separator: ", ")). May be repeated.",
+            "What the token allows: \(AccessToken.scopeNames.joined(separator: ", ")). May be repeated.",
             valueName: "scope"))
-    var scope: [AccessScope] = [.read]
+    var scope: [ScopeArgument] = [ScopeArgument(name: "read")]
 
     @Flag(help: "The token is for a proxy with single sign-on.")
     var proxy: Bool = false
@@ -62,14 +63,16 @@ struct ServeToken: AsyncParsableCommand {
     }
 
     func run() async throws {
-        if person { return try append(try AccessToken.person(name, Set(scope), limits: reach.limits())) }
-        let (secret, token) = try AccessToken.create(name, Set(scope), limits: reach.limits(), isProxy: proxy)
+        let (scopes, _) = try AccessToken.scopes(named: scope.map(\.name))
+        if person { return try append(try AccessToken.person(name, scopes, limits: reach.limits())) }
+        let (secret, token) = try AccessToken.create(name, scopes, limits: reach.limits(), isProxy: proxy)
         try append(token)
         try Output.standard.line(secret)
     }
 
     private func append(_ token: AccessToken) throws {
         var token: AccessToken = token
+        token.controlsEffects = scope.contains { $0.name == AccessToken.effectsScope }
         token.expires = expiresIn.map { LiveRuntime().wallTime.advanced(by: $0.duration) }
         // Everybody may read the file: nobody can guess 256 random bits from their digest.
         let descriptor = open(file, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0o644)
@@ -96,6 +99,21 @@ struct ServeToken: AsyncParsableCommand {
             throw CommandFailure("the token file \(file) cannot be written: \(reason)")
         }
     }
+}
+
+struct ScopeArgument {
+    let name: String
+}
+
+extension ScopeArgument: ExpressibleByArgument {
+    static var allValueStrings: [String] { AccessToken.scopeNames }
+
+    init?(argument: String) {
+        guard Self.allValueStrings.contains(argument) else { return nil }
+        name = argument
+    }
+
+    var defaultValueDescription: String { name }
 }
 
 extension AccessScope: ExpressibleByArgument {}

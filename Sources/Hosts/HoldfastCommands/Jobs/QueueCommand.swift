@@ -1,4 +1,5 @@
 import ArgumentParser
+import HoldfastAgents
 import HoldfastConnection
 import HoldfastJobs
 import HoldfastRuntime
@@ -72,7 +73,8 @@ struct QueuePause: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pause", abstract: "Stop workers from taking new jobs. Running jobs continue.",
         discussion: """
-            Python's workers ignore the pause of a single queue. They respect only --all, which is 'rq suspend'.
+            Python's workers ignore the pause of a single queue. They respect only --all, which is 'rq suspend'. To \
+            stop an agent, use 'holdfast effects hold'.
 
             Examples:
               holdfast queue pause reports
@@ -90,6 +92,13 @@ struct QueuePause: AsyncParsableCommand {
             let administration = try JobAdministration(client, keys: .configured())
             if targets.all { try await administration.suspend(for: span?.duration) }
             for name in names { try await administration.pause(name, for: span?.duration) }
+            let known = names.isEmpty ? [] : try await JobsOverview.queueNames(client, keys: .configured())
+            for name in names.map(\.text) where !known.contains(name) {
+                let isAgent = try await AgentRuns(client, keys: .configured()).effects.knows(agent: name)
+                let advice =
+                    isAgent ? ": to stop that agent, use 'holdfast effects hold --agent \(name.shellWord)'" : ""
+                try Output.error.line("holdfast: no queue \(name) has had a job, so nothing stops now\(advice)".visible)
+            }
         }
         let which: String = targets.all ? "--all" : names.map(\.text.shellWord).joined(separator: " ")
         let until = span.map { " for \($0.duration.brief)" } ?? " until 'holdfast queue resume \(which)'"
