@@ -29,7 +29,7 @@ import Testing
             "GET /v1/collections/{collection}/documents/{document}", "GET /v1/collections/{collection}/search",
             "GET /v1/memory/{namespace}", "GET /v1/memory/{namespace}/{fact}", "GET /v1/schedules",
             "GET /v1/runs/{run}/stream", "GET /schedules", "GET /v1/run-count", "GET /v1/runs/{run}/published",
-            "GET /v1/runs/{run}/published/{name}",
+            "GET /v1/runs/{run}/published/{name}", "GET /v1/effects", "GET /v1/controls", "GET /effects",
         ],
         .run: [
             "POST /v1/runs", "POST /v1/runs/{run}/messages", "POST /v1/runs/{run}/cancel", "POST /v1/runs/{run}/fork",
@@ -52,6 +52,13 @@ import Testing
             "POST /schedules/{schedule}/resume", "POST /v1/schedules/{schedule}/resume",
             "POST /schedules/{schedule}/runs", "POST /v1/schedules/{schedule}/runs",
         ],
+    ]
+
+    /// These need the scope `effects` beside `read`.
+    private static let controlling = [
+        "POST /v1/switches", "PUT /v1/caps/{cap}", "DELETE /v1/caps/{cap}", "POST /v1/undo-plans",
+        "POST /v1/undo-plans/{plan}", "POST /effects/switches", "POST /effects/caps", "POST /effects/caps/{cap}/remove",
+        "POST /effects/undo-plans", "POST /effects/undo-plans/{plan}",
     ]
 
     /// The scope `run` is enough for these lists, which then have only the token's own runs.
@@ -103,6 +110,37 @@ import Testing
         }
     }
 
+    @Test func onlyAnOperatorWithoutLimitsControlsEffects() async throws {
+        let all = Set(AccessScope.allCases)
+        var (secret, token) = try AccessToken.create("operator", [.read, .approve])
+        var limited = try AccessToken.create("limited", all, limits: TokenLimits([.agent: ["clerk"]]))
+        token.controlsEffects = true
+        limited.token.controlsEffects = true
+        let staff = try AccessToken.create("staff", all)
+        var configuration = GatewayConfiguration()
+        configuration.tokens = AccessTokens(
+            try [token, limited.token, staff.token].map { try AccessToken(line: $0.line) })
+        try await GatewayFixture.with { [configuration, secret, limited] fixture in
+            try await fixture.serving(configuration) { (client) async throws in
+                let chief = client.with("Authorization", "Bearer \(secret)")
+                let others = [limited.secret, staff.secret].map { client.with("Authorization", "Bearer \($0)") }
+                for route in Self.controlling {
+                    #expect(try await ![401, 403].contains(Self.status(chief, route)), "\(route)")
+                    for other in others { #expect(try await Self.status(other, route) == 403, "\(route)") }
+                }
+                #expect(try await chief.post("/v1/switches", ["setting": "ask", "agent": "clerk"]).status == 200)
+                let pay = AnyTool(name: "pay", description: "Pays.", effect: .idempotent) { _, _ in "paid" }
+                let agent = Agent(
+                    model: ScriptedModel(turns: [.init(calls: [.init("pay")])]), tools: try ToolSet([pay]))
+                _ = try await AgentRuns(fixture.store).run(RunRequest(agent: "clerk", input: "Pay."), id: "r") { _ in
+                    agent
+                }
+                #expect(try await others[1].post("/v1/approvals/r:1:0", ["decision": "approve"]).status == 409)
+                #expect(try await chief.post("/v1/approvals/r:1:0", ["decision": "approve"]).status == 204)
+            }
+        }
+    }
+
     @Test func everyRouteKeepsToATokensLimits() async throws {
         let limits = TokenLimits([.agent: ["another"]])
         try await GatewayFixture.with { fixture in
@@ -127,7 +165,7 @@ import Testing
             mcp: MCPWebServer(version: "1", locks: nil, store: nil), metrics: { "" }, offer: nil,
             logger: Logger(label: "test"))
         let served = (services.endpoints + services.dashboardEndpoints).map { "\($0.method.rawValue) \($0.path)" }
-        #expect(served.sorted() == (open + needed.values.flatMap(\.self)).sorted())
+        #expect(served.sorted() == (open + controlling + needed.values.flatMap(\.self)).sorted())
         await services.feed.close()
         await services.mcp.close()
     }

@@ -18,11 +18,17 @@ public struct AccessToken: Sendable, Hashable {
     /// Who uses it, for the record: 1 to 64 letters, digits and `_.@+-`.
     public let name: String
     public let scopes: Set<AccessScope>
+    /// Whether the token has the scope `effects` too. It may then set switches and caps, permit the calls that those
+    /// stop, and undo effects. It needs ``AccessScope/read`` for that.
+    public var controlsEffects = false
     public let limits: TokenLimits
     /// From this time on, gateways refuse the token and end its streams. Nil if it does not expire.
     public var expires: WallTime?
     let proof: Proof
 
+    /// The name of ``controlsEffects`` among the scopes.
+    package static let effectsScope = "effects"
+    package static let scopeNames = AccessScope.allCases.map(\.rawValue) + [effectsScope]
     private static let expiresWord: String = "expires="
 
     var hasExpired: Bool { expires.map { $0 <= LiveRuntime().wallTime } ?? false }
@@ -83,7 +89,8 @@ public struct AccessToken: Sendable, Hashable {
 
     /// The token's line in a token file: name, scopes, digest, limits, expiry.
     public var line: String {
-        let scopes = AccessScope.allCases.filter(scopes.contains).map(\.rawValue).joined(separator: ",")
+        let own = AccessScope.allCases.filter(scopes.contains).map(\.rawValue)
+        let scopes = (own + (controlsEffects ? [Self.effectsScope] : [])).joined(separator: ",")
         let expiry: [String] = expires.map { [Self.expiresWord + RQTime.format($0)] } ?? []
         return ([name, scopes, proof == .person ? "person" : key] + limits.words + expiry).joined(separator: " ")
     }
@@ -94,19 +101,13 @@ public struct AccessToken: Sendable, Hashable {
         guard words.count >= 3, words[2] == "person" || ["sha256:", "proxy:"].contains(where: words[2].hasPrefix) else {
             throw .badToken("a line has a name, scopes and sha256:DIGEST; 'holdfast serve token' writes it")
         }
-        var scopes: Set<AccessScope> = []
-        for word in words[1].split(separator: ",") {
-            guard let scope = AccessScope(rawValue: String(word)) else {
-                let known = AccessScope.allCases.map(\.rawValue).joined(separator: ", ")
-                throw .badToken("\(word.prefix(64)) is not a scope; there are \(known)")
-            }
-            scopes.insert(scope)
-        }
+        let (scopes, controlsEffects) = try Self.scopes(named: words[1].split(separator: ",").map(String.init))
         let limits: TokenLimits = try TokenLimits(words: words.dropFirst(3).filter { !$0.hasPrefix(Self.expiresWord) })
         let expiry: WallTime? = try Self.expiry(in: words.dropFirst(3))
         if words[2] == "person" {
             self = try .person(words[0], scopes, limits: limits)
             expires = expiry
+            self.controlsEffects = controlsEffects
             return
         }
         let digest: String = words[2].drop { $0 != ":" }.dropFirst().lowercased()
@@ -116,6 +117,18 @@ public struct AccessToken: Sendable, Hashable {
         let proof: Proof = words[2].hasPrefix("proxy:") ? .proxy(digest) : .secret(digest)
         try self.init(name: words[0], scopes: scopes, limits: limits, proof: proof)
         expires = expiry
+        self.controlsEffects = controlsEffects
+    }
+
+    package static func scopes(named names: [String]) throws(GatewayError) -> (Set<AccessScope>, controlsEffects: Bool)
+    {
+        if let unknown = names.first(where: { !scopeNames.contains($0) }) {
+            throw .badToken("\(unknown.prefix(64)) is not a scope; there are \(scopeNames.joined(separator: ", "))")
+        }
+        if names.contains(effectsScope), !names.contains(AccessScope.read.rawValue) {
+            throw .badToken("the scope \(effectsScope) needs the scope read too")
+        }
+        return (Set(names.compactMap(AccessScope.init(rawValue:))), names.contains(effectsScope))
     }
 
     /// The earliest one, if a line has several.

@@ -18,6 +18,9 @@ struct Caller: Sendable, Hashable {
     /// Whether the caller sent a token of its own, and did not come through a proxy's single sign-on.
     var hasSecret: Bool { if case .secret? = tokens.first?.proof { true } else { false } }
 
+    /// See ``AccessToken/controlsEffects``. A person's own token comes after that of the proxy.
+    var controlsEffects: Bool { tokens.last?.controlsEffects ?? (self == .local) }
+
     /// Names the owner of an MCP session, which ends when one of these tokens is revoked.
     var sessionOwner: String { ([name] + tokens.map(\.key)).joined(separator: " ") }
 

@@ -8,6 +8,9 @@ extension GatewayServices {
     /// limits, unless it says that it applies them itself. So a new route cannot forget them.
     func checkReach(of caller: Caller, _ endpoint: Endpoint, _ path: [String: String]) async throws {
         guard let scope = endpoint.scope else { return }
+        if endpoint.controlsEffects, !caller.controlsEffects {
+            throw Refusal(.forbidden, "scope", "the token \(caller.name) does not have the scope effects")
+        }
         if let run = path["run"] ?? path["approval"].map(Self.run(ofApproval:)) {
             if caller.scopes.contains(scope) { return try await check(run: run, caller) }
             if try await reachable([run], for: caller).isEmpty { throw Refusal(missing: scope, of: caller) }

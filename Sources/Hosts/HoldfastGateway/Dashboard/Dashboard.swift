@@ -18,12 +18,15 @@ struct Dashboard: Sendable {
     }
 
     var endpoints: [Endpoint] {
-        [questionEndpoints, runEndpoints, scheduleEndpoints, jobEndpoints, lockEndpoints, sessionEndpoints]
-            .flatMap(\.self) + [
-                asset("dashboard.css", "text/css", PackageResources.dashboard_css),
-                asset("dashboard.svg", "image/svg+xml", PackageResources.dashboard_svg),
-                asset("dashboard.js", "text/javascript", PackageResources.dashboard_js),
-            ]
+        [
+            questionEndpoints, runEndpoints, effectEndpoints, scheduleEndpoints, jobEndpoints, lockEndpoints,
+            sessionEndpoints,
+        ]
+        .flatMap(\.self) + [
+            asset("dashboard.css", "text/css", PackageResources.dashboard_css),
+            asset("dashboard.svg", "image/svg+xml", PackageResources.dashboard_svg),
+            asset("dashboard.js", "text/javascript", PackageResources.dashboard_js),
+        ]
     }
 
     private func asset(_ name: String, _ type: String, _ bytes: [UInt8]) -> Endpoint {

@@ -3,6 +3,7 @@ struct Page: Sendable {
     enum Tab: String, Sendable, CaseIterable {
         case questions = "/"
         case runs = "/runs"
+        case effects = "/effects"
         case schedules = "/schedules"
         case costs = "/costs"
         case jobs = "/jobs"
@@ -12,6 +13,7 @@ struct Page: Sendable {
             switch self {
             case .questions: "Needs you"
             case .runs: "Runs"
+            case .effects: "Effects"
             case .schedules: "Schedules"
             case .costs: "Costs"
             case .jobs: "Jobs"

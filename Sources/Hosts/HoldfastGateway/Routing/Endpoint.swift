@@ -63,6 +63,8 @@ struct Endpoint: Sendable {
     private(set) var appliesLimits: Bool = false
     /// Whether a token with the scope `run` may use it for the runs that it has started.
     private(set) var showsOwnRuns: Bool = false
+    /// Whether the token needs ``AccessToken/controlsEffects`` too.
+    private(set) var controlsEffects = false
     /// For a route that opens a WebSocket: checks the request, and returns what to do with the socket.
     var visit: (@Sendable (Call) async throws -> WebChannel.Visit)?
 
@@ -86,6 +88,12 @@ struct Endpoint: Sendable {
     var applyingLimits: Endpoint {
         var endpoint: Endpoint = self
         endpoint.appliesLimits = true
+        return endpoint
+    }
+
+    var controllingEffects: Endpoint {
+        var endpoint = self
+        endpoint.controlsEffects = true
         return endpoint
     }
 

@@ -54,7 +54,7 @@ extension GatewayServices {
             ) { call in
                 let isDecided: Bool = try await decide(
                     call["approval"], asked: call.body["asked"]?.string,
-                    RunDecision(verdict(call.body), by: call.caller.name))
+                    verdict(call.body), by: call.caller)
                 return Response(status: isDecided ? .noContent : .accepted)
             },
         ]
@@ -84,8 +84,12 @@ extension GatewayServices {
 
     /// - Parameter time: When the question was asked, as clients get it. Nil answers the newest one about the call.
     /// - Returns: false if another person must give the same answer.
-    func decide(_ approval: String, asked time: String?, _ decision: RunDecision) async throws -> Bool {
-        try await runs.answer(approval, asked: try time.map(Self.time), decision) == 0
+    func decide(
+        _ approval: String, asked time: String?, _ verdict: RunDecision.Verdict, by caller: Caller
+    ) async throws -> Bool {
+        try await runs.answer(
+            approval, asked: try time.map(Self.time), RunDecision(verdict, by: caller.name),
+            isOperator: caller.controlsEffects) == 0
     }
 
     static func time(asked text: String) throws(Refusal) -> WallTime {

@@ -69,7 +69,8 @@ extension OpenApproval {
             "note": JSONValue(question.note),
             "agent": .string(run.info.agent), "startedBy": JSONValue(run.startedBy),
             "labels": .object(run.labels.mapValues { .string($0) }), "approvers": JSONValue(question.approvers),
-            "excludesStarter": .bool(question.excludesStarter),
+            "excludesStarter": .bool(question.excludesStarter), "forOperator": .bool(question.isForOperator),
+            "context": JSONValue(texts: run.context),
             "votes": .array(votes.map { RunEvent.decided(approval.place, $0).json }),
         ])
     }
@@ -83,6 +84,8 @@ extension OpenApproval {
             "note": ["type": "string", "description": "Why this call needs permission, if its tool alone does not."],
             "agent": ["type": "string"],
             "startedBy": ["type": "string"], "labels": ["type": "object", "additionalProperties": ["type": "string"]],
+            "context": ["type": "object", "description": "The values of the run's context, such as the customer."],
+            "forOperator": ["type": "boolean", "description": "Whether an approval needs the scope `effects`."],
             "approvers": ["type": "integer", "description": "How many people must give the same answer."],
             "excludesStarter": ["type": "boolean", "description": "Whether `startedBy` may not be one of them."],
             "votes": [

@@ -83,7 +83,7 @@ extension GatewayServices {
                 try await check(run: Self.run(ofApproval: approval), caller)
             }
             try await Audit.$actor.withValue(caller.actor) {
-                try await perform(command, members, call["run"], by: caller.name)
+                try await perform(command, members, call["run"], by: caller)
             }
             logger.info("\(caller.name): socket \(command.rawValue)")
             reply["done"] = true
@@ -97,12 +97,13 @@ extension GatewayServices {
     }
 
     private func perform(
-        _ command: SocketCommand, _ members: JSONValue, _ run: String, by name: String
+        _ command: SocketCommand, _ members: JSONValue, _ run: String, by caller: Caller
     ) async throws {
+        let name = caller.name
         let reason = members["reason"]?.string ?? ""
         func decide(_ verdict: RunDecision.Verdict) async throws {
             _ = try await self.decide(
-                members["approval"]?.string ?? "", asked: members["asked"]?.string, RunDecision(verdict, by: name))
+                members["approval"]?.string ?? "", asked: members["asked"]?.string, verdict, by: caller)
         }
         switch command {
         case .message: try await runs.say(members["text"]?.string ?? "", to: run, by: name)

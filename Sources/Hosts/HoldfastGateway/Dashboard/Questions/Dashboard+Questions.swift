@@ -20,7 +20,7 @@ extension Dashboard {
                 // A page that was not updated shows the last question about a call, and not a later one.
                 _ = try await services.decide(
                     call["approval"], asked: form["asked"].isEmpty ? nil : form["asked"],
-                    RunDecision(try form.verdict, by: call.caller.name))
+                    try form.verdict, by: call.caller)
                 // Not back to the list: there the next question would be under the pointer.
                 return Response(local: QuestionCard.address(call["approval"], asked: form["asked"]))
             },

@@ -37,7 +37,7 @@ struct QuestionCard: Sendable {
             <p>\(question.description == question.tool ? "" : question.description ?? "")</p>
             <p class="quiet">\(open.run.info.agent) in <a href="/runs/\(approval.run.inPath)">\(approval.run)</a>\
             \(starter)<br>
-            \(.date(approval.asked))\(expiry) \(.labels(open.run.labels))</p>
+            \(.date(approval.asked))\(expiry) \(.labels(open.run.context))\(.labels(open.run.labels))</p>
             <div class="arguments">\(.exact(question.arguments))</div>
             \(question.note.map { "<p class=\"risk\">\($0.sentence)</p>" as Markup } ?? "")\(risk)\(blocked)
             </div>
@@ -118,6 +118,9 @@ struct QuestionCard: Sendable {
 
     private var approve: Markup {
         if isStarter { return "<p class=\"approval quiet\">You started this run, so you cannot approve.</p>" }
+        if question.isForOperator, !caller.controlsEffects {
+            return "<p class=\"approval quiet\">Only a token with the scope effects can approve this.</p>"
+        }
         return """
             <form class="approval" id="approve-\(approval.id)" \(action)>\(asked)\(original)
             <button class="main" name="decision" value="approve">\(isRepeat ? "Repeat it" : "Approve")</button>

@@ -1,0 +1,69 @@
+import HoldfastAgents
+
+/// The bodies and the answers of the routes of effects.
+enum EffectSchemas {
+    private static let scope: [JSONSchema.Property] = [
+        .optional("tool", .string(length: 1...200)),
+        .optional("agent", .string(length: 1...200, description: "Also selects the runs that it has started.")),
+    ]
+    private static let context = BodySchema.Free(
+        name: "context", kind: .object, description: "Values of the runs' context, such as the customer.")
+
+    static let switchBody = BodySchema(
+        properties: scope + [
+            .required("setting", .choice(EffectSwitch.Setting.allCases.map(\.rawValue))),
+            .optional("reason", .string(length: 0...1000)),
+        ], free: [context])
+
+    static let capBody = BodySchema(
+        properties: scope + [
+            .required("most", .number(description: "The bound.")),
+            .optional("within", .number(description: "The window in seconds. A cap on rows has none.")),
+            .optional(
+                "sum", .string(length: 1...200, description: "Bounds the sum of this argument, and not the calls.")),
+            .optional(
+                "each", .string(length: 1...200, description: "An argument, or context.NAME, with a total each.")),
+            .optional("rows", .boolean(description: "Bounds the rows of one transaction step.")),
+        ], free: [context])
+
+    static let selection = BodySchema(
+        properties: scope + [
+            .optional("since", .string(length: 1...40, description: "A day or a time (RFC 3339).")),
+            .optional("until", .string(length: 1...40)),
+        ], free: [context, .init(name: "effects", kind: .array, description: "The ids of effects, instead.")])
+
+    private static let text: JSONValue = ["type": "string"]
+    private static let optionalText: JSONValue = ["type": ["string", "null"]]
+    private static let texts = list(text)
+
+    private static let effect = object(
+        "Effect",
+        [
+            "id": text, "run": text, "agent": text, "context": ["type": "object"], "tool": text,
+            "at": ["type": "number", "description": "Seconds since 1970."], "arguments": [:], "result": [:],
+            "state": ["type": "string", "description": "done, in_flight, unknown or undone."], "approvers": texts,
+            "started_runs": texts, "has_undo": ["type": "boolean"],
+        ])
+
+    static let page = object("EffectPage", ["effects": list(effect), "next": optionalText])
+    static let change = object("ControlChange", ["in_flight": list(effect), "warnings": texts])
+    static let started = object("StartedUndo", ["run": text])
+    static let status = object(
+        "Controls",
+        [
+            "switches": list(["type": "object"]), "caps": list(["type": "object"]), "held_runs": ["type": "integer"],
+            "warnings": texts,
+        ])
+    static let plan = object(
+        "UndoPlan",
+        ["id": text, "items": list(object("UndoItem", ["effect": effect, "action": text, "reason": text]))])
+
+    private static func list(_ items: JSONValue) -> JSONValue { ["type": "array", "items": items] }
+
+    private static func object(_ title: String, _ members: [String: JSONValue]) -> JSONValue {
+        [
+            "title": .string(title), "type": "object", "required": .texts(members.keys.sorted()),
+            "properties": .object(members),
+        ]
+    }
+}
