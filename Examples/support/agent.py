@@ -38,11 +38,29 @@ def refund(session: Session, order: str) -> str:
     return "refunded"
 
 
+@shop.read
+def order_credit(session: Session, order: str) -> int:
+    """Tells how many cents of credit an order has."""
+    return int(own_order(session, order).credit)
+
+
+@shop.write
+def take_credit_back(session: Session, order: str, cents: int) -> None:
+    own_order(session, order).credit -= cents
+
+
+@shop.write(undo=take_credit_back)
+def grant_credit(session: Session, order: str, cents: int) -> str:
+    """Gives the customer credit, to make up for trouble with an order."""
+    own_order(session, order).credit += cents
+    return "credited"
+
+
 agent = Agent(
     os.environ.get("SHOP_MODEL") or script.model,
     name="support",
-    instructions="You help the customers of a shop. Look an order up before you refund it.",
-    tools=[order_status, refund],
+    instructions="You help the customers of a shop. Look an order up before you refund it, or grant credit.",
+    tools=[order_status, refund, order_credit, grant_credit],
     capabilities=[HoldfastDurability()],
 )
 support = served(agent)

@@ -21,6 +21,8 @@ class Order(Table):
     customer: Mapped[str]
     cents: Mapped[int]
     status: Mapped[str] = mapped_column(default="placed")
+    credit: Mapped[int] = mapped_column(server_default="0")
+    """The cents that the customer may spend on the next order, to make up for trouble with this one."""
 
 
 class Entry(Table):

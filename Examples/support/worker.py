@@ -14,4 +14,5 @@ SERVED = (support, fulfil, ship, payout, wallet, reconcile, shop)
 if __name__ == "__main__":
     logging.basicConfig(level=logging.INFO)
     hf.default_client().schedule("reconcile", "0 * * * *", reconcile)
+    hf.default_client().effects.cap("credits", 50_000, tool="grant_credit", sum="cents", within=86_400)
     hf.serve(*SERVED, concurrency=8)

@@ -37,10 +37,14 @@ def test_one_command_starts_it():
     assert demo.returncode == 0
 
 
-def test_routine_work_harms_no_run():
-    """The first seed has a kill and a migration. HOLDFAST_SEEDS=6 has all sequences of docs/production.md."""
-    count = int(os.environ.get("HOLDFAST_SEEDS", "1"))
-    seeds = [1, 0, *range(2, count)][:count]
+def search(*seeds, stdout=None, **variables):
     paths = os.pathsep.join([str(HERE.parent), str(HERE.parents[1] / "src")])
     command = [sys.executable, "-m", "routine", *map(str, seeds)]
-    subprocess.run(command, cwd=HERE, env=os.environ | {"PYTHONPATH": paths}, check=True)
+    environment = os.environ | {"PYTHONPATH": paths} | variables
+    return subprocess.run(command, cwd=HERE, env=environment, stdout=stdout, text=True, check=False)
+
+
+def test_routine_work_harms_no_run():
+    """The first two seeds have a switch, a kill and a migration. Seven have all sequences of docs/production.md."""
+    count = int(os.environ.get("HOLDFAST_SEEDS", "2"))
+    assert search(*[1, 2, 0, *range(3, count)][:count]).returncode == 0

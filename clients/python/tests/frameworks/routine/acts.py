@@ -7,12 +7,16 @@ import subprocess
 import time
 from contextlib import suppress
 
+import redis
 from archive_support import command
 from support import eventually, holdfast
 
 import holdfast_agents as hf
 
 from .site import CHANGES
+
+# "switch" or "cap" takes that protection out of the store, so that the search must find its effect.
+MUTANT = os.environ.get("ROUTINE_MUTANT")
 
 
 def kill(day, site):
@@ -132,5 +136,55 @@ def erase(day, site):
         day.object_to(order.name, "an erasure has refunded an order without saying so")
 
 
+def hold(day, site):
+    """Only the calls that the command has listed may reach the bank afterwards."""
+    effects = hf.default_client().effects
+    in_flight = effects.switch("hold").in_flight
+    if MUTANT == "switch":
+        _forget(site, "rq:hf:controls")
+    before = _payments()
+    late = day.welcome("buys")
+    day.trade(0.5)
+    day.wait_until(lambda: _has_tried(late))
+    for reference in _payments().keys() - before.keys():
+        if not any(day.owner_of(reference) in effect.run for effect in in_flight):
+            day.object_to(reference, "the bank has got a payment against the switch")
+    effects.switch("allow")
+
+
+def cap(day, site):
+    """Three orders need more than the cap allows, so the operator must be asked about one."""
+    effects = hf.default_client().effects
+    effects.cap("payments", 2, tool="charge", within=3600)
+    buyers = []
+    for _ in range(3):
+        buyers.append(day.welcome("buys"))
+        if MUTANT == "cap":
+            day.wait_until(lambda: _has_tried(buyers[-1]))
+            _forget(site, "rq:hf:cap:*")
+    day.trade(0.2)
+    day.wait_until(lambda: all(map(_has_tried, buyers)), attends=False)
+    if all(f"payment/{one.name}" in _payments() for one in buyers):
+        day.object_to(buyers[-1].name, "the bank has got a payment beyond the cap")
+    effects.uncap("payments")
+
+
+def _payments():
+    import bank
+
+    return bank.statement()
+
+
+def _has_tried(customer):
+    """Whether the customer's order is paid, or waits before its payment."""
+    info = hf.default_client().info(customer.run)
+    return f"payment/{customer.name}" in _payments() or info is not None and info.status == "waiting"
+
+
+def _forget(site, pattern):
+    with redis.Redis.from_url(site.store.url) as store:
+        store.delete(*store.keys(pattern))
+
+
 ACTS = [kill, pause, deploy, roll_back, migrate, fail_over, restore_store, restore_database, replace_key]
-ACTS += [cancel, fork, erase]
+ACTS += [cancel, fork, erase, hold, cap]

@@ -56,13 +56,13 @@ class Day:
         spans = []
         for act in acts_of(self.seed):
             wave = [self.welcome(wish) for wish in ("buys", "cancels", "complains", "saves")]
-            self._wait_until(lambda wave=wave: all(one.is_lingering for one in wave))
+            self.wait_until(lambda wave=wave: all(one.is_lingering for one in wave))
             start = now()
             self._is_trading = False
             act(self, self._site)
             self.trade(0)
             spans.append((act.__name__, start, now()))
-        has_settled = self._wait_until(self._has_settled)
+        has_settled = self.wait_until(self._has_settled)
         self._send_home()
         self._judge(has_settled)
         for run in self._runs():
@@ -79,7 +79,7 @@ class Day:
     def paid_order(self):
         """The operator decides what becomes of this order."""
         customer = self.welcome("pays")
-        self._wait_until(lambda: customer.is_done)
+        self.wait_until(lambda: customer.is_done)
         return customer
 
     def trade(self, seconds, but=None):
@@ -123,17 +123,21 @@ class Day:
     def _runs(self, **filter):
         return self._client.runs(limit=1000, **filter)
 
-    def _wait_until(self, condition):
+    def wait_until(self, condition, attends=True):
         deadline = time.monotonic() + PATIENCE
         while not wait_until(condition, 1):
-            self._attend()
+            if attends:
+                self._attend()
             if self.findings or time.monotonic() > deadline:
                 return False
         return True
 
     def _attend(self):
         for question in self._client.questions():
-            if question.reason != "permission":
+            if question.reason == "operator":
+                with suppress(hf.WrongState):
+                    self._client.approve(question)
+            elif question.reason != "permission":
                 self.object_to(question.run, f"a person is asked: {question.message}")
                 self._told.add(self.owner_of(question.run))
                 self._client.approve(question)
