@@ -71,6 +71,7 @@ nav:
           - web.md
           - testing.md
           - production.md
+          - effects.md
       - When you need it:
           - from-dbos-or-temporal.md
           - other-frameworks.md
@@ -145,6 +146,7 @@ nav:
           - Rules of the adapters: reference/python-frameworks.md
       - Agents:
           - Runs: reference/runs.md
+          - Switches, caps and undo: reference/effects.md
           - Agent files: reference/agent-files.md
           - Models: reference/models.md
           - Documents: reference/documents.md
