@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import gc
 import sys
 import threading
 
@@ -333,3 +334,35 @@ def test_an_interrupt_in_a_step_that_the_code_has_left_behind_reaches_the_caller
 
     with pytest.raises(Interrupt):
         trip.run(id=name)
+
+
+def test_a_finalizer_may_start_a_task_at_any_moment(client, name):
+    closing = []
+
+    class Connection:
+        """Closes itself as the HTTP clients of model providers do. Each collection finds one of them."""
+
+        is_replaced = True
+
+        def __init__(self):
+            self.circle = self
+
+        def __del__(self):
+            with contextlib.suppress(RuntimeError):  # The collector has run on a thread without a loop.
+                closing.append(asyncio.get_running_loop().create_task(echo(None)))
+            if self.is_replaced:
+                Connection()
+
+    async def code(run):
+        thresholds = gc.get_threshold()
+        gc.set_threshold(1, 10**9, 10**9)
+        try:
+            Connection()
+            tasks = [asyncio.create_task(echo(number)) for number in range(20)]
+        finally:
+            gc.set_threshold(*thresholds)
+            Connection.is_replaced = False
+        await asyncio.gather(*closing)
+        return await asyncio.gather(*tasks)
+
+    assert asyncio.run(hf.run_async(name, code)) == list(range(20)) and closing

@@ -10,7 +10,7 @@ import hashlib
 import threading
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
@@ -40,8 +40,9 @@ class _Branch:
         """The paths of the branches whose results the code of this one may have by now."""
         for branch in self.running.copy():
             if branch.work is not None and ((work := branch.work()) is None or work.done()):
-                self.running.remove(branch)
-                self.ended.append(branch.path or "")
+                with suppress(ValueError):  # A finalizer has started a task meanwhile, which has moved it.
+                    self.running.remove(branch)
+                    self.ended.append(branch.path or "")
         if len(self.ended) > _MOST_PREDECESSORS:
             # Its own path stands for all branches below it.
             self.ended[: -_MOST_PREDECESSORS // 2] = [self.path or ""]
@@ -58,7 +59,8 @@ class Branches:
     def __init__(self) -> None:
         self._root: _Branch = _Branch(self, None, "")
         self._counts: Counter[str] = Counter()
-        self._lock: threading.Lock = threading.Lock()
+        # The garbage collector can run a finalizer under this lock, and those of HTTP clients start a task.
+        self._lock: threading.RLock = threading.RLock()
         self._is_followed: bool = False
 
     def enter(self) -> None:
