@@ -102,7 +102,7 @@ def test_an_erasure_names_what_it_cancels_and_undoes(client, name, sell, log):
     dry_run = ["agent", "erase", "--thread", name, "--dry-run"]
     assert f"would cancel {order}, which undoes pay" in holdfast(*dry_run)
     assert json.loads(holdfast(*dry_run, "--json"))["runs"] == 1 and order.status() == "waiting"
-    assert client.erase(thread=name).cancelled == {order: ["pay"]} and log == ["paid", "refunded"]
+    assert client.erase(thread=name, patience=PATIENCE).cancelled == {order: ["pay"]} and log == ["paid", "refunded"]
 
 
 def test_an_error_in_a_cleanup_is_kept_without_secrets(client, name, caplog):

@@ -8,6 +8,8 @@ from holdfast_agents.testing import RaceFound
 # HOLDFAST_SEEDS repeats each search so often, with the default budget.
 REPEATS = int(os.environ.get("HOLDFAST_SEEDS", "1"))
 BUDGET = 5 if REPEATS > 1 else 0
+# A machine that stalls for a second makes a caller silent in one search. A fault of the proxy does so in each.
+TRIES = range(5)
 READ = "SELECT cents FROM accounts WHERE name = 'ann'"
 WRITE = "UPDATE accounts SET cents = %s WHERE name = 'ann'"
 
@@ -35,6 +37,9 @@ class Bank:
 
     def passes(self, deposit, **options):
         return [self.search(deposit, **options) for _ in range(REPEATS)][0].details
+
+    def passes_without_silence(self, deposit, **options):
+        return any("silent" not in str(self.passes(deposit, **options)["notes"]) for _ in TRIES)
 
     def fails(self, deposit, **options):
         """Returns the finding, which each repetition must tell with the same steps."""

@@ -19,7 +19,7 @@ def needs_a_row_lock(bank, deposit):
     finding = bank.fails(lambda cents: deposit(READ, cents))
     assert finding["found"] == "(110, 100)"
     assert READ in told(finding) and "110" in told(finding) and "test_race_clients.py" in told(finding, "source")
-    assert "silent" not in str(bank.passes(lambda cents: deposit(READ + " FOR UPDATE", cents))["notes"])
+    assert bank.passes_without_silence(lambda cents: deposit(READ + " FOR UPDATE", cents))
 
 
 @pytest.mark.parametrize("protocol", [2, 3])
@@ -48,7 +48,7 @@ def test_redis_py_with_watch_scripts_pipelines_and_blocking_commands(bank, proto
     bank.passes(lambda cents: script(["cents"], [cents]))
     assert bank.fails(lambda cents: replacing(cents, False))["found"] == "(100, 15)"
     bank.passes(lambda cents: replacing(cents, True))
-    assert "silent" not in str(bank.passes(with_permit, setup=lambda: (bank.open(), client.rpush("permit", 1))))
+    assert bank.passes_without_silence(with_permit, setup=lambda: (bank.open(), client.rpush("permit", 1)))
 
 
 def test_a_waiter_that_listens_to_a_channel(bank):

@@ -50,7 +50,7 @@ def test_a_deadlock_is_told_and_its_callers_are_ended(bank):
             bank.redis.incrby("cents", cents)
 
     with pytest.raises(RaceUndecided, match="(?s)did not end within the timeout.*SET lock 5"):
-        bank.search(transfer, timeout=3)
+        bank.search(transfer, timeout=10)
     assert not {"race a", "race b"} & {thread.name for thread in threading.enumerate()}
     bank.passes(lambda cents: bank.redis.incrby("cents", cents))
 

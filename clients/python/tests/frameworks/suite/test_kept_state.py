@@ -12,6 +12,7 @@ from types import SimpleNamespace
 import pytest
 from pydantic import BaseModel, SecretStr
 from sqlalchemy.orm import DeclarativeBase, Mapped, MappedAsDataclass, mapped_column
+from support import eventually
 
 from holdfast_agents._adapters.kept_state import STATE, KeptState, _warn_of_loss, _warn_of_sharing
 from holdfast_agents._execution.state import Phase, State
@@ -227,8 +228,13 @@ async def test_a_finished_agent_keeps_no_deps(kind, scripted, client, name):  # 
         for _ in range(101):
             asyncio.get_running_loop().call_later(3600, print).cancel()
         await asyncio.sleep(0)
-    gc.collect()
-    assert list(shops) == []
+
+    def are_freed():
+        gc.collect()
+        return not shops
+
+    # The thread of a tool drops its arguments only after it has handed its result on.
+    await asyncio.to_thread(eventually, are_freed, 0.5)
 
 
 def test_a_tool_that_only_uses_its_connection_has_no_changes(caplog):
