@@ -17,6 +17,8 @@ HANDED_OUT = {
     "Answer", "AsyncClient", "AsyncMap", "Call", "DurableGraph", "Guarded", "Holder", "Holdfast", "Lease", "Map",
     "Message", "Question", "Result", "Run", "RunInfo", "StoppedRun", "SyncRun", "Tool", "AsyncJobHandle",
     "AsyncRunHandle", "Erasure", "JobHandle", "ListedRun", "RunHandle", "RunPage", "Schedule", "Serving", "Emitter",
+    "AsyncEffects", "Cap", "ControlChange", "ControlStatus", "EffectPage", "Effects", "RecordedEffect", "Switch",
+    "UndoItem", "UndoPlan",
 }  # fmt: skip
 
 
