@@ -12,7 +12,7 @@ async def answer(messages: list[ModelMessage], _: AgentInfo) -> AsyncIterator[st
     parts = [part for message in messages for part in message.parts]
     wish = next(str(part.content) for part in reversed(parts) if isinstance(part, UserPromptPart))
     latest = str(getattr(parts[-1], "content", ""))
-    credit = re.search(r"(\d+) cents", wish)
+    credit: re.Match[str] | None = re.search(r"(\d+) cents", wish)
     if not (named := re.search(r"order (?P<order>[\w-]+)", wish)):
         yield "Please name your order, as in: Refund order 17."
     elif isinstance(parts[-1], UserPromptPart):

@@ -6,7 +6,7 @@ extension BridgeSession {
         guard let setting = EffectSwitch.Setting(rawValue: try fields.text("setting")) else {
             throw BridgeError(.invalid, "the setting of a switch must be allow, ask, hold or refuse")
         }
-        let reason = try fields.optionalText("reason") ?? ""
+        let reason: String = try fields.optionalText("reason") ?? ""
         return try await servers.runs().effects.set(setting, for: EffectScope(fields.json), reason: reason, by: person)
             .json
     }
@@ -24,13 +24,13 @@ extension BridgeSession {
     }
 
     func planUndo(_ fields: Fields) async throws -> UndoPlan {
-        let effects = try await servers.runs().effects
+        let effects: Effects = try await servers.runs().effects
         guard fields["effects"] != nil else { return try await effects.planUndo(of: filter(fields)) }
         return try await effects.planUndo(of: fields.texts("effects"))
     }
 
     func undo(_ fields: Fields) async throws -> JSONValue {
-        let effects = try await servers.runs().effects
+        let effects: Effects = try await servers.runs().effects
         return .string(
             try await effects.undo(confirmed: fields.text("plan"), by: person) { try await planUndo(fields) })
     }

@@ -7,7 +7,7 @@ extension StoreDiagnosis {
     /// Adds the workers and the partitions in which a switch or a cap does not hold.
     mutating func examineControls(in store: RedisConfiguration, transport: any ByteTransport) async {
         guard failure == nil else { return }
-        let client = Self.reader(of: store, transport: transport)
+        let client: RedisClient = Self.reader(of: store, transport: transport)
         for gap in (try? await AgentRuns(client, keys: .configured()).effects.gaps()) ?? [] {
             add(error: gap.problem.visible, gap.remedy)
         }

@@ -33,7 +33,7 @@ struct EffectsCap: AsyncParsableCommand {
     var each: String?
 
     @Flag(help: "Bound the rows that one transaction step inserts, changes and deletes.")
-    var rows = false
+    var rows: Bool = false
 
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
@@ -55,8 +55,10 @@ struct EffectsCap: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let cap = try cap()
-        let change = try await connection.withAgentRuns { try await $0.effects.set(cap, by: ConnectionOptions.person) }
+        let cap: EffectCap = try cap()
+        let change: ControlChange = try await connection.withAgentRuns {
+            try await $0.effects.set(cap, by: ConnectionOptions.person)
+        }
         try output.done("the cap \(name) allows \(cap.scope): \(cap.bound)", change.json)
         try output.warn(change.warnings)
     }

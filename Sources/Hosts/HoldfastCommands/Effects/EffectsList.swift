@@ -32,7 +32,7 @@ struct EffectsList: AsyncParsableCommand {
     @OptionGroup var selection: EffectFilterOptions
 
     @Option(help: ArgumentHelp("The most effects to list, 1 to 100000.", valueName: "count"))
-    var limit = 50
+    var limit: Int = 50
 
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
@@ -42,11 +42,12 @@ struct EffectsList: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let filter = try selection.filter()
-        let found = try await connection.withAgentRuns { runs in
-            var all = try await runs.effects.list(filter, limit: limit)
+        let filter: EffectFilter = try selection.filter()
+        let found: EffectPage = try await connection.withAgentRuns { runs in
+            var all: EffectPage = try await runs.effects.list(filter, limit: limit)
             while let next = all.next, all.effects.count < limit {
-                let page = try await runs.effects.list(filter, before: next, limit: limit - all.effects.count)
+                let page: EffectPage = try await runs.effects.list(
+                    filter, before: next, limit: limit - all.effects.count)
                 all.effects += page.effects
                 all.next = page.next
             }
@@ -62,7 +63,7 @@ struct EffectsList: AsyncParsableCommand {
         if effects.isEmpty { return try output.remark("No effects found.") }
         var table = Table(["effect", "at", "state", "agent", "context", "call", "result", "approved by", "started"])
         for effect in effects {
-            let cells = [
+            let cells: [String] = [
                 effect.id, effect.time.brief, effect.state.rawValue, effect.agent, "\(RunContext(effect.context))",
                 effect.call, effect.result?.shortText ?? "", effect.approvers.joined(separator: ", "),
                 effect.startedRuns.joined(separator: ", "),

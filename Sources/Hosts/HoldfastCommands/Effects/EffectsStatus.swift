@@ -16,12 +16,12 @@ struct EffectsStatus: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let status = try await connection.withAgentRuns { try await $0.effects.status() }
+        let status: ControlStatus = try await connection.withAgentRuns { try await $0.effects.status() }
         try output.warn(status.warnings)
         if output.json { return try Output.standard.json(status.json) }
         var switches = Table(["switch", "for", "since", "by", "reason"])
         for one in status.switches {
-            let age = one.time.ago(LiveRuntime().wallTime)
+            let age: String = one.time.ago(LiveRuntime().wallTime)
             switches.add([one.setting.rawValue, "\(one.scope)", age, one.by, one.reason].map { .init($0) })
         }
         var caps = Table(["cap", "for", "bound", "used"], right: [3])

@@ -9,28 +9,28 @@ protocol SwitchVerb: Sendable {
 
 enum Hold: SwitchVerb {
     static let setting = EffectSwitch.Setting.hold
-    static let abstract = "Let runs wait before these effects, until 'allow'."
+    static let abstract: String = "Let runs wait before these effects, until 'allow'."
 }
 
 enum Ask: SwitchVerb {
     static let setting = EffectSwitch.Setting.ask
-    static let abstract = "Ask an operator before each of these effects."
+    static let abstract: String = "Ask an operator before each of these effects."
 }
 
 enum Refuse: SwitchVerb {
     static let setting = EffectSwitch.Setting.refuse
-    static let abstract = "Let these calls fail. A workflow may then undo its steps."
+    static let abstract: String = "Let these calls fail. A workflow may then undo its steps."
 }
 
 enum Allow: SwitchVerb {
     static let setting = EffectSwitch.Setting.allow
-    static let abstract = "Remove the switch with these options. Held runs go on."
+    static let abstract: String = "Remove the switch with these options. Held runs go on."
 }
 
 /// `holdfast effects hold`, `ask`, `refuse` and `allow`
 struct EffectsSwitch<Verb: SwitchVerb>: AsyncParsableCommand {
     static var configuration: CommandConfiguration {
-        let name = Verb.setting.rawValue
+        let name: String = Verb.setting.rawValue
         return CommandConfiguration(
             commandName: name, abstract: Verb.abstract,
             discussion: """
@@ -47,10 +47,10 @@ struct EffectsSwitch<Verb: SwitchVerb>: AsyncParsableCommand {
     @OptionGroup var selection: ScopeOptions
 
     @Flag(help: "All effects of all runs.")
-    var all = false
+    var all: Bool = false
 
     @Option(help: ArgumentHelp("A note for other operators.", valueName: "text"))
-    var reason = ""
+    var reason: String = ""
 
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
@@ -62,8 +62,8 @@ struct EffectsSwitch<Verb: SwitchVerb>: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let scope = try selection.scope()
-        let change = try await connection.withAgentRuns {
+        let scope: EffectScope = try selection.scope()
+        let change: ControlChange = try await connection.withAgentRuns {
             try await $0.effects.set(Verb.setting, for: scope, reason: reason, by: ConnectionOptions.person)
         }
         try output.done("\(Verb.setting.rawValue): \(scope)", change.json)

@@ -42,7 +42,7 @@ struct EffectsUndo: AsyncParsableCommand {
     func run() async throws {
         try await connection.withAgentRuns { runs in
             guard let confirm else { return try show(try await plan(runs)) }
-            let id = try await runs.effects.undo(confirmed: confirm, by: ConnectionOptions.person) {
+            let id: String = try await runs.effects.undo(confirmed: confirm, by: ConnectionOptions.person) {
                 try await plan(runs)
             }
             try output.remark("the run \(id) undoes the effects")
@@ -66,8 +66,8 @@ struct EffectsUndo: AsyncParsableCommand {
         if output.quiet { return try Output.standard.line(plan.id) }
         var table = Table(["effect", "context", "call", "would", ""])
         for item in plan.items {
-            let effect = item.effect
-            let cells = [effect.id, "\(RunContext(effect.context))", effect.call, item.verb, item.remark]
+            let effect: RecordedEffect = item.effect
+            let cells: [String] = [effect.id, "\(RunContext(effect.context))", effect.call, item.verb, item.remark]
             table.add(cells.map { .init($0) })
         }
         for line in plan.items.isEmpty ? [] : table.lines(Palette(for: .standard)) { try Output.standard.line(line) }
@@ -79,7 +79,7 @@ struct EffectsUndo: AsyncParsableCommand {
         guard end.status == .completed, let report = try? JSONValue(text: end.text ?? "") else {
             throw CommandFailure("the run \(id) is \(end.status.rawValue): \(end.reason)")
         }
-        let skipped = report["skipped"]?.array ?? []
+        let skipped: [JSONValue] = report["skipped"]?.array ?? []
         for one in skipped {
             try output.remark("skipped \(one["id"]?.string ?? ""): \(one["reason"]?.string ?? "")")
         }

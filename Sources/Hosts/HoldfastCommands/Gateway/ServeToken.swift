@@ -63,9 +63,10 @@ struct ServeToken: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (scopes, _) = try AccessToken.scopes(named: scope.map(\.name))
+        let (scopes, _): (Set<AccessScope>, Bool) = try AccessToken.scopes(named: scope.map(\.name))
         if person { return try append(try AccessToken.person(name, scopes, limits: reach.limits())) }
-        let (secret, token) = try AccessToken.create(name, scopes, limits: reach.limits(), isProxy: proxy)
+        let (secret, token): (String, AccessToken) = try AccessToken.create(
+            name, scopes, limits: reach.limits(), isProxy: proxy)
         try append(token)
         try Output.standard.line(secret)
     }

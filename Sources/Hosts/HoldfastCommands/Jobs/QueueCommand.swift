@@ -92,10 +92,10 @@ struct QueuePause: AsyncParsableCommand {
             let administration = try JobAdministration(client, keys: .configured())
             if targets.all { try await administration.suspend(for: span?.duration) }
             for name in names { try await administration.pause(name, for: span?.duration) }
-            let known = names.isEmpty ? [] : try await JobsOverview.queueNames(client, keys: .configured())
+            let known: [String] = names.isEmpty ? [] : try await JobsOverview.queueNames(client, keys: .configured())
             for name in names.map(\.text) where !known.contains(name) {
-                let isAgent = try await AgentRuns(client, keys: .configured()).effects.knows(agent: name)
-                let advice =
+                let isAgent: Bool = try await AgentRuns(client, keys: .configured()).effects.knows(agent: name)
+                let advice: String =
                     isAgent ? ": to stop that agent, use 'holdfast effects hold --agent \(name.shellWord)'" : ""
                 try Output.error.line("holdfast: no queue \(name) has had a job, so nothing stops now\(advice)".visible)
             }

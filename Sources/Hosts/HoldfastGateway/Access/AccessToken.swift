@@ -20,15 +20,15 @@ public struct AccessToken: Sendable, Hashable {
     public let scopes: Set<AccessScope>
     /// Whether the token has the scope `effects` too. It may then set switches and caps, permit the calls that those
     /// stop, and undo effects. It needs ``AccessScope/read`` for that.
-    public var controlsEffects = false
+    public var controlsEffects: Bool = false
     public let limits: TokenLimits
     /// From this time on, gateways refuse the token and end its streams. Nil if it does not expire.
     public var expires: WallTime?
     let proof: Proof
 
     /// The name of ``controlsEffects`` among the scopes.
-    package static let effectsScope = "effects"
-    package static let scopeNames = AccessScope.allCases.map(\.rawValue) + [effectsScope]
+    package static let effectsScope: String = "effects"
+    package static let scopeNames: [String] = AccessScope.allCases.map(\.rawValue) + [effectsScope]
     private static let expiresWord: String = "expires="
 
     var hasExpired: Bool { expires.map { $0 <= LiveRuntime().wallTime } ?? false }
@@ -89,8 +89,8 @@ public struct AccessToken: Sendable, Hashable {
 
     /// The token's line in a token file: name, scopes, digest, limits, expiry.
     public var line: String {
-        let own = AccessScope.allCases.filter(scopes.contains).map(\.rawValue)
-        let scopes = (own + (controlsEffects ? [Self.effectsScope] : [])).joined(separator: ",")
+        let own: [String] = AccessScope.allCases.filter(scopes.contains).map(\.rawValue)
+        let scopes: String = (own + (controlsEffects ? [Self.effectsScope] : [])).joined(separator: ",")
         let expiry: [String] = expires.map { [Self.expiresWord + RQTime.format($0)] } ?? []
         return ([name, scopes, proof == .person ? "person" : key] + limits.words + expiry).joined(separator: " ")
     }
@@ -101,7 +101,8 @@ public struct AccessToken: Sendable, Hashable {
         guard words.count >= 3, words[2] == "person" || ["sha256:", "proxy:"].contains(where: words[2].hasPrefix) else {
             throw .badToken("a line has a name, scopes and sha256:DIGEST; 'holdfast serve token' writes it")
         }
-        let (scopes, controlsEffects) = try Self.scopes(named: words[1].split(separator: ",").map(String.init))
+        let (scopes, controlsEffects): (Set<AccessScope>, Bool) = try Self.scopes(
+            named: words[1].split(separator: ",").map(String.init))
         let limits: TokenLimits = try TokenLimits(words: words.dropFirst(3).filter { !$0.hasPrefix(Self.expiresWord) })
         let expiry: WallTime? = try Self.expiry(in: words.dropFirst(3))
         if words[2] == "person" {

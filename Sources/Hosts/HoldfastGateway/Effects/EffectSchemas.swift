@@ -34,9 +34,9 @@ enum EffectSchemas {
 
     private static let text: JSONValue = ["type": "string"]
     private static let optionalText: JSONValue = ["type": ["string", "null"]]
-    private static let texts = list(text)
+    private static let texts: JSONValue = list(text)
 
-    private static let effect = object(
+    private static let effect: JSONValue = object(
         "Effect",
         [
             "id": text, "run": text, "agent": text, "context": ["type": "object"], "tool": text,
@@ -45,16 +45,16 @@ enum EffectSchemas {
             "started_runs": texts, "has_undo": ["type": "boolean"],
         ])
 
-    static let page = object("EffectPage", ["effects": list(effect), "next": optionalText])
-    static let change = object("ControlChange", ["in_flight": list(effect), "warnings": texts])
-    static let started = object("StartedUndo", ["run": text])
-    static let status = object(
+    static let page: JSONValue = object("EffectPage", ["effects": list(effect), "next": optionalText])
+    static let change: JSONValue = object("ControlChange", ["in_flight": list(effect), "warnings": texts])
+    static let started: JSONValue = object("StartedUndo", ["run": text])
+    static let status: JSONValue = object(
         "Controls",
         [
             "switches": list(["type": "object"]), "caps": list(["type": "object"]), "held_runs": ["type": "integer"],
             "warnings": texts,
         ])
-    static let plan = object(
+    static let plan: JSONValue = object(
         "UndoPlan",
         ["id": text, "items": list(object("UndoItem", ["effect": effect, "action": text, "reason": text]))])
 

@@ -6,7 +6,7 @@ import Hummingbird
 /// limits cannot use them.
 extension GatewayServices {
     var effectEndpoints: [Endpoint] {
-        let reading = [
+        let reading: [Endpoint] = [
             Endpoint(
                 .get, "/v1/effects", .read, group: "effects", name: "list_effects",
                 "Lists effects. The runs that have changed last come first.",
@@ -14,7 +14,7 @@ extension GatewayServices {
                 answers: [.json(EffectSchemas.page, "The effects.")]
             ) { call in
                 let filter = try EffectFilter(reading: call.text)
-                let limit = call.integer("limit") ?? 50
+                let limit: Int = call.integer("limit") ?? 50
                 return Response(
                     json: try await runs.effects.list(filter, before: call.text("before"), limit: limit).json)
             },
@@ -44,7 +44,9 @@ extension GatewayServices {
                 "Sets a cap. The token needs the scope `effects` too.", body: .json(EffectSchemas.capBody),
                 answers: [change]
             ) { call in
-                let members = (call.body.object ?? [:]).merging(["name": .string(call["cap"])]) { $1 }
+                let members: [String: JSONValue] = (call.body.object ?? [:]).merging(["name": .string(call["cap"])]) {
+                    $1
+                }
                 return Response(
                     json: try await runs.effects.set(EffectCap(.object(members)), by: call.caller.name).json)
             },
@@ -76,7 +78,7 @@ extension GatewayServices {
                 body: .json(EffectSchemas.selection),
                 answers: [.json(EffectSchemas.started, "The run has started.", status: .accepted)]
             ) { call in
-                let run = try await runs.effects.undo(confirmed: call["plan"], by: call.caller.name) {
+                let run: String = try await runs.effects.undo(confirmed: call["plan"], by: call.caller.name) {
                     try await planUndo(call.body)
                 }
                 var response = Response(json: ["run": .string(run)])

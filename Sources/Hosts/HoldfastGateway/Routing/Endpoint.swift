@@ -64,7 +64,7 @@ struct Endpoint: Sendable {
     /// Whether a token with the scope `run` may use it for the runs that it has started.
     private(set) var showsOwnRuns: Bool = false
     /// Whether the token needs ``AccessToken/controlsEffects`` too.
-    private(set) var controlsEffects = false
+    private(set) var controlsEffects: Bool = false
     /// For a route that opens a WebSocket: checks the request, and returns what to do with the socket.
     var visit: (@Sendable (Call) async throws -> WebChannel.Visit)?
 
@@ -92,7 +92,7 @@ struct Endpoint: Sendable {
     }
 
     var controllingEffects: Endpoint {
-        var endpoint = self
+        var endpoint: Endpoint = self
         endpoint.controlsEffects = true
         return endpoint
     }

@@ -99,7 +99,7 @@ extension GatewayServices {
     private func perform(
         _ command: SocketCommand, _ members: JSONValue, _ run: String, by caller: Caller
     ) async throws {
-        let name = caller.name
+        let name: String = caller.name
         let reason = members["reason"]?.string ?? ""
         func decide(_ verdict: RunDecision.Verdict) async throws {
             _ = try await self.decide(

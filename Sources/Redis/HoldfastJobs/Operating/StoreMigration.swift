@@ -71,7 +71,7 @@ public struct StoreMigration: Sendable {
 
     /// Each partition needs its own copy of the switches and caps of effects.
     private func spreadControls() async throws(RedisError) {
-        let name = "\(keys.prefix):hf:controls"
+        let name: String = "\(keys.prefix):hf:controls"
         guard let value = try await source.send(RedisCommand("DUMP", RedisArgument(name)).idempotent).bytes else {
             return
         }

@@ -47,7 +47,7 @@ public struct RQKeys: Sendable, Hashable {
     public func claims(_ worker: String) -> String { "\(prefix):claims:\(worker)" }
     public func workers(of queue: QueueName) -> String { "\(prefix):workers:\(queue)" }
     /// The record of a worker has this field if its release follows the switches and caps of effects.
-    package static let controlsField = "hf_controls"
+    package static let controlsField: String = "hf_controls"
 
     /// The sorted set of a queue's jobs in one state.
     public func registry(_ registry: Registry, of queue: QueueName) -> String {

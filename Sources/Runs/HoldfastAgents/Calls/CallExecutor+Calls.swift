@@ -92,7 +92,8 @@ extension CallExecutor {
             for event in events { record(event) }
             return true
         }
-        let answer = try await journal.commit(unlessWoken: events, checksControls: hasEffects, summary: state.summary)
+        let answer: RunJournal.Answer = try await journal.commit(
+            unlessWoken: events, checksControls: hasEffects, summary: state.summary)
         guard case .written = answer else {
             apply(try await journal.news())
             return false

@@ -13,10 +13,11 @@ extension CallExecutor {
         _ attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder], _ passed: inout [Int: CallAccess]
     ) async throws(RunError) -> [AgentLoop.PlannedCall]? {
         guard !journal.controls.isEmpty, let request = state.request else { return attempts }
-        var attempts = attempts
+        var attempts: [AgentLoop.PlannedCall] = attempts
         for (number, attempt) in attempts.enumerated() where attempt.tool.effect != .pure {
-            let index = attempt.context.index
-            var ruling = state.calls.ruling(of: journal.controls, on: index, orders[index], in: request)
+            let index: Int = attempt.context.index
+            var ruling: CallTable.ControlRuling = state.calls.ruling(
+                of: journal.controls, on: index, orders[index], in: request)
             if case .begin(let claims, let rowCheck) = ruling {
                 attempts[number].context.rowCheck = rowCheck
                 if try await noteReservation(of: claims, index) { return nil }
@@ -31,7 +32,8 @@ extension CallExecutor {
 
     /// Nil for a call that no list of effects shows.
     func effectNote(of index: Int, _ order: CallOrder) -> EffectNote? {
-        let isListed = order.tool.effect != .pure && !order.tool.rules.startsRun && !state.calls.isBookkeeping(index)
+        let isListed: Bool =
+            order.tool.effect != .pure && !order.tool.rules.startsRun && !state.calls.isBookkeeping(index)
         return isListed ? EffectNote(order) : nil
     }
 
@@ -55,7 +57,7 @@ extension CallExecutor {
     /// Gives back the shares that no call needs any more. The journal says so first, because a worker that has lost the
     /// run must not free the share of a call that the next worker makes.
     mutating func returnReservations() async throws(RunError) {
-        let void = state.calls.voidReservations
+        let void: [CapReservation] = state.calls.voidReservations
         guard !void.isEmpty else { return }
         try await commit()
         for reservation in void { try await CapLedgers(store.installation).giveBack(reservation) }
@@ -77,7 +79,7 @@ extension CallExecutor {
     /// Writes where the call will reserve, unless the journal knows that.
     /// - Returns: whether it has done so. The write may have brought news.
     private mutating func noteReservation(of claims: [CapClaim], _ index: Int) async throws(RunError) -> Bool {
-        let known = state.calls[index].controls.reservation
+        let known: CapReservation? = state.calls[index].controls.reservation
         let ledgers = Set(claims.map(\.ledger)).union(known?.ledgers ?? [])
         guard ledgers != known?.ledgers ?? [] else { return false }
         let reservation = CapReservation(id: known?.id ?? runtime.randomHex(bytes: 10), ledgers: ledgers)
@@ -95,7 +97,7 @@ extension CallExecutor {
     private mutating func follow(
         _ ruling: CallTable.ControlRuling, _ index: Int, _ order: CallOrder
     ) async throws(RunError) -> Bool {
-        let place = state.calls.place(index)
+        let place: CallPlace = state.calls.place(index)
         switch ruling {
         case .begin: return false
         case .hold(let reason):

@@ -83,7 +83,8 @@ extension CallExecutor {
                     try await returnReservations()
                     await narrowPolls(&agenda)
                     let choice: Choice = try await choose(from: source, running, &agenda)
-                    let (prepared, checks) = await prepare(choice.attempts, source.orders, &passed)
+                    let (prepared, checks): ([AgentLoop.PlannedCall], [(index: Int, check: WriteCheck)]) =
+                        await prepare(choice.attempts, source.orders, &passed)
                     for index in choice.lookUps {
                         running.insert(index)
                         let work: @Sendable () async -> LookUpEnd = lookUpWork(index, source.orders[index])

@@ -22,7 +22,7 @@ enum ConflictTelemetry {
         case .conflicted(let place, let conflict):
             emit("conflict", place, cause: conflict.cause.rawValue, names: conflict.names, other: conflict.writer)
         case .blocked(let place, let blockage):
-            let cause = blockage.isHeld ? "switch" : blockage.run == nil ? "lock" : "open_write"
+            let cause: String = blockage.isHeld ? "switch" : blockage.run == nil ? "lock" : "open_write"
             emit("block", place, cause: cause, other: blockage.run)
         default: break
         }

@@ -14,7 +14,7 @@ extension Effects {
             var undone: [String] = []
             var skipped: [JSONValue] = []
             for order in orders {
-                var reason = order.skipped
+                var reason: String? = order.skipped
                 if reason == nil {
                     guard let result = await steps.perform(step(for: order, by: request.startedBy)) else {
                         return SerialSteps.halted
@@ -35,11 +35,11 @@ extension Effects {
     /// Finds what executes a run. A directory that has an agent for any name must not get the undo of an effect.
     func performer(of request: RunRequest, in directory: AgentRuns.Performers) async throws -> RunPerformer? {
         guard request.undoes != nil else { return try await directory(request) }
-        let effect = (try? JSONValue(text: request.input)) ?? .null
-        let name = effect["tool"]?.string ?? ""
-        var tool = runs.undoableTools.first { $0.name == name }.map { AnyTool($0) }
+        let effect: JSONValue = (try? JSONValue(text: request.input)) ?? .null
+        let name: String = effect["tool"]?.string ?? ""
+        var tool: AnyTool? = runs.undoableTools.first { $0.name == name }.map { AnyTool($0) }
         if tool == nil {
-            var original = request
+            var original: RunRequest = request
             original.agent = effect["agent"]?.string ?? ""
             if case .agent(let agent)? = try await directory(original) { tool = agent.tools[name] }
         }
@@ -50,13 +50,13 @@ extension Effects {
 
     private static func program(of undo: ToolUndo, named name: String, _ effect: JSONValue) -> RunProgram {
         RunProgram { driver, _ in
-            var tool = undo.tool(effect["result"] ?? .null).with(name: "undo \(name)")
+            var tool: AnyTool = undo.tool(effect["result"] ?? .null).with(name: "undo \(name)")
             if !tool.rules.names.declaresNames { tool.rules.names.writes = effect.texts("names").map { "\($0)" } }
             let steps = await SerialSteps(driver)
             guard let result = await steps.perform(StepOrder(tool, effect["arguments"] ?? [:])) else {
                 return SerialSteps.halted
             }
-            let failure = result.reasonToSkip.map { RunEnd(.failed, reason: $0) }
+            let failure: RunEnd? = result.reasonToSkip.map { RunEnd(.failed, reason: $0) }
             return await steps.finish(failure ?? RunEnd(.completed, reason: "completed"))
         }
     }
@@ -74,7 +74,7 @@ extension Effects {
     }
 
     private func startUndo(_ order: UndoOrder, by: String) async throws -> String {
-        let run = AgentRuns.run(ofCall: order.effect) ?? ""
+        let run: String = AgentRuns.run(ofCall: order.effect) ?? ""
         var restored: [String: NameRead] = [:]
         for (name, undo) in order.restoredBy {
             restored[name] = try await effects(of: undo).first { $0.state == .done }?.writtenVersions[name]

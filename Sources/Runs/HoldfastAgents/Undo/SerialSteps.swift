@@ -24,7 +24,7 @@ struct SerialSteps {
     /// - Returns: nil if the run waits, or cannot go on in this worker.
     func perform(_ order: StepOrder) async -> StepResult? {
         var message = CodeMessage()
-        let id = replies.state.withLock { state in
+        let id: Int64 = replies.state.withLock { state in
             state = (state.count + 1, nil)
             return state.count
         }

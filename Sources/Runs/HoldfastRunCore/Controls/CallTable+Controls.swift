@@ -4,7 +4,7 @@ package struct ControlFacts: Sendable, Hashable {
     var waived: Set<String> = []
     var approvedRows: RowCounts?
     /// Whether all attempts so far were rolled back.
-    var isRolledBack = false
+    var isRolledBack: Bool = false
     package internal(set) var reservation: CapReservation?
 }
 
@@ -34,7 +34,7 @@ extension CallTable {
         case record(JournalEvent)
     }
 
-    private static let askingSwitch = "switch"
+    private static let askingSwitch: String = "switch"
 
     /// Judges the next attempt of a call with an effect.
     package func ruling(
@@ -46,7 +46,7 @@ extension CallTable {
             // The effects of a child are judged in that run.
             scope.matches(tool: order.tool.name, in: request) && (scope.tool != nil || !order.tool.rules.startsRun)
         }
-        let switches = controls.switches.filter { applies($0.scope) }
+        let switches: [EffectSwitch] = controls.switches.filter { applies($0.scope) }
         if let strictest = switches.max(by: { $0.setting.strictness < $1.setting.strictness }),
             let ruling = ruling(of: strictest, on: index, order)
         {
@@ -57,7 +57,7 @@ extension CallTable {
 
     /// The question for a call that the store has found beyond a cap.
     package func question(beyond claim: CapClaim, total: Double, _ index: Int, _ order: CallOrder) -> JournalEvent {
-        let note =
+        let note: String =
             "The cap \(claim.cap.name) allows \(claim.cap.bound). The total is \(total.plain), and this call would "
             + "add \(claim.amount.plain)."
         return ask(ControlQuestion(waives: claim.cap.waiver), note, index, order)
@@ -65,7 +65,7 @@ extension CallTable {
 
     /// The question for a transaction that was rolled back, because it has changed too many rows.
     package func question(about excess: RowCheck.Excess, _ index: Int, _ order: CallOrder) -> JournalEvent {
-        var question = question(index, order, .permission)
+        var question: RunQuestion = question(index, order, .permission)
         question.note = "\(excess.note) An approval covers no more than these."
         question.control = ControlQuestion(rows: excess.rows)
         return JournalEvent(.asked(place(index), question))
@@ -79,11 +79,12 @@ extension CallTable {
         case .allow: return nil
         case .ask:
             if self[index].controls.waived.contains(Self.askingSwitch) { return nil }
-            let note = "An operator wants to be asked about the effects of \(one.scope)."
+            let note: String = "An operator wants to be asked about the effects of \(one.scope)."
             return .record(ask(ControlQuestion(waives: Self.askingSwitch), note, index, order))
         // A refusal says that nothing happened, so a call that may be under way waits instead.
         case .refuse where !mayBeUnderWay(index, order.tool):
-            var entry = end(index, order, .failed("The call was not made, because an operator has switched it off."))
+            var entry: JournalEvent = end(
+                index, order, .failed("The call was not made, because an operator has switched it off."))
             entry.details?.isDenied = true
             return .record(entry)
         case .hold, .refuse: return .hold(reason: "an operator holds the effects of \(one.scope)")
@@ -93,13 +94,13 @@ extension CallTable {
     private func ruling(
         of caps: [EffectCap], on index: Int, _ order: CallOrder, in context: RunContext
     ) -> ControlRuling {
-        let facts = self[index].controls
+        let facts: ControlFacts = self[index].controls
         var claims: [CapClaim] = []
         for cap in caps {
-            let isWaived = facts.waived.contains(cap.waiver)
+            let isWaived: Bool = facts.waived.contains(cap.waiver)
             do throws(EffectCap.Uncountable) {
                 if cap.measure != .rows {
-                    var claim = try cap.claim(arguments(of: index, order), context)
+                    var claim: CapClaim = try cap.claim(arguments(of: index, order), context)
                     claim.isWaived = isWaived
                     claims.append(claim)
                 } else if cap.scope.tool != nil, !order.tool.rules.countsRows {
@@ -107,17 +108,18 @@ extension CallTable {
                 }
             } catch {
                 if isWaived { continue }
-                let note = "The cap \(cap.name) allows \(cap.bound). It cannot count this call: \(error.reason)."
+                let note: String =
+                    "The cap \(cap.name) allows \(cap.bound). It cannot count this call: \(error.reason)."
                 return .record(ask(ControlQuestion(waives: cap.waiver), note, index, order))
             }
         }
-        let tightest = caps.filter { $0.measure == .rows }.min { $0.most < $1.most }
+        let tightest: EffectCap? = caps.filter { $0.measure == .rows }.min { $0.most < $1.most }
         return .begin(claims, tightest.map { RowCheck($0, approved: facts.approvedRows) })
     }
 
     private func ask(_ control: ControlQuestion, _ note: String, _ index: Int, _ order: CallOrder) -> JournalEvent {
         let doubt: RunQuestion.Reason = .unknownOutcome("an earlier try may have taken effect. \(note)")
-        var question = question(index, order, mayBeUnderWay(index, order.tool) ? doubt : .permission)
+        var question: RunQuestion = question(index, order, mayBeUnderWay(index, order.tool) ? doubt : .permission)
         if question.reason == .permission { question.note = note }
         question.control = control
         return JournalEvent(.asked(place(index), question))

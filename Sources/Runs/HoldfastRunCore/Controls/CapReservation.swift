@@ -5,7 +5,7 @@ package struct CapClaim: Sendable, Hashable {
     package let ledger: String
     package let amount: Double
     /// Whether a person has permitted the call beyond the cap. It still counts.
-    package var isWaived = false
+    package var isWaived: Bool = false
 
     /// The store adds whole millionths, so that its totals never drift.
     package static func units(_ amount: Double) -> Double {

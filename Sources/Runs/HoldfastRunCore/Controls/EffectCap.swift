@@ -16,7 +16,7 @@ public struct EffectCap: Sendable, Hashable {
     /// Up to here the store adds whole amounts exactly.
     static let largest: Double = 1e11
     private static let longestWindow: Duration = .seconds(400 * 86_400)
-    private static let contextPrefix = "context."
+    private static let contextPrefix: String = "context."
 
     /// 1 to 64 letters, digits and `_ . -`. A cap replaces the one with its name.
     public var name: String
@@ -43,7 +43,7 @@ public struct EffectCap: Sendable, Hashable {
 
     /// The bound in words, such as "5000 of cents within 1 h".
     package var bound: String {
-        let group = each.map { " for each \($0)" } ?? ""
+        let group: String = each.map { " for each \($0)" } ?? ""
         return switch measure {
         case .calls(let window): "\(most.plain) calls within \(window.words)\(group)"
         case .sum(let argument, let window): "\(most.plain) of \(argument) within \(window.words)\(group)"
@@ -61,7 +61,7 @@ public struct EffectCap: Sendable, Hashable {
             throw .invalid("the window of a cap must be 1 second to 400 days")
         }
         if measure == .rows, each != nil { throw .invalid("a cap on rows holds for one transaction: leave out 'each'") }
-        let arguments = [summed, each?.hasPrefix(Self.contextPrefix) == true ? nil : each].compactMap(\.self)
+        let arguments: [String] = [summed, each?.hasPrefix(Self.contextPrefix) == true ? nil : each].compactMap(\.self)
         if scope.tool == nil, let argument = arguments.first {
             throw .invalid("name the tool that has the argument \(argument.excerpt), or write context.NAME in 'each'")
         }
@@ -82,7 +82,7 @@ public struct EffectCap: Sendable, Hashable {
 
     /// The share of the cap that a call needs.
     func claim(_ arguments: JSONValue, _ context: RunContext) throws(Uncountable) -> CapClaim {
-        var group = ""
+        var group: String = ""
         if let each {
             let value: JSONValue? =
                 each.hasPrefix(Self.contextPrefix)
@@ -94,9 +94,11 @@ public struct EffectCap: Sendable, Hashable {
             group = text
         }
         guard let summed else { return CapClaim(cap: self, ledger: ledger(of: group), amount: 1) }
-        let given = Self.argument(summed, in: arguments)
+        let given: JSONValue? = Self.argument(summed, in: arguments)
         // Decimal numbers travel as texts.
-        let decimal = given?.string.flatMap { $0.wholeMatch(of: /[0-9]+(\.[0-9]+)?/) == nil ? nil : Double($0) }
+        let decimal: Double? = given?.string.flatMap {
+            $0.wholeMatch(of: /[0-9]+(\.[0-9]+)?/) == nil ? nil : Double($0)
+        }
         guard let amount = given?.double ?? decimal, amount >= 0 else {
             throw Uncountable(reason: "its \(summed) is \(given == nil ? "missing" : "no number from 0 upwards")")
         }
@@ -121,7 +123,7 @@ extension EffectCap {
 
     package init(_ json: JSONValue) throws(RunError) {
         guard let most = json["most"]?.double else { throw .invalid("a cap needs the number 'most'") }
-        let summed = try json.givenText("sum")
+        let summed: String? = try json.givenText("sum")
         let measure: Measure
         if json["rows"] == true {
             guard summed == nil, json.given("within") == nil else {
@@ -133,7 +135,7 @@ extension EffectCap {
         } else {
             throw .invalid("a cap on calls or on a sum needs its window in 'within'")
         }
-        let name = try json.givenText("name") ?? ""
+        let name: String = try json.givenText("name") ?? ""
         self.init(name, on: try EffectScope(json), measure, most: most, each: try json.givenText("each"))
         try check()
     }
@@ -142,7 +144,8 @@ extension EffectCap {
 extension Duration {
     fileprivate var words: String {
         let units: [(seconds: Double, name: String)] = [(86_400, "d"), (3600, "h"), (60, "min")]
-        let unit = units.first { seconds.truncatingRemainder(dividingBy: $0.seconds) == 0 } ?? (1, "s")
+        let unit: (seconds: Double, name: String) =
+            units.first { seconds.truncatingRemainder(dividingBy: $0.seconds) == 0 } ?? (1, "s")
         return "\((seconds / unit.seconds).plain) \(unit.name)"
     }
 }

@@ -1,14 +1,14 @@
 /// All switches and caps of an installation. Each partition of the store has a copy.
 public struct EffectControls: Sendable, Hashable {
     /// Each call with an effect is compared with all switches and all caps.
-    package static let most = 1000
+    package static let most: Int = 1000
 
     public package(set) var switches: [EffectSwitch] = []
     public package(set) var caps: [EffectCap] = []
     /// Grows with each change, so that controls which return to an earlier state get another digest.
     package var revision: Int64 = 0
     /// Stands for the stored text. It is empty if there is none.
-    package private(set) var digest = ""
+    package private(set) var digest: String = ""
 
     public var isEmpty: Bool { switches.isEmpty && caps.isEmpty }
 

@@ -16,8 +16,9 @@ public struct EffectScope: Sendable, Hashable, CustomStringConvertible {
     }
 
     public var description: String {
-        let values = context.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
-        let parts = [tool.map { "the tool \($0)" }, agent.map { "the agent \($0)" }].compactMap(\.self) + values
+        let values: [String] = context.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
+        let parts: [String] =
+            [tool.map { "the tool \($0)" }, agent.map { "the agent \($0)" }].compactMap(\.self) + values
         return parts.isEmpty ? "everything" : parts.joined(separator: ", ")
     }
 
@@ -49,7 +50,7 @@ public struct EffectScope: Sendable, Hashable, CustomStringConvertible {
 
     /// A member of the wrong type must not widen the scope, so it is refused.
     package init(_ json: JSONValue) throws(RunError) {
-        let values = json.given("context") ?? [:]
+        let values: JSONValue = json.given("context") ?? [:]
         guard values.object?.count == values.texts.count else { throw .invalid("context must be an object of texts") }
         self.init(tool: try json.givenText("tool"), agent: try json.givenText("agent"), context: values.texts)
         try check()

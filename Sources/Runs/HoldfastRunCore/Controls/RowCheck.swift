@@ -11,7 +11,7 @@ package final class RowCheck: Sendable {
 
     /// PostgreSQL's own counters include cascades and triggers. They also include earlier transactions of the
     /// connection, so only their difference counts. TRUNCATE and DDL show only as changes of the catalog.
-    package static let statement = """
+    package static let statement: String = """
         SELECT CAST(json_build_object(
           'tracked', CAST(current_setting('track_counts') AS boolean),
           'tables', (
@@ -42,7 +42,7 @@ package final class RowCheck: Sendable {
     /// - Returns: why the transaction must roll back; nil if it may commit.
     package func refusal(before: String, after: String) -> String? {
         found.withLock { $0 = nil }
-        let uncountable = "Not done: the cap \(cap.name) cannot count the rows of this transaction, because"
+        let uncountable: String = "Not done: the cap \(cap.name) cannot count the rows of this transaction, because"
         guard let first = try? JSONValue(text: before), let last = try? JSONValue(text: after),
             first["tracked"] == true, last["tracked"] == true
         else { return "\(uncountable) the setting track_counts of PostgreSQL is off." }
@@ -50,7 +50,7 @@ package final class RowCheck: Sendable {
         if let table = last["foreign"]?.string { return "\(uncountable) it writes to the foreign table \(table)." }
         let rows = RowCounts(from: RowCounts(first["tables"] ?? .null), to: RowCounts(last["tables"] ?? .null))
         if Double(rows.total) <= cap.most || approved?.covers(rows) == true { return nil }
-        let note = "The cap \(cap.name) allows \(cap.bound). This call would have \(rows.total): \(rows)."
+        let note: String = "The cap \(cap.name) allows \(cap.bound). This call would have \(rows.total): \(rows)."
         found.withLock { $0 = Excess(rows: rows, note: note) }
         return "Not done. \(note)"
     }

@@ -1,6 +1,6 @@
 /// The rows that a transaction has inserted, changed and deleted, by the names of their tables.
 struct RowCounts: Sendable, Hashable, CustomStringConvertible {
-    private static let verbs = ["inserted", "changed", "deleted"]
+    private static let verbs: [String] = ["inserted", "changed", "deleted"]
 
     /// Each table has one number for each of the ``verbs``.
     private let tables: [String: [Int64]]
@@ -23,7 +23,7 @@ struct RowCounts: Sendable, Hashable, CustomStringConvertible {
 
     var description: String {
         tables.sorted { $0.key < $1.key }.map { table, counts in
-            let parts = zip(counts, Self.verbs).filter { $0.0 != 0 }.map { "\($0) \($1)" }
+            let parts: [String] = zip(counts, Self.verbs).filter { $0.0 != 0 }.map { "\($0) \($1)" }
             return "\(parts.joined(separator: ", ")) in \(table)"
         }.joined(separator: "; ")
     }

@@ -7,7 +7,7 @@ package struct EffectNote: Sendable, Hashable {
 
     package init(_ order: CallOrder) {
         tool = order.tool.name
-        let declared = order.tool.rules.undo == nil ? order.tool.rules.remoteUndo : order.tool.name
+        let declared: String? = order.tool.rules.undo == nil ? order.tool.rules.remoteUndo : order.tool.name
         undo = order.undoneStep == nil ? declared : nil
         isCommutative = order.tool.rules.names.isCommutative
     }

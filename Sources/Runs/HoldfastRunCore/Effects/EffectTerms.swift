@@ -1,17 +1,17 @@
 /// The terms by which the index finds the runs that have had effects. They travel in the run's summary, so they cost a
 /// worker no command.
 package struct EffectTerms: Sendable {
-    package static let any = "any"
+    package static let any: String = "any"
     /// An effect has begun, and has not ended.
-    package static let open = "open"
+    package static let open: String = "open"
     /// The run has had further tools.
-    package static let otherTools = "tool"
-    private static let mostTools = 32
+    package static let otherTools: String = "tool"
+    private static let mostTools: Int = 32
 
     private var agents: [String] = []
     /// The term of each tool, by its name.
     private var tools: [String: String] = [:]
-    private var hasOtherTools = false
+    private var hasOtherTools: Bool = false
     private var openCalls: Set<CallPlace> = []
 
     package init() {}

@@ -39,7 +39,7 @@ public struct RecordedEffect: Sendable, Hashable {
     let created: WallTime
     var observation: CallObservation?
     /// Whether its own run undoes it if that fails or is cancelled, and has not completed.
-    var isUndoneByRun = false
+    var isUndoneByRun: Bool = false
 
     /// `RUN:STEP:INDEX`, the idempotency key of the call.
     public var id: String { "\(run):\(place)" }
@@ -77,13 +77,13 @@ extension RecordedEffect {
         var edits: [CallPlace: JSONValue] = [:]
         // The calls that may have acted before their current attempt.
         var doubted: Set<CallPlace> = []
-        var isCompleted = false
+        var isCompleted: Bool = false
         for entry in entries {
             switch entry.event {
             case .called(let place, _):
                 guard let note = entry.effect, let wanted = calls.wanted(at: place) else { continue }
                 if effects[place] != nil { doubted.insert(place) }
-                let arguments = edits[place] ?? (try? JSONValue(text: wanted.givenArguments)) ?? .null
+                let arguments: JSONValue = edits[place] ?? (try? JSONValue(text: wanted.givenArguments)) ?? .null
                 effects[place] = RecordedEffect(
                     run: run, place: place, time: entry.at, arguments: arguments, approvers: approvers[place] ?? [],
                     request: request, note: note, created: first.at)
@@ -114,10 +114,10 @@ extension RecordedEffect {
             default: break
             }
         }
-        let undone = calls.caller == .program ? StepState(replaying: entries).undone : []
+        let undone: Set<CallPlace> = calls.caller == .program ? StepState(replaying: entries).undone : []
         return effects.values.sorted { $0.place > $1.place }.map { found in
-            var effect = found
-            let call = calls[effect.place]
+            var effect: Dictionary<CallPlace, RecordedEffect>.Values.Element = found
+            let call: CallTable.Call = calls[effect.place]
             effect.observation = call.observation
             effect.isUndoneByRun = calls.caller == .program && call.wanted.isUndoable && !isCompleted
             if undone.contains(effect.place) { effect.state = .undone }

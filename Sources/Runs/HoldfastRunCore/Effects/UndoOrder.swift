@@ -5,7 +5,7 @@
 /// data has changed.
 package struct UndoOrder: Sendable, Hashable, Codable {
     /// The name of the runs that carry out plans. Every worker knows it.
-    package static let runName = "holdfast.undo"
+    package static let runName: String = "holdfast.undo"
 
     package let effect: String
     package let tool: String
@@ -28,7 +28,7 @@ extension RecordedEffect {
         undo.context = RunContext(context)
         undo.undoes = id
         guard !note.isCommutative else { return undo }
-        var reads = writtenVersions.merging(restored) { $1 }.mapValues { [$0] }
+        var reads: [String: [NameRead]] = writtenVersions.merging(restored) { $1 }.mapValues { [$0] }
         for (tagged, tag) in observation?.writtenTags ?? [:] {
             var read = NameRead(by: "")
             read.source = NameRead.source(of: tagged, .null)

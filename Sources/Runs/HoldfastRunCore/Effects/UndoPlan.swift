@@ -18,7 +18,7 @@ public struct UndoPlan: Sendable, Hashable {
     }
 
     /// The run of an undo replays its journal after each effect.
-    package static let most = 2000
+    package static let most: Int = 2000
 
     /// The newest effect comes first.
     public let items: [Item]
@@ -28,9 +28,11 @@ public struct UndoPlan: Sendable, Hashable {
     /// - Parameter attempts: When each ``RecordedEffect/undoRun`` that exists has last changed. So a second try
     ///   is another plan.
     package init(_ effects: [RecordedEffect], attempts: [String: WallTime]) {
-        let ordered = effects.sorted { ($0.time, $0.run, $0.place) > ($1.time, $1.run, $1.place) }
+        let ordered: [RecordedEffect] = effects.sorted { ($0.time, $0.run, $0.place) > ($1.time, $1.run, $1.place) }
         items = ordered.map { Item(effect: $0, action: $0.undoAction) }
-        let parts = items.map { "\($0.effect.undoRun) \($0.word) \(attempts[$0.effect.undoRun]?.microseconds ?? 0)" }
+        let parts: [String] = items.map {
+            "\($0.effect.undoRun) \($0.word) \(attempts[$0.effect.undoRun]?.microseconds ?? 0)"
+        }
         id = "undo-\(RunNames.digest(parts.joined(separator: "\n")).prefix(12))"
     }
 
@@ -39,9 +41,10 @@ public struct UndoPlan: Sendable, Hashable {
 
     /// Counts the actions in a sentence.
     package var summary: String {
-        let skipped = items.count { $0.skipReason != nil }
-        let unchecked = items.count { $0.action == .undoUnchecked }
-        let risk = unchecked == 0 ? "" : " For \(unchecked) of them it cannot tell whether the data has changed since."
+        let skipped: Int = items.count { $0.skipReason != nil }
+        let unchecked: Int = items.count { $0.action == .undoUnchecked }
+        let risk: String =
+            unchecked == 0 ? "" : " For \(unchecked) of them it cannot tell whether the data has changed since."
         return "This plan undoes \(items.count - skipped) of \(items.count) effects.\(risk)"
     }
 
@@ -57,7 +60,7 @@ public struct UndoPlan: Sendable, Hashable {
         // For each name, the effect that has written it next.
         var later: [String: RecordedEffect] = [:]
         return items.map { item in
-            let effect = item.effect
+            let effect: RecordedEffect = item.effect
             var order = UndoOrder(effect: effect.id, tool: effect.tool, skipped: item.skipReason)
             guard let write = effect.observation?.write else { return order }
             for name in write.before.keys {
@@ -100,7 +103,7 @@ extension RecordedEffect {
         }
         guard hasUndo else { return .skip(reason: "its tool has no undo") }
         if isUndoneByRun { return .skip(reason: "its run would undo it again: cancel that run, or let it complete") }
-        let hasStrictTags = observation?.writtenTags.keys.contains { $0.hasPrefix(StrictRule.prefix) } == true
+        let hasStrictTags: Bool = observation?.writtenTags.keys.contains { $0.hasPrefix(StrictRule.prefix) } == true
         return note.isCommutative || hasStrictTags || !writtenVersions.isEmpty ? .undo : .undoUnchecked
     }
 }

@@ -13,7 +13,7 @@ public struct CallDetails: Sendable, Hashable {
 
     /// Whether the call's transaction was rolled back, although a wrapper of its tool has made a result of that.
     package var isRolledBack: Bool { type?[Self.rolledBack] == true }
-    package static let rolledBack = "rolled_back"
+    package static let rolledBack: String = "rolled_back"
 
     package init(mayHaveTakenEffect: Bool, isDenied: Bool = false) {
         self.mayHaveTakenEffect = mayHaveTakenEffect

@@ -15,12 +15,12 @@ package struct CapLedgers: Sendable {
     /// Reserves the shares of a call. Another attempt under the same id only moves their time.
     /// - Returns: the claim that finds no room, with the total without it; nil if the call has all its shares.
     package func reserve(_ claims: [CapClaim], as id: String) async throws(RunError) -> (CapClaim, total: Double)? {
-        let arguments = claims.flatMap { claim -> [String] in
-            let most = claim.isWaived ? "" : CapClaim.units(claim.cap.most).plain
+        let arguments: [String] = claims.flatMap { claim -> [String] in
+            let most: String = claim.isWaived ? "" : CapClaim.units(claim.cap.most).plain
             return [claim.ledger, "\(claim.cap.window?.milliseconds ?? 0)", CapClaim.units(claim.amount).plain, most]
         }
         while true {
-            let reply = try await store.call(Self.reserve, ([id] + arguments).map { RedisArgument($0) })
+            let reply: RedisReply = try await store.call(Self.reserve, ([id] + arguments).map { RedisArgument($0) })
             if reply.text == "again" { continue }
             guard let parts = reply.array, parts.count == 2, let number = parts[0].integer else { return nil }
             return (claims[Int(number)], Self.amount(parts[1]))
@@ -35,7 +35,7 @@ package struct CapLedgers: Sendable {
     func total(of cap: EffectCap, group: String) async throws(RunError) -> Double? {
         guard let window = cap.window else { return nil }
         while true {
-            let reply = try await store.call(
+            let reply: RedisReply = try await store.call(
                 Self.read, [RedisArgument(cap.ledger(of: group)), RedisArgument(window.milliseconds)])
             if reply.text != "again" { return Self.amount(reply) }
         }
@@ -47,7 +47,7 @@ package struct CapLedgers: Sendable {
 
     /// - `share(ledger, id)`: what a reservation has there. `add(ledger, units)`: changes the total, and returns it.
     /// - `expire(ledger, window)`: removes some shares that have left the window, and says whether that were all.
-    private static let lua =
+    private static let lua: String =
         Lua.prelude + """
             local MS = SEC * 1000 + math.floor(USEC / 1000)
             local function shares(ledger) return P .. ':hf:cap:' .. ledger end

@@ -15,7 +15,7 @@ import HoldfastValues
 /// | `P:hf:controls:waking` | the runs that were held at the last change, and have not been woken yet |
 package enum ControlScripts {
     /// A part of ``RunScripts/append``. A test removes it, and shows what happens without it.
-    package static let guardLua = """
+    package static let guardLua: String = """
         if status == '' and ARGV[9] ~= '' and ARGV[9] ~= '=' .. field(P .. ':hf:controls', 'digest') then
           return { 'controls', field(P .. ':hf:controls', 'data') }
         end

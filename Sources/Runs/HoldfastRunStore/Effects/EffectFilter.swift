@@ -25,7 +25,7 @@ public struct EffectFilter: Sendable, Hashable {
         filter.context = scope.context
         // The index has whole milliseconds.
         filter.since = since.map { WallTime(microseconds: $0.microseconds - 1000) }
-        let groups = [
+        let groups: [[String]] = [
             scope.tool.map { [EffectTerms.term(ofTool: $0), EffectTerms.otherTools] },
             scope.agent.map { [EffectTerms.term(ofAgent: $0)] },
         ].compactMap(\.self)

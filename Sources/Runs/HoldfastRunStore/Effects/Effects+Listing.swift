@@ -4,8 +4,8 @@ import HoldfastRuntime
 /// Effects are read from the journals, so they follow the archive, the encryption, erasures and retention.
 extension Effects {
     /// One page reads the journals of at most so many runs, and so many of them at a time.
-    private static let mostRuns = 500
-    private static let batch = 25
+    private static let mostRuns: Int = 500
+    private static let batch: Int = 25
 
     /// Lists effects. The cost of a page does not grow with their number. A list is no snapshot: it may miss or repeat
     /// the effects of runs that go on meanwhile, so hold those first.
@@ -16,15 +16,15 @@ extension Effects {
         _ filter: EffectFilter = EffectFilter(), before: String? = nil, limit: Int = 50
     ) async throws(RunError) -> EffectPage {
         try filter.scope.check()
-        let limit = min(max(1, limit), 1000)
+        let limit: Int = min(max(1, limit), 1000)
         var cursor: Cursor? = try before.map(Cursor.init) ?? Cursor()
         var found: [RecordedEffect] = []
-        var seen = 0
+        var seen: Int = 0
         while let start = cursor, found.count < limit, seen < Self.mostRuns {
             let batch: (runs: [Cursor], next: Cursor?) = try await batch(from: start, filter)
             cursor = batch.next
             seen += Self.batch
-            let lists = try await batch.runs.concurrentMap { place throws(RunError) in
+            let lists: [[RecordedEffect]] = try await batch.runs.concurrentMap { place throws(RunError) in
                 try await effects(of: place.run?.id ?? "").filter { effect in
                     filter.matches(effect) && place.call.map { effect.place < $0 } != false
                 }
@@ -56,7 +56,7 @@ extension Effects {
     /// The effects that have begun, and have not ended: in a worker, as a job, or with an outcome that is still open.
     func inFlight(in scope: EffectScope) async throws(RunError) -> [RecordedEffect] {
         let filter = EffectFilter(scope)
-        var open = filter.runFilter
+        var open: RunFilter = filter.runFilter
         open.require(effects: [[EffectTerms.open]])
         var ids: Set<String> = []
         // A run may move from one of these sets to the other while they are read.
@@ -78,11 +78,11 @@ extension Effects {
 
     /// The next runs to read, and the place after them.
     private func batch(from start: Cursor, _ filter: EffectFilter) async throws(RunError) -> ([Cursor], Cursor?) {
-        var runFilter = start.isInRunning ? filter.runningFilter : filter.runFilter
+        var runFilter: RunFilter = start.isInRunning ? filter.runningFilter : filter.runFilter
         if !start.isInRunning { runFilter.statuses = Set(RunStatus.allCases).subtracting([.running]) }
-        let page = try await runs.find(runFilter, before: start.run?.text, limit: Self.batch)
-        let candidates = page.runs.filter { run in filter.until.map { run.info.created < $0 } != false }
-        let places = candidates.map { Cursor(isInRunning: start.isInRunning, run: $0.place) }
+        let page: RunPage = try await runs.find(runFilter, before: start.run?.text, limit: Self.batch)
+        let candidates: [ListedRun] = page.runs.filter { run in filter.until.map { run.info.created < $0 } != false }
+        let places: [Effects.Cursor] = candidates.map { Cursor(isInRunning: start.isInRunning, run: $0.place) }
         var next: Cursor? = start.isInRunning ? Cursor(isInRunning: false) : nil
         if let text = page.next { next = Cursor(isInRunning: start.isInRunning, run: try IndexPlace(text)) }
         return ((start.call == nil ? [] : [start]) + places, next)
@@ -90,16 +90,16 @@ extension Effects {
 
     /// Adds what other runs know about the effects.
     private func completed(_ found: [RecordedEffect]) async throws(RunError) -> [RecordedEffect] {
-        var effects = found
+        var effects: [RecordedEffect] = found
         for first in stride(from: 0, to: effects.count, by: 50) {
-            let range = first..<min(first + 50, effects.count)
+            let range: Range<Int> = first..<min(first + 50, effects.count)
             var filter = RunFilter()
             filter.furtherTerms = [effects[range].map { "call:\($0.id)" }]
-            let started = try await allRuns(matching: filter)
-            let undos = try await runs.listed(effects[range].filter(\.hasUndo).map(\.undoRun))
+            let started: [ListedRun] = try await allRuns(matching: filter)
+            let undos: [ListedRun] = try await runs.listed(effects[range].filter(\.hasUndo).map(\.undoRun))
             let undone = Set(undos.filter { $0.info.status == .completed }.map(\.info.id))
             for index in range {
-                let term = "call:\(effects[index].id)"
+                let term: String = "call:\(effects[index].id)"
                 effects[index].startedRuns = started.filter { $0.has(term) }.map(\.info.id).sorted()
                 if undone.contains(effects[index].undoRun) { effects[index].state = .undone }
             }
@@ -111,7 +111,7 @@ extension Effects {
         var found: [ListedRun] = []
         var cursor: String?
         repeat {
-            let page = try await runs.find(filter, before: cursor, limit: 200)
+            let page: RunPage = try await runs.find(filter, before: cursor, limit: 200)
             found += page.runs
             cursor = page.next
         } while cursor != nil
@@ -120,7 +120,7 @@ extension Effects {
 
     /// A list has the runs that are running, and then all others.
     private struct Cursor: Sendable {
-        var isInRunning = true
+        var isInRunning: Bool = true
         /// The last run that was read.
         var run: IndexPlace?
         /// Set if that run may have further effects before this call.
@@ -134,7 +134,7 @@ extension Effects {
         }
 
         init(_ text: String) throws(RunError) {
-            let parts = text.split(separator: "~", maxSplits: 2, omittingEmptySubsequences: false)
+            let parts: [String.SubSequence] = text.split(separator: "~", maxSplits: 2, omittingEmptySubsequences: false)
             guard parts.count == 3 else { throw .invalid("the place of a page must be `next` of the page before it") }
             isInRunning = parts[0] == "0"
             guard !parts[2].isEmpty else { return }

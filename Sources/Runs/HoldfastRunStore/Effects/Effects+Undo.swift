@@ -8,7 +8,7 @@ extension Effects {
         var found: [String: RecordedEffect] = [:]
         var cursor: String?
         repeat {
-            let page = try await list(filter, before: cursor, limit: 500)
+            let page: EffectPage = try await list(filter, before: cursor, limit: 500)
             // An undo is an effect too, which would be in each later plan for the same customer or time.
             for effect in page.effects where effect.request.undoes == nil { found[effect.id] = effect }
             try Self.check(count: found.count)
@@ -51,7 +51,7 @@ extension Effects {
     ) async throws -> String {
         // Once the run has begun, the same selection gives another plan.
         if try await runs.info(id)?.agent == UndoOrder.runName { return id }
-        let current = try await plan()
+        let current: UndoPlan = try await plan()
         guard current.id == id else {
             throw RunError.wrongState("the effects are no longer those of the plan \(id.excerpt): make a new dry run")
         }
@@ -59,8 +59,8 @@ extension Effects {
     }
 
     private func plan(_ effects: [RecordedEffect]) async throws(RunError) -> UndoPlan {
-        let tried = try await runs.listed(effects.filter(\.hasUndo).map(\.undoRun))
-        let times = Dictionary(tried.map { ($0.info.id, $0.info.updated) }) { $1 }
+        let tried: [ListedRun] = try await runs.listed(effects.filter(\.hasUndo).map(\.undoRun))
+        let times: [String: WallTime] = Dictionary(tried.map { ($0.info.id, $0.info.updated) }) { $1 }
         return UndoPlan(effects, attempts: times)
     }
 

@@ -22,8 +22,9 @@ public struct Effects: Sendable {
         try scope.check()
         guard reason.utf8.count <= 1000 else { throw .invalid("the reason of a switch has at most 1000 bytes") }
         let new = EffectSwitch(setting, scope, reason: reason, by: by, at: runs.client.runtime.wallTime)
-        var wasSet = false
-        let controls = try await change(.setSwitch, by: by, scope.facts + ["setting": setting.rawValue]) {
+        var wasSet: Bool = false
+        let controls: EffectControls = try await change(.setSwitch, by: by, scope.facts + ["setting": setting.rawValue])
+        {
             wasSet = $0.switches.contains { $0.scope == scope }
             $0.switches = $0.switches.filter { $0.scope != scope } + (setting == .allow ? [] : [new])
         }
@@ -31,8 +32,8 @@ public struct Effects: Sendable {
             return ControlChange(
                 inFlight: try await inFlight(in: scope), warnings: try await warnings(about: scope))
         }
-        let remaining = controls.switches.filter { $0.scope.covers(scope) || scope.covers($0.scope) }
-        let others = remaining.map { "the switch for \($0.scope) is still set to \($0.setting.rawValue)" }
+        let remaining: [EffectSwitch] = controls.switches.filter { $0.scope.covers(scope) || scope.covers($0.scope) }
+        let others: [String] = remaining.map { "the switch for \($0.scope) is still set to \($0.setting.rawValue)" }
         return ControlChange(warnings: (wasSet ? [] : ["there was no switch for \(scope)"]) + others)
     }
 
@@ -52,7 +53,7 @@ public struct Effects: Sendable {
     /// - Throws: ``RunError``
     @discardableResult
     public func removeCap(_ name: String, by: String = "") async throws(RunError) -> Bool {
-        var wasSet = false
+        var wasSet: Bool = false
         _ = try await change(.removeCap, by: by, ["cap": name]) {
             wasSet = $0.caps.contains { $0.name == name }
             $0.caps.removeAll { $0.name == name }
@@ -62,12 +63,12 @@ public struct Effects: Sendable {
 
     /// - Throws: ``RunError``
     public func status() async throws(RunError) -> ControlStatus {
-        let controls = try await store.first.storedControls()
+        let controls: EffectControls = try await store.first.storedControls()
         var totals: [String: Double] = [:]
         for cap in controls.caps where cap.each == nil {
             totals[cap.name] = try await CapLedgers(store).total(of: cap, group: "")
         }
-        let held = try await store.partitions.gather { part throws(RunError) in try await part.heldRuns() }
+        let held: [Int] = try await store.partitions.gather { part throws(RunError) in try await part.heldRuns() }
         return ControlStatus(
             switches: controls.switches, caps: controls.caps, totals: totals, heldRuns: held.reduce(0, +),
             warnings: try await gapWarnings())
@@ -75,14 +76,16 @@ public struct Effects: Sendable {
 
     /// Where the switches and caps do not hold.
     package func gaps() async throws(RunError) -> [(problem: String, remedy: String)] {
-        let controls = try await store.first.storedControls()
+        let controls: EffectControls = try await store.first.storedControls()
         var gaps: [(problem: String, remedy: String)] = []
-        let copies = try await store.partitions.gather { part throws(RunError) in try await part.storedControls() }
+        let copies: [EffectControls] = try await store.partitions.gather { part throws(RunError) in
+            try await part.storedControls()
+        }
         if copies.contains(where: { $0.digest != controls.digest }) {
             gaps.append(("some partitions have other switches or caps than the first", "repeat the last change"))
         }
         guard !controls.isEmpty else { return gaps }
-        let workers = try await store.partitions.gather { part throws(RunError) in
+        let workers: [[String]] = try await store.partitions.gather { part throws(RunError) in
             try await part.workersWithoutControls()
         }
         return gaps
@@ -96,8 +99,8 @@ public struct Effects: Sendable {
         _ action: Audit.Action, by: String, _ facts: [String: String], _ edit: (inout EffectControls) -> Void
     ) async throws(RunError) -> EffectControls {
         while true {
-            let old = try await store.first.storedControls()
-            var new = old
+            let old: EffectControls = try await store.first.storedControls()
+            var new: EffectControls = old
             edit(&new)
             guard max(new.switches.count, new.caps.count) <= EffectControls.most else {
                 throw .invalid("there can be \(EffectControls.most) switches and as many caps: remove one first")
@@ -138,7 +141,7 @@ public struct Effects: Sendable {
     }
 
     private func hasRuns(_ filter: RunFilter) async throws(RunError) -> Bool {
-        let page = try await runs.find(filter, limit: 1)
+        let page: RunPage = try await runs.find(filter, limit: 1)
         return !page.runs.isEmpty || page.next != nil
     }
 }
@@ -150,7 +153,7 @@ extension AgentRuns {
 extension EffectScope {
     /// For the audit log, which holds no values of a run.
     fileprivate var facts: [String: String] {
-        let names = context.isEmpty ? nil : context.keys.sorted().joined(separator: ",")
+        let names: String? = context.isEmpty ? nil : context.keys.sorted().joined(separator: ",")
         return ["tool": tool, "agent": agent, "context": names].compactMapValues(\.self)
     }
 }

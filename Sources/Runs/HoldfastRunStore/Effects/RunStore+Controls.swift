@@ -26,8 +26,8 @@ extension RunStore {
 
     /// - Returns: false if the partition no longer has `old`.
     func replace(_ old: EffectControls, with new: EffectControls) async throws(RunError) -> Bool {
-        let text = new.text
-        let arguments = [text, EffectControls.digest(of: text), old.digest]
+        let text: String = new.text
+        let arguments: [String] = [text, EffectControls.digest(of: text), old.digest]
         return try await call(ControlScripts.replace, arguments.map { RedisArgument($0) }).integer == 1
     }
 
@@ -35,8 +35,8 @@ extension RunStore {
     func followControls() async throws(RunError) {
         while true {
             // The original is read after the copy, so the copy never goes back to older controls.
-            let copy = try await storedControls()
-            let original = try await installation.first.storedControls()
+            let copy: EffectControls = try await storedControls()
+            let original: EffectControls = try await installation.first.storedControls()
             if copy.digest == original.digest { break }
             if try await replace(copy, with: original) { break }
         }
@@ -49,13 +49,13 @@ extension RunStore {
 
     /// The live workers of runs that are of a release without switches and caps.
     func workersWithoutControls() async throws(RunError) -> [String] {
-        let records =
+        let records: [String] =
             try await send(RedisCommand("SMEMBERS", RedisArgument(keys.workers))).array?.compactMap(\.text) ?? []
         let field = RedisArgument(RQKeys.controlsField)
-        let replies = try await read(
+        let replies: [RedisReply] = try await read(
             all: records.map { RedisCommand("HMGET", RedisArgument($0), "version", "queues", "death", field) })
         return zip(records, replies).compactMap { record, reply in
-            let fields = (reply.array ?? []).map(\.text)
+            let fields: [String?] = (reply.array ?? []).map(\.text)
             guard fields.count == 4, fields[0] == "holdfast", fields[2] == nil, fields[3] == nil,
                 fields[1]?.split(separator: ",").contains(where: { RunNames.isOfRuns(queue: String($0)) }) == true
             else { return nil }

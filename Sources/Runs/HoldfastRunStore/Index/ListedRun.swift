@@ -67,7 +67,7 @@ public struct ListedRun: Sendable, Hashable {
 
     /// The values of the run's context, such as the customer.
     public var context: [String: String] {
-        let pairs = terms.filter { $0.hasPrefix("context:") }.map {
+        let pairs: [[Substring.SubSequence]] = terms.filter { $0.hasPrefix("context:") }.map {
             $0.dropFirst(8).split(separator: "=", maxSplits: 1)
         }
         return Dictionary(pairs.filter { $0.count == 2 }.map { (String($0[0]), String($0[1])) }) { $1 }

@@ -27,7 +27,7 @@ package struct RunJournal: Sendable {
         /// The run that continues this one after its end.
         var successor: Successor?
         /// Nothing is written unless the store has the ``RunJournal/controls``.
-        var checksControls = false
+        var checksControls: Bool = false
     }
 
     /// The most entries of a journal. A run with so many entries is stopped.
@@ -150,7 +150,7 @@ package struct RunJournal: Sendable {
     /// Asks whether ``controls`` are current, and gets the newer ones if they are not.
     /// - Parameter isHeld: Whether they hold the run, so that their next change must wake it.
     package mutating func confirmControls(isHeld: Bool) async throws(RunError) -> Bool {
-        let reply = try await store.call(
+        let reply: RedisReply = try await store.call(
             ControlScripts.confirm, [RedisArgument(controls.digest), RedisArgument(isHeld ? run : "")])
         guard let text = reply.array?.first?.text else { return true }
         controls = try store.learnControls(text)
@@ -213,11 +213,11 @@ package struct RunJournal: Sendable {
     private mutating func write(
         adding more: [(event: JournalEvent, mark: String)], _ change: Change, _ summary: RunSummary
     ) async throws(RunError) -> Answer {
-        let events = pending + more
+        let events: [(event: JournalEvent, mark: String)] = pending + more
         if events.isEmpty && change.status == nil { return .written }
-        var effects = effects
+        var effects: EffectTerms = effects
         for (entry, _) in events { effects.apply(entry.event, entry.effect) }
-        var summary = summary
+        var summary: RunSummary = summary
         summary.effects = effects.terms
         var size: Int = 0
         let start: Instant = store.client.runtime.now

@@ -129,7 +129,7 @@ def current_call() -> Call | None:
 
 def started_in() -> dict[str, Any]:
     """The field for a request that may start a run."""
-    call = current.get()
+    call: Call | None = current.get()
     return {"started_in": call._findings.started_in} if call is not None and call._findings.started_in else {}
 
 

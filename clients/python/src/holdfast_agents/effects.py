@@ -12,7 +12,7 @@ _T = TypeVar("_T")
 
 def _read(kind: type[_T], message: dict[str, Any], **converted: Any) -> _T:
     """A later program may send further fields."""
-    known = {one.name for one in fields(kind)}  # type: ignore[arg-type]
+    known: set[str] = {one.name for one in fields(kind)}  # type: ignore[arg-type]
     if "at" in message:
         converted["at"] = datetime.fromtimestamp(message["at"], timezone.utc)
     return kind(**{name: value for name, value in message.items() if name in known} | converted)

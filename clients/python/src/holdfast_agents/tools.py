@@ -71,7 +71,7 @@ class Tool(Generic[P, T]):
         if effect not in typing.get_args(Effect):
             raise Invalid(f"the effect of {self.name} must be one of {', '.join(typing.get_args(Effect))}")
         self._rules.check_arguments(self.name, self._parameters)
-        self.undo = undo
+        self.undo: Callable[..., Any] | None = undo
         if undo is not None:
             self._declare_undo(undo)
 
@@ -110,7 +110,7 @@ class Tool(Generic[P, T]):
             raise Invalid(f"the undo of {self.name} must be a function, and belongs to a tool with an effect")
         if next(iter(self._parameters), None) in ("self", "cls"):
             raise Invalid(f"{self.name} is a method, and no worker would have the object for its undo: use a function")
-        known = undos.get(self.name, undo)
+        known: Callable[..., Any] = undos.get(self.name, undo)
         if _origin(known) != _origin(undo):
             raise Invalid(f"two tools named {self.name} have different undos: give one of them another name=…")
         undos[self.name] = undo

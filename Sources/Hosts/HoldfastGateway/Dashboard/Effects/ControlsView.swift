@@ -9,8 +9,8 @@ struct ControlsView: Sendable {
 
     var headline: String {
         guard let first = status.switches.first else { return "No switch stops an effect" }
-        let count = status.switches.count
-        let set = count == 1 ? "A switch is set to \(first.setting.rawValue)" : "\(count) switches are set"
+        let count: Int = status.switches.count
+        let set: String = count == 1 ? "A switch is set to \(first.setting.rawValue)" : "\(count) switches are set"
         return status.heldRuns == 0 ? set : "\(set), and \(status.heldRuns.of("run")) must wait"
     }
 
@@ -26,7 +26,7 @@ struct ControlsView: Sendable {
 
     private var switches: Markup {
         let rows = Markup(status.switches) { one in
-            let scope = JSONValue.object(one.scope.members).text
+            let scope: String = JSONValue.object(one.scope.members).text
             let allow: Markup = """
                 <form class="inline" method="post" action="/effects/switches">
                 <input type="hidden" name="scope" value="\(.editable(json: scope))">

@@ -6,16 +6,18 @@ import Hummingbird
 /// What have the agents done, and how do I stop it or take it back?
 extension Dashboard {
     var effectEndpoints: [Endpoint] {
-        let changing = [
+        let changing: [Endpoint] = [
             page(.post, "/effects/switches", .read, "Sets a switch.") { call in
                 let form = try Form(call)
-                let scope = form["scope"].isEmpty ? nil : try EffectScope((try? JSONValue(text: form["scope"])) ?? "")
-                let chosen = try scope ?? EffectFilter { form[$0] }.scope
-                let change = try await services.setSwitch(chosen, by: call.caller) { form[$0] }
+                let scope: EffectScope? =
+                    form["scope"].isEmpty ? nil : try EffectScope((try? JSONValue(text: form["scope"])) ?? "")
+                let chosen: EffectScope = try scope ?? EffectFilter { form[$0] }.scope
+                let change: ControlChange = try await services.setSwitch(chosen, by: call.caller) { form[$0] }
                 return try await effects(PageQuery([:]), call.caller, after: change)
             },
             page(.post, "/effects/caps", .read, "Sets a cap.") { call in
-                let change = try await services.runs.effects.set(try Form(call).cap, by: call.caller.name)
+                let change: ControlChange = try await services.runs.effects.set(
+                    try Form(call).cap, by: call.caller.name)
                 return try await effects(PageQuery([:]), call.caller, after: change)
             },
             form("/effects/caps/{cap}/remove", .read, "Removes a cap.", back: "/effects") { call, _ in
@@ -29,13 +31,14 @@ extension Dashboard {
                 .post, "/effects/undo-plans/{plan}", .read, group: nil, "Undoes effects.", body: .bytes, answers: []
             ) {
                 call in
-                let run = try await services.runs.effects.undo(confirmed: call["plan"], by: call.caller.name) {
+                let run: String = try await services.runs.effects.undo(confirmed: call["plan"], by: call.caller.name) {
                     try await planUndo(try Form(call))
                 }
                 return Response(local: "/runs/\(run.inPath)")
             },
         ]
-        let list = page("/effects", "Switches, caps and effects.", parameters: EffectFilter.parameters) { call in
+        let list: Endpoint = page("/effects", "Switches, caps and effects.", parameters: EffectFilter.parameters) {
+            call in
             try await effects(PageQuery(call, without: "before"), call.caller, before: call.text("before"))
         }
         return [list] + changing.map(\.controllingEffects)
@@ -44,8 +47,8 @@ extension Dashboard {
     private func effects(
         _ query: PageQuery, _ caller: Caller, before: String? = nil, after change: ControlChange? = nil
     ) async throws -> Page {
-        let status = try await services.runs.effects.status()
-        let found = try await services.runs.effects.list(EffectFilter { query[$0] }, before: before)
+        let status: ControlStatus = try await services.runs.effects.status()
+        let found: EffectPage = try await services.runs.effects.list(EffectFilter { query[$0] }, before: before)
         let controls = ControlsView(status: status, mayChange: caller.controlsEffects)
         let list = EffectsView(page: found, query: query, isFirst: before == nil, mayChange: caller.controlsEffects)
         let warnings = Markup(change?.warnings ?? status.warnings) { "<p class=\"notice\">\($0.sentence)</p>" }
@@ -60,8 +63,8 @@ extension Dashboard {
     }
 
     private func planUndo(_ form: Form) async throws -> UndoPlan {
-        let ids = form.names.filter { $0.hasPrefix("effect:") }.compactMap { $0.dropFirst(7).percentDecoded }
-        let isChosen = form["undo"] == "chosen"
+        let ids: [String] = form.names.filter { $0.hasPrefix("effect:") }.compactMap { $0.dropFirst(7).percentDecoded }
+        let isChosen: Bool = form["undo"] == "chosen"
         guard !isChosen || !ids.isEmpty else {
             throw Refusal(.badRequest, "invalid", "no effect is selected: go back, and tick the boxes of some")
         }
@@ -85,7 +88,7 @@ extension Form {
                 }
                 measure = self["measure"] == "sum" ? .sum(of: self["sum"], within: window) : .calls(within: window)
             }
-            let each = self["each"].isEmpty ? nil : self["each"]
+            let each: String? = self["each"].isEmpty ? nil : self["each"]
             return EffectCap(self["name"], on: try EffectFilter { self[$0] }.scope, measure, most: most, each: each)
         }
     }

@@ -16,7 +16,7 @@ struct EffectsView: Sendable {
             <form class="confirm" id="effects" method="post" action="/effects/undo-plans">\(query.hiddenFields())
             \(Self.table(page.effects, hasBoxes: mayChange))\(.when(mayChange, buttons))</form>
             """
-        let none = page.next == nil ? "No effect matches." : "No effect of these runs matches."
+        let none: String = page.next == nil ? "No effect matches." : "No effect of these runs matches."
         return """
             <h2>Effects</h2>
             <form class="search" id="search" method="get" action="/effects" role="search">\(query.scopeFields)

@@ -17,7 +17,7 @@ public struct ToolRules: Sendable {
     /// The name of an undo that only the workers of a client have.
     package var remoteUndo: String?
     /// Whether the call is a transaction that follows its ``ToolContext/rowCheck``.
-    package var countsRows = false
+    package var countsRows: Bool = false
     /// Whether the work may go on after the body has returned, and so needs `ToolContext.keptLease`.
     package var mayOutliveAttempt: Bool = false
     /// Whether the call starts a child run, which gets its author's reads.

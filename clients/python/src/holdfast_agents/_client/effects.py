@@ -33,7 +33,7 @@ class AsyncEffects:
     """The methods of `Effects` as coroutines. Get it as `client.aio.effects`."""
 
     def __init__(self, requests: _Requests) -> None:
-        self._requests = requests
+        self._requests: _Requests = requests
 
     async def switch(
         self,
@@ -84,7 +84,7 @@ class AsyncEffects:
             agent: The name of an agent or a workflow. It also selects the runs that its calls start.
             context: Values of the runs' context.
         """
-        bound = {"name": name, "most": most, "within": within, "sum": sum, "each": each, "rows": rows}
+        bound: dict[str, Any] = {"name": name, "most": most, "within": within, "sum": sum, "each": each, "rows": rows}
         return await self._change("effects.cap", **bound, **_scope(tool, agent, context))
 
     async def uncap(self, name: str) -> bool:
@@ -97,8 +97,8 @@ class AsyncEffects:
 
     async def status(self) -> ControlStatus:
         """Return the switches, and the caps with their totals."""
-        found = await self._requests._call("effects.status")
-        switches = [_read(Switch, one) for one in found["switches"]]
+        found: dict[str, Any] = await self._requests._call("effects.status")
+        switches: list[Switch] = [_read(Switch, one) for one in found["switches"]]
         return _read(ControlStatus, found, switches=switches, caps=[_read(Cap, one) for one in found["caps"]])
 
     async def list(
@@ -123,8 +123,8 @@ class AsyncEffects:
             before: The `next` of the previous page.
             limit: The most effects on the page, up to 1,000.
         """
-        selection = _scope(tool, agent, context) | _span(since, until)
-        page = await self._requests._call("effects.list", before=before, limit=limit, **selection)
+        selection: dict[str, Any] = _scope(tool, agent, context) | _span(since, until)
+        page: dict[str, Any] = await self._requests._call("effects.list", before=before, limit=limit, **selection)
         return EffectPage([_read(RecordedEffect, one) for one in page["effects"]], page["next"])
 
     async def plan_undo(
@@ -147,13 +147,15 @@ class AsyncEffects:
             since: The effects have begun at or after this time.
             until: The effects have begun before this time.
         """
-        selection = _scope(tool, agent, context) | _span(since, until)
+        selection: dict[str, Any] = _scope(tool, agent, context) | _span(since, until)
         if isinstance(effects, str) or any(selection.values()) == (effects is not None):
             raise Invalid("plan_undo takes either a list of effects, or options such as agent and since")
         if effects is not None:
             selection = {"effects": [one if isinstance(one, str) else one.id for one in effects]}
-        plan = await self._requests._call("effects.plan", **selection)
-        items = [_read(UndoItem, one, effect=_read(RecordedEffect, one["effect"])) for one in plan["items"]]
+        plan: dict[str, Any] = await self._requests._call("effects.plan", **selection)
+        items: list[UndoItem] = [
+            _read(UndoItem, one, effect=_read(RecordedEffect, one["effect"])) for one in plan["items"]
+        ]
         return UndoPlan(plan["id"], items, selection)
 
     async def undo(self, plan: UndoPlan) -> AsyncRunHandle[Any]:
@@ -165,11 +167,11 @@ class AsyncEffects:
         Args:
             plan: The result of `plan_undo`. The same plan starts only one run.
         """
-        id = await self._requests._call("effects.undo", plan=plan.id, **plan._selection)
+        id: str = await self._requests._call("effects.undo", plan=plan.id, **plan._selection)
         return AsyncRunHandle._of(id, self._requests, lambda info: info.result)
 
     async def _change(self, op: str, **fields: Any) -> ControlChange:
-        change = await self._requests._call(op, **fields)
+        change: dict[str, Any] = await self._requests._call(op, **fields)
         for warning in change["warnings"]:
             _log.warning("%s", warning)
         return ControlChange([_read(RecordedEffect, one) for one in change["in_flight"]], change["warnings"])
@@ -179,7 +181,7 @@ class Effects:
     """Bounds, stops, lists and undoes the effects of all runs. Get it as `client.effects`."""
 
     def __init__(self, twin: AsyncEffects) -> None:
-        self._twin = twin
+        self._twin: AsyncEffects = twin
 
     switch = blocking(AsyncEffects.switch)
     cap = blocking(AsyncEffects.cap)

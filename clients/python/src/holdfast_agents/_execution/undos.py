@@ -20,11 +20,13 @@ def undo_workflows() -> list[Workflow[..., None]]:
 
 
 def _workflow(name: str, undo: Callable[..., Any]) -> Workflow[..., None]:
-    function = undo.function if isinstance(undo, Tool) else undo
+    function: Callable[..., Any] = undo.function if isinstance(undo, Tool) else undo
 
     def step(effect: Mapping[str, Any]) -> Step:
-        known = hints(function)
-        arguments = {key: restored(known.get(key, Any), value) for key, value in effect["arguments"].items()}
+        known: Mapping[str, Any] = hints(function)
+        arguments: dict[str, Any] = {
+            key: restored(known.get(key, Any), value) for key, value in effect["arguments"].items()
+        }
         made = Step(undo, **arguments).options(name=f"undo {name}")
         made._is_undo = True
         made._undone_result = effect["result"]

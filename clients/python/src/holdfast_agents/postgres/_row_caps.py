@@ -26,6 +26,6 @@ class RowCount:
     async def after_function(self, link: Link) -> None:
         # Deferred triggers may change further rows.
         await link.query(Statement("SET CONSTRAINTS ALL IMMEDIATE"))
-        after = await link.query(Statement(self.statement, {}))
+        after: str = await link.query(Statement(self.statement, {}))
         if refusal := await self.check(link.blocks, rows=[self._before, after]):
             raise BeyondCap(refusal)
