@@ -7,23 +7,41 @@
 ///
 /// All times come from the server's `TIME`, so the clocks of workers do not matter.
 package enum Lua {
-    /// What every script starts with:
+    /// What every script starts with.
+    package static let prelude = basics + jobBasics
+
     /// - `P`: the prefix of all keys.
     /// - `NOW`, `SEC`, `USEC`: the server's time in seconds, and its two parts.
-    /// - `STAMP`: the time as text for streams and executions. `ISO`: as text for jobs and workers (H. Hinnant's
-    ///   civil_from_days).
     /// - `call(…)` runs a command. An error ends the script.
     /// - `field(hash, name)` returns a field, or ''.
     /// - `int(number)` returns a whole number as text. Use it for commands that run once per job: Redis writes the
     ///   numbers that a script passes with 17 digits, which costs more than the rest of the command.
-    /// - `ring(queue)`: call it after a push into an empty queue. If the queue `hasBell`, it wakes one idle worker, see
-    ///   ``Worker/waitForBells(of:in:_:)``.
-    package static let prelude = """
+    package static let basics = """
         local P = ARGV[1]
         local call = redis.call
         local T = redis.call('TIME')\(TestClock.lua)
         local SEC, USEC = tonumber(T[1]), tonumber(T[2])
         local NOW = SEC + USEC / 1000000
+        local function field(hash, name)
+          return call('HGET', hash, name) or ''
+        end
+        local written = {}
+        local function int(number)
+          local text = written[number]
+          if not text then
+            text = string.format('%d', number)
+            written[number] = text
+          end
+          return text
+        end
+
+        """
+
+    /// - `STAMP`: the time as text for streams and executions. `ISO`: as text for jobs and workers (H. Hinnant's
+    ///   civil_from_days).
+    /// - `ring(queue)`: call it after a push into an empty queue. If the queue `hasBell`, it wakes one idle worker, see
+    ///   ``Worker/waitForBells(of:in:_:)``.
+    package static let jobBasics = """
         local STAMP = string.format('%d.%06d', SEC, USEC)
         local ISO
         do
@@ -40,18 +58,6 @@ package enum Lua {
           local year = yoe + era * 400 + (month <= 2 and 1 or 0)
           ISO = string.format('%04d-%02d-%02dT%02d:%02d:%02d.%06dZ', year, month, day,
             floor(rest / 3600), floor(rest / 60) % 60, rest % 60, USEC)
-        end
-        local function field(hash, name)
-          return call('HGET', hash, name) or ''
-        end
-        local written = {}
-        local function int(number)
-          local text = written[number]
-          if not text then
-            text = string.format('%d', number)
-            written[number] = text
-          end
-          return text
         end
         local function hasBell(queue) return KEYS[1] or string.find(queue, '\(QueueName.subqueueMark)', 1, true) end
         local function ring(queue)

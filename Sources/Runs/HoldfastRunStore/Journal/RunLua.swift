@@ -24,8 +24,33 @@ package enum RunLua {
     /// - `grant(gate, limit, except)`, `vacate(id)`: see ``RunConcurrency/lua``. `current(id)`: see ``RunChain/lua``.
     /// - `finish(id, status, memory, most, rule)`: ends a run, and wakes the runs that wait for it. See also
     ///   ``RunRetention/lua``.
-    static let prelude =
-        Lua.prelude + Lua.spawn + Lua.notify + RunField.lua + """
+    static let prelude = basics + lifeCycle
+
+    /// The functions of ``lifeCycle`` and ``RunChain/startLua`` that ``RunScripts/append`` calls.
+    private static let lazyNames: [String] = [
+        "alarm", "charge", "current", "finish", "report", "startSuccessor", "vacate", "wakeAll",
+    ]
+
+    /// The prelude of ``RunScripts/append``, which for most steps needs only ``basics``. Lua makes a closure of each
+    /// function in each call, so here the others are made only when the script calls one of ``lazyNames``.
+    static let appendPrelude: String =
+        basics + "local function define()\n" + lifeCycle + RunChain.startLua + """
+
+            return { \(lazyNames.map { "\($0) = \($0)" }.joined(separator: ", ")) }
+            end
+            local defined
+            local function lazy(name)
+              return function(...)
+                defined = defined or define()
+                return defined[name](...)
+              end
+            end
+            \(lazyNames.map { "local \($0) = lazy('\($0)')" }.joined(separator: "\n"))
+
+            """
+
+    private static let basics =
+        Lua.basics + RunField.lua + """
             local MS = SEC * 1000 + math.floor(USEC / 1000)
             local micros = string.format('%d%06d', SEC, USEC)
             local over = { completed = true, stopped = true, failed = true, cancelled = true }
@@ -51,6 +76,11 @@ package enum RunLua {
               call('HSET', run(id), 'status', status, 'updated', int(MS), ...)
               call('ZADD', P .. ':hf:runs:' .. status, int(MS), id)
             end
+
+            """
+
+    private static let lifeCycle =
+        Lua.jobBasics + Lua.spawn + Lua.notify + """
             \(RunChain.lua)
             local function write(id, kind, data)
               local number = call('HINCRBY', run(id), 'entries', 1)

@@ -144,7 +144,7 @@ package enum RunScripts {
     /// controls that have been replaced.
     package static let append = RedisScript(
         name: "agent.append",
-        StoreCipher.guardLua(ids: "#ARGV % 4 == 1 and table.remove(ARGV) or ''") + RunLua.prelude + RunChain.startLua
+        StoreCipher.guardLua(ids: "#ARGV % 4 == 1 and table.remove(ARGV) or ''") + RunLua.appendPrelude
             + """
             local id, queue, job, execution = ARGV[2], ARGV[3], ARGV[4], ARGV[5]
             local position, status, count = tonumber(ARGV[6]), ARGV[8], (#ARGV - 12) / 4
