@@ -163,7 +163,8 @@ class Step(Generic[T]):
 
     def _set(self, options: Mapping[str, Any]) -> Step[T]:
         self._options = self._options | {name: options[name] for name in _OWN_OPTIONS if options.get(name) is not None}
-        self._rules = self._rules.overridden(CallRules.among(options))
+        rules = CallRules.among(options)
+        self._rules = rules if self._rules is NO_RULES else self._rules.overridden(rules)
         return self
 
     def _with_fields(self, **fields: Any) -> Step[T]:

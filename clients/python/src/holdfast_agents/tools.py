@@ -138,7 +138,7 @@ class Tool(Generic[P, T]):
     def _rules(self) -> CallRules:
         rules = CallRules.declared(vars(self) | {"lock": self.locks})
         # The program refuses `reads` without an effect, whose author has most likely forgotten "pure".
-        return replace(rules, effect=self.effect) if self._has_named_effect else rules
+        return replace(rules, effect=self.effect) if self._has_named_effect and not rules.effect else rules
 
     def _describe(self) -> dict[str, Any]:
         if not (description := inspect.getdoc(self.function)):

@@ -220,8 +220,10 @@ class Workflow(Generic[P, T]):
 
     @property
     def _definition(self) -> Definition:
-        definition = replace(self._origin, parameters=tuple(self._signature.parameters))
-        return replace(definition, checkpoints=self.checkpoints, width=self.width, limits=self.limits)
+        names = tuple(self._signature.parameters)
+        return replace(
+            self._origin, parameters=names, checkpoints=self.checkpoints, width=self.width, limits=self.limits
+        )
 
     async def _start(
         self, args: tuple[Any, ...], kwargs: dict[str, Any], named: RunOptions, blocks: bool

@@ -156,7 +156,6 @@ class Execution:
 
     def start(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         task = asyncio.get_running_loop().create_task(work)
-        self.activity.tasks.discard(task)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
         return task

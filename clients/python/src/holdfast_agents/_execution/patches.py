@@ -117,7 +117,7 @@ def _wrap_loop(loop: Any) -> None:
     plain_create: Callable[..., asyncio.Task[Any]] = loop.create_task
 
     def create_task(work: Any, **options: Any) -> asyncio.Task[Any]:
-        if (execution := _calling_execution()) is None:
+        if (execution := _calling_execution()) is None or _is_attempt(work):
             return plain_create(work, **options)
         step: types.FrameType | None = _only_step(work)
         is_cleanup: bool = _branching_off(execution)
@@ -157,6 +157,12 @@ def _wrap_loop(loop: Any) -> None:
     loop.create_task = create_task
     loop.call_at = timed(loop.call_at, is_absolute=True)
     loop.call_later = timed(loop.call_later, is_absolute=False)
+
+
+def _is_attempt(work: Any) -> bool:
+    """Whether this is the package's own task for a step's function, which is no branch of the run's code."""
+    frame: types.FrameType | None = getattr(work, "cr_frame", None)
+    return frame is not None and frame.f_globals.get("__name__") == "holdfast_agents._execution.step_request"
 
 
 def _only_step(work: Any) -> types.FrameType | None:

@@ -197,7 +197,7 @@ def _remembered(read: Callable[[Any], T]) -> Callable[[Any], T]:
 
     def get(function: Any) -> T:
         known, key = (methods, function.__func__) if type(function) is types.MethodType else (functions, function)
-        if type(key) is not types.FunctionType:
+        if type(key) is not types.FunctionType and type(key) is not types.BuiltinFunctionType:
             return read(function)
         try:
             return known[key]
