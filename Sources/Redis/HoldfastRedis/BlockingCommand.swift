@@ -5,6 +5,14 @@ public struct BlockingCommand: Sendable, Hashable {
     let encoded: [UInt8]
     /// The maximum time for which the server delays the reply.
     public let timeout: Duration
+    private(set) var isSplitTolerant = false
+
+    /// Like ``RedisCommand/splitTolerant``.
+    package var splitTolerant: BlockingCommand {
+        var copy = self
+        copy.isSplitTolerant = true
+        return copy
+    }
 
     /// `BLMOVE source destination from to timeout`. If both keys are equal and both ends are LEFT, the command waits
     /// until the list has an entry, and changes nothing.

@@ -15,7 +15,8 @@ public final class BlockingConnection: Sendable {
 
     /// Sends the command and waits for its reply, which is `.null` when its timeout has passed.
     public func send(_ command: BlockingCommand) async throws(RedisError) -> RedisReply {
-        try await wait(for: try append(command.encoded, patience: command.timeout))
+        try await wait(
+            for: try append(command.encoded, patience: command.timeout, isSplitTolerant: command.isSplitTolerant))
     }
 
     /// Sends an ordinary command on this connection.
@@ -48,11 +49,13 @@ public final class BlockingConnection: Sendable {
     }
 
     /// The watchdog must not mistake a wait at the server for a dead server: it has `patience` longer.
-    private func append(_ encoded: [UInt8], patience: Duration) throws(RedisError) -> Promise<RedisReply> {
+    private func append(
+        _ encoded: [UInt8], patience: Duration, isSplitTolerant: Bool = false
+    ) throws(RedisError) -> Promise<RedisReply> {
         let pipeline = connection.pipeline
         strand.execute { pipeline.allow(extra: patience) }
         let promise = Promise<RedisReply>()
-        switch pipeline.append(encoded, .promise(promise)) {
+        switch pipeline.append(encoded, .promise(promise), isSplitTolerant: isSplitTolerant) {
         case .queued: return promise
         case .full:
             let message = "too many commands at once for a lent connection"

@@ -182,6 +182,17 @@ public final class RedisClient: Sendable {
         }
     }
 
+    /// Runs an idempotent script that is ``RedisCommand/splitTolerant``.
+    package func runSplitTolerant(
+        _ script: RedisScript, arguments: [RedisArgument]
+    ) async throws(RedisError) -> RedisReply {
+        try await call(script) { bySource throws(RedisError) in
+            let command: RedisCommand = script.command(
+                keys: configuration.declaring(), arguments: RedisArguments(arguments), bySource: bySource)
+            return try await send(command.idempotent.splitTolerant)
+        }
+    }
+
     func call(
         _ script: RedisScript, _ send: (_ bySource: Bool) async throws(RedisError) -> RedisReply
     ) async throws(RedisError) -> RedisReply {
@@ -281,18 +292,21 @@ public final class RedisClient: Sendable {
     func attempt(_ command: RedisCommand) async throws(RedisError) -> RedisReply {
         let connection = try await link.connection(patience: configuration.connectTimeout)
         let promise = Promise<RedisReply>()
-        try await append(command.encoded, to: connection.pipeline, .promise(promise))
+        try await append(
+            command.encoded, to: connection.pipeline, .promise(promise), isSplitTolerant: command.isSplitTolerant)
         return try await promise.wait(onCancel: cancelled)
     }
 
     /// Queues a command, or several that are to stay together, and waits for room if need be.
     /// - Parameter replies: How many the waiter gets.
     func append(
-        _ encoded: [UInt8], suffix: [UInt8]? = nil, to pipeline: Pipeline, _ waiter: Waiter, replies: Int = 1
+        _ encoded: [UInt8], suffix: [UInt8]? = nil, to pipeline: Pipeline, _ waiter: Waiter, replies: Int = 1,
+        isSplitTolerant: Bool = false
     ) async throws(RedisError) {
         if Task.isCancelled { throw RedisError(.cancelled, .notSent, "cancelled before sending", server: server) }
         while true {
-            switch pipeline.append(encoded, suffix: suffix, waiter, replies: replies) {
+            switch pipeline.append(encoded, suffix: suffix, waiter, replies: replies, isSplitTolerant: isSplitTolerant)
+            {
             case .queued: return
             case .full: try await pipeline.room()
             case .closed(let error): throw error

@@ -77,10 +77,38 @@ import Testing
         #expect(splits.verdict(5, on: a, at: later) == .whole)
     }
 
+    @Test func aGuardRestsOnlyWhileNobodyNeedsASurveyAndNothingIsSplit() {
+        let (splits, both) = (SplitGuard(), topology(owner: "x", x, y))
+        splits.record([5: b], in: both, began: start)
+        #expect(!splits.rest())
+        for need in [splits.keepAwake, { splits.turnedAway(6, at: start) }, { splits.update(both) }] {
+            splits.record([:], in: both, began: start)
+            need()
+            #expect(!splits.rest() && splits.verdict(5, on: a, at: start) == .whole)
+            #expect(splits.rest() && splits.verdict(5, on: a, at: start) == .resting)
+        }
+        // Only a new survey ends the rest.
+        splits.keepAwake()
+        #expect(splits.rest() && splits.verdict(5, on: b, at: start) == .unknown)
+        splits.turnedAway(5, at: start)
+        #expect(splits.verdict(5, on: a, at: start) == .unknown)
+    }
+
+    @Test func aBatchIsTolerantOnlyIfEachOfItsCommandsIs() {
+        var outbox = Outbox(maximumOutstanding: 10, maximumBytes: 100)
+        let seen = [true, false, true].map { isTolerant in
+            _ = outbox.append([1], suffix: nil, .nobody, isSplitTolerant: isTolerant)
+            return outbox.isSplitTolerant
+        }
+        #expect(seen == [true, false, false])
+    }
+
     @Test func commandsAreNotHeldForEver() throws {
         let configuration = RedisConfiguration(partition: RedisPartition(nodes: [a]))
         var gate = try #require(SplitGate(SplitGuard(), configuration))
-        let actions = [start, start.advanced(by: configuration.commandTimeout)].map { gate.action(at: $0) }
+        let actions = [start, start.advanced(by: configuration.commandTimeout)].map {
+            gate.action(at: $0, isTolerant: false)
+        }
         guard case .hold = actions[0], case .refuse(let error) = actions[1] else {
             Issue.record("\(actions)")
             return

@@ -39,7 +39,8 @@ extension JobScripts {
     ///   many seconds it keeps its name; its state.
     /// - Returns: 1, or 0 if the record is gone or belongs to another worker. Then the worker must register again.
     ///
-    /// Atomic, so a heartbeat never creates a record that holds nothing else.
+    /// Atomic, so a heartbeat never creates a record that holds nothing else. It must create no key, because
+    /// workers send it as ``RedisCommand/splitTolerant``.
     static let heartbeat = RedisScript(
         name: "heartbeat",
         Lua.prelude + """

@@ -11,13 +11,11 @@ extension Worker {
         // A burst has begun with a pass of its own.
         var hasMore: Bool = configuration.burst ? false : await maintainQueues(in: partition)
         var round: Int = 0
-        let turns: Int = partitions.count > 1 ? partitions.count : Self.idleRounds
         while hasMore ? !Task.isCancelled : await pauseMaintenance() {
             state.withLock { $0.machine.returnStalled(client.runtime.now) }
             loopWakeUp.signal()
             round += 1
-            // The partitions are cleaned up in turn, so an idle worker does not visit each queue in each of them.
-            let maySkip: Bool = !hasMore && round % turns != partition.index
+            let maySkip: Bool = !hasMore && round % Self.idleRounds != 0
             let isIdle: Bool = maySkip ? await self.isIdle(partition) : false
             state.withLock { $0.partitions[partition.index].isIdle = isIdle }
             if isIdle { continue }
@@ -28,7 +26,7 @@ extension Worker {
         await limits
     }
 
-    /// An idle worker of a single store cleans up once in so many rounds.
+    /// An idle worker cleans up a partition once in so many rounds.
     private static let idleRounds: Int = 100
 
     /// Whether no job of the worker's queues waits, runs or is scheduled in a partition, and it has no limits. It takes
@@ -41,7 +39,8 @@ extension Worker {
         var keys: [String] = names.map { "\(partition.keys.prefix):\($0)" }
         if let absent = subqueues?.absentKey(in: partition.client) { keys.append(absent) }
         let command: RedisCommand = RedisCommand("EXISTS", arguments: keys.map { RedisArgument($0) })
-        return (try? await partition.client.send(command.idempotent))?.integer == 0
+        // A partition that is split could not be maintained anyway.
+        return (try? await partition.client.send(command.idempotent.splitTolerant))?.integer == 0
     }
 
     func maintainOnce() async {

@@ -58,11 +58,11 @@ extension Worker {
             do { try await client.runtime.sleep(for: configuration.heartbeatInterval) } catch { return }
             let state = state.withLock { $0.machine.isIdle } ? "idle" : "busy"
             do {
-                let reply = try await partition.run(
+                let reply = try await partition.client.runSplitTolerant(
                     JobScripts.heartbeat,
-                    [
-                        RedisArgument(name), RedisArgument(instanceID), RedisArgument(WorkerConfiguration.staysListed),
-                        keepsName, RedisArgument(state),
+                    arguments: [
+                        partition.prefix, RedisArgument(name), RedisArgument(instanceID),
+                        RedisArgument(WorkerConfiguration.staysListed), keepsName, RedisArgument(state),
                     ])
                 if reply.integer == 0, try await sendRegistration(to: partition) != .zero, isFirst {
                     // Two workers of one name share a list of executions, and each would return the other's jobs.

@@ -25,7 +25,7 @@ extension Worker {
         at queues: [QueueName], in partition: WorkerPartition, _ wasEmpty: WakeUp, on connection: BlockingConnection
     ) async throws(RedisError) {
         let bells: [RedisArgument] = queues.map { RedisArgument("\(partition.keys.prefix):hf:bell:\($0)") }
-        if try await connection.send(.blpop(bells, timeout: Self.maximumBlocking)).isNull { return }
+        if try await connection.send(.blpop(bells, timeout: Self.maximumBlocking).splitTolerant).isNull { return }
         wasEmpty.reset()
         let hasFreeSlot: Bool = state.withLock { $0.machine.hasFreeSlot }
         checkQueues(in: partition)

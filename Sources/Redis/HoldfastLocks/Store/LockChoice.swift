@@ -22,8 +22,12 @@ package enum LockChoice: Sendable, Hashable {
         -> LockChoice?
     {
         let key: RedisArgument = LockKeys(prefix: store.configuration.key(prefix)).choice
-        let fields: [RedisReply] =
-            try await store.send(RedisCommand("HMGET", key, "nodes", "servers").idempotent).array ?? []
+        let command: RedisCommand = RedisCommand("HMGET", key, "nodes", "servers").idempotent
+        var fields: [RedisReply] = try await store.send(command.splitTolerant).array ?? []
+        // Idle clients read this too, and only a choice that seems absent may be on another shard.
+        if fields.first?.text == nil, store.configuration.partition != nil {
+            fields = try await store.send(command).array ?? []
+        }
         return fields.first?.text.map { LockChoice($0, servers: fields.last?.text) }
     }
 

@@ -21,15 +21,20 @@ struct SplitGate {
         (server, patience) = (configuration.address, configuration.commandTimeout)
     }
 
-    mutating func action(at now: Instant) -> Action {
+    /// - Parameter isTolerant: Whether all commands of the batch are ``RedisCommand/splitTolerant``.
+    mutating func action(at now: Instant, isTolerant: Bool) -> Action {
+        if !isTolerant { splits.keepAwake() }
         let since: Instant = heldSince.take() ?? now
         let message: String
         switch splits.verdict(slot, on: server, at: now) {
         case .whole: return .send
-        case .unknown where since.duration(to: now) < patience:
-            heldSince = since
-            return .hold
-        case .unknown: message = "the other shards did not say in time whether they have keys of the slot \(slot)"
+        case .resting where isTolerant: return .send
+        case .unknown, .resting:
+            guard since.duration(to: now) >= patience else {
+                heldSince = since
+                return .hold
+            }
+            message = "the other shards did not say in time whether they have keys of the slot \(slot)"
         case .split(let holder):
             message =
                 "the partition is moving, and \(holder) has some keys of its slot \(slot). If the move has stopped, "

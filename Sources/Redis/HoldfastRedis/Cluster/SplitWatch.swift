@@ -5,6 +5,9 @@ import Synchronization
 final class SplitWatch: Sendable {
     private static let interval: Duration = .milliseconds(400)
     private static let shortestInterval: Duration = .milliseconds(50)
+    /// The last answer of a shard stands if the shard goes down, so a guard that rests still gets surveys. The pause
+    /// between them is this long for each command of a survey, so that the rate of commands is the same in any cluster.
+    private static let restForCommand: Duration = .milliseconds(500)
 
     private struct Probes {
         /// Those that the present survey has used, by id and address.
@@ -34,6 +37,9 @@ final class SplitWatch: Sendable {
             await closeUnusedProbes()
             try? await runtime.sleep(until: began.advanced(by: Self.shortestInterval))
             await splits.demand.wait(until: began.advanced(by: Self.interval), runtime)
+            guard splits.rest() else { continue }
+            let commands: Int = results.reduce(0) { $0 + $1.question.slots.count }
+            await splits.demand.wait(until: began.advanced(by: Self.restForCommand * commands), runtime)
         }
         probes.withLock { probes in
             let used: [String: NodeProbe] = exchange(&probes.used, with: [:])

@@ -18,6 +18,8 @@ struct Outbox {
     private(set) var outstanding = 0
     private(set) var parked: [Promise<Void>] = []
     private(set) var closed: RedisError?
+    /// Whether all queued commands are ``RedisCommand/splitTolerant``.
+    private(set) var isSplitTolerant = true
     private var drainScheduled = false
 
     let maximumOutstanding: Int
@@ -33,9 +35,12 @@ struct Outbox {
         outstanding < maximumOutstanding && (bytes.readableBytes == 0 || bytes.readableBytes + size <= maximumBytes)
     }
 
-    mutating func append(_ command: [UInt8], suffix: [UInt8]?, _ waiter: Waiter?, replies: Int = 1) -> Admission {
+    mutating func append(
+        _ command: [UInt8], suffix: [UInt8]?, _ waiter: Waiter?, replies: Int = 1, isSplitTolerant: Bool = false
+    ) -> Admission {
         if let closed { return .closed(closed) }
         guard hasRoom(for: command.count + (suffix?.count ?? 0)) else { return .full }
+        if !isSplitTolerant { self.isSplitTolerant = false }
         bytes.writeBytes(command)
         if let suffix { bytes.writeBytes(suffix) }
         // A command without a waiter is one whose answer comes as a push (SUBSCRIBE).
@@ -54,6 +59,7 @@ struct Outbox {
             return false
         }
         swap(&bytes, &spare)
+        isSplitTolerant = true
         inFlight.append(contentsOf: waiters)
         waiters.removeAll(keepingCapacity: true)
         return true

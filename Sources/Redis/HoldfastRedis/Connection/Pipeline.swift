@@ -75,9 +75,12 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
     /// - Parameter replies: How many the waiter gets: more than one where the bytes are several commands.
     /// - Parameter holding: The caller is on the strand and drains the pipeline itself, soon.
     func append(
-        _ command: [UInt8], suffix: [UInt8]? = nil, _ waiter: Waiter?, replies: Int = 1, holding: Bool = false
+        _ command: [UInt8], suffix: [UInt8]? = nil, _ waiter: Waiter?, replies: Int = 1, holding: Bool = false,
+        isSplitTolerant: Bool = false
     ) -> Outbox.Admission {
-        let admission = outbox.withLock { $0.append(command, suffix: suffix, waiter, replies: replies) }
+        let admission = outbox.withLock {
+            $0.append(command, suffix: suffix, waiter, replies: replies, isSplitTolerant: isSplitTolerant)
+        }
         if case .queued(schedule: true) = admission, !holding { strand.execute { self.drain() } }
         return admission
     }
@@ -176,12 +179,17 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
     /// Hands what is queued to the stream. Without one, or while its peer takes nothing, that waits: ``opened(_:)`` and
     /// ``writabilityChanged()`` come back to it. So does the end of the commit barrier's wait, and of the gate's.
     func drain() {
-        while !ended, let stream, stream.isWritable, barrier?.isWaiting != true, passGate() {
+        while !ended, let stream, stream.isWritable, barrier?.isWaiting != true {
             recycleSpare()
             let before = inFlight.count
-            let (taken, unparked) = outbox.withLock { outbox in
-                (outbox.takeBatch(into: &spare, &inFlight), outbox.unparkIfRoom())
+            // The gate decides under the lock, so that no command joins a batch that has passed as tolerant.
+            let (action, taken, unparked) = outbox.withLock { outbox -> (SplitGate.Action?, Bool, [Promise<Void>]) in
+                // A subscriber reads no keys.
+                let action = onPush == nil ? gate?.action(at: runtime.now, isTolerant: outbox.isSplitTolerant) : nil
+                guard case .send = action ?? .send else { return (action, false, []) }
+                return (nil, outbox.takeBatch(into: &spare, &inFlight), outbox.unparkIfRoom())
             }
+            if let action { return stop(atGate: action) }
             for promise in unparked { promise.resolve(.success(())) }
             guard taken else { return }
             if before == 0 { watchdog.expects(at: runtime.now) }
@@ -194,26 +202,22 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
         }
     }
 
-    /// - Returns: Whether the next batch may be sent. If not, it waits or has been refused, and a drain follows.
-    private func passGate() -> Bool {
-        // A subscriber reads no keys.
-        guard onPush == nil, let action = gate?.action(at: runtime.now) else { return true }
+    /// Lets the next batch wait or refuses it. A drain follows.
+    private func stop(atGate action: SplitGate.Action) {
         switch action {
-        case .send: return true
+        case .send: preconditionFailure("this batch may pass")
         case .hold:
             gate?.splits.wait(ObjectIdentifier(self)) { [weak self, strand] in
                 strand.execute { [weak self] in self?.drain() }
             }
         case .refuse(let error):
             var refused: Deque<Waiter> = []
-            recycleSpare()
-            guard outbox.withLock({ $0.takeBatch(into: &spare, &refused) }) else { return false }
+            guard outbox.withLock({ $0.takeBatch(into: &spare, &refused) }) else { return }
             for waiter in refused { waiter.receive(.failed(error), server: server) }
             settle(refused.count)
             // In another turn, because a sink may repeat its command at once.
             strand.execute { self.drain() }
         }
-        return false
     }
 
     // A rare large batch must not keep its memory for ever.
@@ -331,7 +335,7 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
         case .lookAgain(let after): pause = after
         case .ask(let after):
             // An answer, whatever it says, proves life. In push mode it comes as a push.
-            _ = append(Self.ping, onPush == nil ? .nobody : nil)
+            _ = append(Self.ping, onPush == nil ? .nobody : nil, isSplitTolerant: true)
             pause = after
         case .dead(let silence):
             let message = "no answer for \(silence)"

@@ -6,6 +6,7 @@ public struct RedisCommand: Sendable, Hashable {
 
     /// Whether the command can safely be repeated after an unknown outcome. A client retries only such commands.
     public private(set) var isIdempotent = false
+    private(set) var isSplitTolerant = false
 
     /// Commands that wait at the server would stall everybody behind them on a shared connection.
     static let blockingNames: Set<String> = [
@@ -36,6 +37,14 @@ public struct RedisCommand: Sendable, Hashable {
     public var idempotent: RedisCommand {
         var copy = self
         copy.isIdempotent = true
+        return copy
+    }
+
+    /// The same command, marked as harmless in a partition that is split: it creates no key, and nothing is lost if it
+    /// takes a key on another shard for absent. Such commands alone do not keep a client asking all shards for splits.
+    package var splitTolerant: RedisCommand {
+        var copy = self
+        copy.isSplitTolerant = true
         return copy
     }
 

@@ -40,7 +40,13 @@ package enum RunIndexScript {
             local gone = call('SPOP', index .. ':gone', 100)
             for _, id in ipairs(gone) do sync(id) end
             if #gone == 100 then more = 1 end
+            local used = {}
             for _, status in ipairs({ \(RunStatus.allCases.map { "'\($0.rawValue)'" }.joined(separator: ", ")) }) do
+              if call('EXISTS', P .. ':hf:runs:' .. status, index .. ':' .. status .. ':all') > 0 then
+                used[#used + 1] = status
+              end
+            end
+            for _, status in ipairs(used) do
               local source, all = P .. ':hf:runs:' .. status, index .. ':' .. status .. ':all'
               local mark = call('HGET', index .. ':marks', status) or '-inf'
               local page = call('ZRANGEBYSCORE', source, mark, '+inf', 'WITHSCORES', 'LIMIT', 0, 100)
