@@ -250,10 +250,11 @@ bench-locks: setup-tools ## locks and their fairness beside C, other libraries, 
 		--seconds $(SECONDS_EACH) --rounds $(ROUNDS)
 
 .PHONY: test-costs
-test-costs: setup-tools ## count the instructions, allocations and system calls of a lock cycle and of a job
+test-costs: setup-tools ## count the instructions, allocations and system calls of locks, jobs, runs and steps
 	@scripts/setup.sh peers
 	$(SWIFT) build -c release --product holdfast
 	@python3 Benchmarks/costs/count.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
+	@python3 Benchmarks/costs/runs.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 
 bench-jobs: setup-tools ## jobs beside the limit of the scripts and other job queues, on the same Redis in one run
 	Benchmarks/peers/jobs.sh setup

@@ -2,6 +2,8 @@
 
 import asyncio
 import json
+import sys
+import time
 from collections import Counter
 
 import pytest
@@ -10,6 +12,7 @@ from support import PATIENCE, eventually, holdfast
 
 import holdfast_agents as hf
 from holdfast_agents._bridge.connection import Connection
+from holdfast_agents._program import find_program
 
 RUNS = 200
 
@@ -30,6 +33,17 @@ def put(order: int) -> int:
 def writes(run, count: int) -> None:
     for order in range(count):
         run.step(put, order)
+
+
+def echo(number: int) -> int:
+    return number
+
+
+@hf.workflow
+def echoes(run, count: int, lock: str | None = None) -> None:
+    options = {"lock": lock} if lock else {}
+    for number in range(count):
+        run.step(echo, number, **options)
 
 
 @pytest.fixture(scope="module")
@@ -96,3 +110,75 @@ def test_a_step_that_writes_takes_three_messages_and_its_reply_and_sends_no_scri
     each = {kind: count // RUNS for kind, count in messages.items() if count >= RUNS}
     assert each == {"steps": 1, "attempt": 1, "answer": 1, "reply": 1}
     assert not {"cmdstat_eval", "cmdstat_script|load"} & set(store.info("commandstats"))
+
+
+def counts(store, work):
+    """The scripts and all commands of the store, the bytes of its append-only file, and this thread's calls."""
+
+    def counters():
+        info = store.info("everything")
+        return [info["cmdstat_evalsha"]["calls"], info["total_commands_processed"], info["aof_current_size"]]
+
+    calls = Counter()
+    before = counters()
+    sys.setprofile(lambda frame, event, argument: calls.update([event]))
+    try:
+        work()
+    finally:
+        sys.setprofile(None)
+    return [late - early for early, late in zip(before, counters(), strict=True)] + [calls["call"]]
+
+
+@pytest.fixture(scope="module")
+def alone():
+    """A store that also grants the locks."""
+    with hf.LocalCluster(nodes=0) as local, hf.Client(directory=local.directory) as client:
+        status = json.loads(holdfast("cluster", "status", "--dir", local.directory, "--json"))
+        with redis.Redis.from_url(status["stores"][0]) as store:
+            # The store then writes each command to its file before it answers, and never shrinks the file.
+            store.config_set("appendfsync", "no")
+            store.config_set("auto-aof-rewrite-percentage", 0)
+            echoes.run(2, "order", client=client)
+            yield client, store
+
+
+@pytest.mark.parametrize(
+    ("size", "lock", "budgets"),
+    [
+        pytest.param(0, None, (3, 55, 4_700, 430), id="a run"),
+        pytest.param(10, None, (14, 185, 14_500, 3_400), id="a run of ten steps"),
+        pytest.param(10, "order", (44, 400, 19_000, 3_800), id="a run of ten steps under a lock"),
+    ],
+)
+def test_scripts_commands_written_bytes_and_calls_stay_within_their_budgets(alone, size, lock, budgets):
+    client, store = alone
+    # Timers add to the counts of a run that is slow, so each budget must hold for one of many runs.
+    least = [sys.maxsize] * len(budgets)
+    deadline = time.monotonic() + PATIENCE
+    while any(count > budget for count, budget in zip(least, budgets, strict=True)):
+        assert time.monotonic() < deadline, f"the counts {least} are above the budgets {budgets}"
+        least = list(map(min, least, counts(store, lambda: echoes.run(size, lock, client=client))))
+
+
+def test_an_idle_worker_and_gateway_send_six_shards_at_most_sixty_commands_a_second(launch, tmp_path):
+    status = json.loads(holdfast("cluster", "up", "--nodes", "1", "--shards", "6", "--dir", tmp_path, "--json"))
+    shards = [redis.Redis(port=member["port"]) for member in status["members"] if member["role"] == "store"]
+
+    def commands():
+        return sum(shard.info("stats")["total_commands_processed"] for shard in shards)
+
+    def is_quiet():
+        # This is a rate, so it needs time. The start of a process sends more, and a busy machine only lowers it.
+        began, before = time.monotonic(), commands()
+        time.sleep(5)
+        return commands() - before - len(shards) <= 60 * (time.monotonic() - began)
+
+    try:
+        worker = launch(find_program(), "worker", "default", "--dir", tmp_path)
+        gateway = launch(find_program(), "serve", "--port=0", "--dir", tmp_path)
+        assert any("started" in line for line in worker.stdout)
+        assert any("Serving at" in line for line in gateway.stdout)
+        eventually(is_quiet)
+        assert (worker.poll(), gateway.poll()) == (None, None)
+    finally:
+        holdfast("cluster", "down", "--dir", tmp_path)
