@@ -13,18 +13,18 @@ def echo(number: int) -> int:
     return number
 
 
-@hf.workflow
-def plain(run: hf.SyncRun, steps: int) -> None:
+def plain_steps(run: hf.SyncRun, steps: int) -> None:
     for number in range(steps):
         run.step(echo, number)
 
 
-@hf.workflow
-def locked(run: hf.SyncRun, steps: int) -> None:
+def locked_steps(run: hf.SyncRun, steps: int) -> None:
     for number in range(steps):
         run.step(echo, number, lock="order")
 
 
+plain = hf.workflow(plain_steps)
+locked = hf.workflow(locked_steps)
 WORK: dict[str, Callable[[int], object]] = {
     "a run": lambda repeats: [plain.run(0) for _ in range(repeats)],
     "a step": lambda repeats: [plain.run(STEPS) for _ in range(repeats // STEPS)],
