@@ -11,8 +11,8 @@ FSYNC ?= never
 PREFIX ?= /usr/local
 DESTDIR ?=
 # Of make test-release. test-install makes the packages.
-PARTS ?= test-slow test-upgrade test-pythons test-frameworks other-locks known-races test-service test-costs \
-	test-install test-docker
+PARTS ?= test-slow test-upgrade test-pythons test-frameworks other-locks known-races test-service test-small-lock \
+	test-costs test-install test-docker
 # `make` lists these first.
 EVERYDAY := demo build check test-core test-quick test test-python format docs package
 # Of make test-quick: the beginnings of the names of its tests.
@@ -132,6 +132,10 @@ test-pythons: setup ## the core tests of the Python package on the oldest and th
 .PHONY: test-service
 test-service: setup ## build the Swift guide's service outside the checkout, from a git URL, and test it
 	@scripts/test-service.sh
+
+.PHONY: test-small-lock
+test-small-lock: setup ## build a program with only a lock and a fenced value from a git URL, and run it
+	@scripts/test-small-lock.sh
 
 test-llm: setup-tools ## test the clients of models with a real one: URL=…/v1 MODEL=NAME, or FOLDER=PATH with a .gguf
 	@scripts/test-llm.sh

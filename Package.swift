@@ -64,6 +64,7 @@ let package = Package(
         .library(name: "HoldfastRedis", targets: ["HoldfastRedis"]),
         .library(name: "HoldfastRedisTLS", targets: ["HoldfastRedisTLS"]),
         .library(name: "HoldfastLocks", targets: ["HoldfastLocks"]),
+        .library(name: "HoldfastFencing", targets: ["HoldfastFencing"]),
         .library(name: "HoldfastResources", targets: ["HoldfastResources"]),
         .library(name: "HoldfastSQLite", targets: ["HoldfastSQLite"]),
         .library(name: "HoldfastHTTPResource", targets: ["HoldfastHTTPResource"]),
@@ -143,13 +144,13 @@ add(
     [
         module(
             "HoldfastRedis",
-            ["CHiredis", "HoldfastProcess", "HoldfastRuntime", "HoldfastValues", log, nioCore, nioPosix, nioTLS, deque]
-        ),
+            ["CHiredis", "HoldfastRuntime", "HoldfastValues", log, nioCore, nioPosix, nioTLS, deque]),
         module("HoldfastRedisTLS", ["HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", nioCore, nioSSL]),
         module("HoldfastLocks", ["HoldfastRedis", "HoldfastRuntime", "HoldfastValues", log, deque, metrics, tracing]),
+        module("HoldfastFencing", ["HoldfastLocks", "HoldfastRedis", "HoldfastRuntime"]),
         module(
             "HoldfastResources",
-            ["HoldfastDigest", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", nioPosix]),
+            ["HoldfastDigest", "HoldfastFencing", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", nioPosix]),
         module("HoldfastConformance", ["HoldfastLocks", "HoldfastResources"]),
         module("HoldfastSQLite", ["HoldfastDigest", "HoldfastLocks", "HoldfastResources", "HoldfastRuntime", sqlite]),
         module("HoldfastHTTPResource", ["HoldfastHTTP", "HoldfastLocks", "HoldfastResources"]),
@@ -447,8 +448,8 @@ add(
         tests(
             "HoldfastResourcesTests",
             [
-                "HoldfastCluster", "HoldfastConformance", "HoldfastLocks", "HoldfastRedis", "HoldfastResources",
-                "TestWorld",
+                "HoldfastCluster", "HoldfastConformance", "HoldfastDigest", "HoldfastFencing", "HoldfastLocks",
+                "HoldfastRedis", "HoldfastResources", "TestWorld",
             ]),
         tests(
             "HoldfastSQLiteTests",

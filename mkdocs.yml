@@ -95,6 +95,7 @@ nav:
       - agents.md
       - swift-workflows.md
       - swift-jobs.md
+      - swift-locks-alone.md
   - Jobs:
       - jobs.md
       - moving-from-rq.md

@@ -22,9 +22,10 @@ status=0
 while read -r module; do
     echo "api-docs: $module" >&2
     mkdir "$work/$module"
-    # These modules are no products, so users find their names in the module that exports them.
+    # Users find the names of these modules in the module that exports them.
     parts=HoldfastValues
     [[ "$module" != HoldfastAgents ]] || parts=HoldfastRunCore,HoldfastModels,HoldfastRunStore,HoldfastRunArchive
+    [[ "$module" != HoldfastResources ]] || parts=HoldfastFencing
     "$tools/swift-symbolgraph-extract" -module-name "$module" -I "$built/Modules" -output-dir "$work/$module" \
         -module-cache-path "$built/ModuleCache" -target "$(basename "$(dirname "$built")")" \
         -minimum-access-level public -skip-synthesized-members -skip-inherited-docs -emit-extension-block-symbols \

@@ -1,5 +1,4 @@
 import Foundation
-import HoldfastProcess
 public import HoldfastRuntime
 import Synchronization
 
@@ -51,32 +50,31 @@ public final class RedisPasswordSource: Sendable {
     /// The content of a file, without the line ends around it.
     public static func file(_ path: String, refreshInterval: Duration = .seconds(60)) -> RedisPasswordSource {
         RedisPasswordSource(refreshInterval: refreshInterval) {
-            let bytes: Data
-            do {
-                bytes = try FileHandle(forReadingFrom: URL(filePath: path)).read(upToCount: mostBytes + 1) ?? Data()
-            } catch { throw Failure(reason: "the file \(path) cannot be read (\(error.systemReason))") }
-            return try password(in: Array(bytes), from: "the file \(path)")
+            let bytes: [UInt8]
+            do { bytes = try Linux.contents(ofFile: path, atMost: mostBytes + 1) } catch {
+                throw Failure(reason: "the file \(path) cannot be read (\(error))")
+            }
+            return try password(in: bytes, from: "the file \(path)")
         }
     }
 
     /// The output of a command line of `/bin/sh`, without the line ends around it. Its standard error is discarded.
     public static func command(_ line: String, refreshInterval: Duration = .seconds(60)) -> RedisPasswordSource {
         RedisPasswordSource(refreshInterval: refreshInterval) {
-            var command: Command = Command("/bin/sh", ["-c", line])
-            (command.output, command.error, command.grouping) = (.pipe, .null, .ownGroup)
-            (command.keepsGroup, command.leavesTerminal) = (true, true)
-            let child: ChildProcess = try await ChildProcess.start(command)
-            defer { child.releaseGroup() }
-            let (bytes, status): ([UInt8], ExitStatus)
-            do {
-                bytes = try await child.output?.readAll(limit: mostBytes) ?? []
-                status = try await child.waitUnlessCancelled()
-            } catch {
-                child.killGroup()
-                _ = await child.wait()
-                throw Failure(reason: "the command printed more than \(mostBytes) bytes")
+            let shell = try Linux.Shell(line)
+            let (bytes, status) = try await withTaskCancellationHandler {
+                try await withCheckedThrowingContinuation { continuation in
+                    Thread.detachNewThread {
+                        continuation.resume(with: Result { try shell.finish(reading: mostBytes + 1) })
+                    }
+                }
+            } onCancel: {
+                shell.kill()
             }
-            guard status.isSuccess else { throw Failure(reason: "the command failed (\(status)): run it to see why") }
+            guard let status else { throw Failure(reason: "the command printed more than \(mostBytes) bytes") }
+            guard status == 0 else {
+                throw Failure(reason: "the command failed (exit status \(status)): run it to see why")
+            }
             return try password(in: bytes, from: "the command's output")
         }
     }

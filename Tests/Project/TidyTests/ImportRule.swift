@@ -14,7 +14,7 @@ extension Rule {
     }
 
     /// The names that stand in each target's declaration in Package.swift, by the target's own name.
-    private static let dependencies: [String: Set<String>] = {
+    static let dependencies: [String: Set<String>] = {
         let path = Repository.root.appending(path: "Package.swift")
         guard let manifest = try? String(contentsOf: path, encoding: .utf8) else { return [:] }
         var found: [String: Set<String>] = [:]

@@ -1,5 +1,5 @@
-import Glibc
 public import HoldfastRedis
+import HoldfastRuntime
 
 /// How a client reaches a lock cluster. All clients must list the same nodes in the same order.
 public struct LockClusterConfiguration: Sendable, Hashable {
@@ -119,10 +119,5 @@ public struct LockClusterConfiguration: Sendable, Hashable {
         }
     }
 
-    private static let processLabel: String = {
-        var name = [CChar](repeating: 0, count: 65)
-        let isKnown = gethostname(&name, name.count - 1) == 0
-        let text = String(decoding: name.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
-        return "\(isKnown && !text.isEmpty ? text : "unknown"):\(getpid())"
-    }()
+    private static let processLabel: String = "\(Linux.hostName ?? "unknown"):\(Linux.processID)"
 }

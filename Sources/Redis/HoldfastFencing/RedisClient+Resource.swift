@@ -1,9 +1,9 @@
-import HoldfastRedis
+package import HoldfastRedis
 
 extension RedisClient {
     /// Runs one of the resources' scripts. All may be repeated: raising a fence is monotone, and a write is remembered
     /// by its idempotency key.
-    func step(
+    package func step(
         _ script: RedisScript, _ keys: [RedisArgument], _ arguments: [RedisArgument]
     ) async throws(ResourceError) -> RedisReply {
         do throws(RedisError) {
@@ -14,7 +14,7 @@ extension RedisClient {
     }
 
     /// A reply that none of our scripts gives.
-    func unexpected(_ reply: RedisReply) -> ResourceError {
+    package func unexpected(_ reply: RedisReply) -> ResourceError {
         .unavailable(StoreError(.failed, .unknown, "not the script's reply: \(reply)", at: server))
     }
 }

@@ -1,5 +1,4 @@
 import FoundationEssentials
-import HoldfastDigest
 public import HoldfastLocks
 public import HoldfastRedis
 
@@ -54,7 +53,7 @@ public struct FencedValue<Value: Codable & Sendable>: Sendable {
         key: String, ttl: Duration = .seconds(10), wait: LockWait = .upTo(.seconds(60)),
         _ change: @escaping @Sendable (inout Value) async throws -> Result
     ) async throws -> Result {
-        let once: IdempotencyKey = try IdempotencyKey(key.utf8.count > 256 ? SHA256.hex(of: Array(key.utf8)) : key)
+        let once = try IdempotencyKey(key.utf8.count > 256 ? PortableSHA256.hex(of: key) : key)
         var attempt: Int = 1
         while true {
             do {
