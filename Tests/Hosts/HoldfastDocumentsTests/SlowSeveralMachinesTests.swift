@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastAgents
+import HoldfastCluster
 import HoldfastDocuments
 import HoldfastProcess
 import HoldfastRedis
@@ -103,7 +104,7 @@ struct SlowSeveralMachinesTests {
             chmod(directory, 0o755)
             defer { for path in files + [library] { chmod(path, 0o755) } }
             func holdfast(_ words: String...) async throws -> Invocation {
-                let words = PostgresServer.asOrdinaryUser + [program, "documents"] + words + ["--library", library]
+                let words = TemporaryPostgres.asOrdinaryUser + [program, "documents"] + words + ["--library", library]
                 return try await Invocation.run(Array(words.dropFirst()), program: words[0], in: directory)
             }
             let found = try await holdfast("search", "c", "refunds")

@@ -130,8 +130,9 @@ import Testing
             )
             #expect(try await manuals.search("new").count == 8)
 
-            try server.sql("CREATE ROLE reader LOGIN IN ROLE pg_read_all_data")
-            let reader = try await DocumentLibrary(server.url.replacing("app:", with: "reader:")).collection("manuals")
+            try server.sql("CREATE ROLE reader LOGIN PASSWORD 'sesame' IN ROLE pg_read_all_data")
+            let readersURL = server.url.replacing(/verify:\w+/, with: "reader:sesame")
+            let reader = try await DocumentLibrary(readersURL).collection("manuals")
             #expect(try await reader.search("new").count == 8)
             await #expect(throws: DocumentError.self) { try await reader.remove("a") }
 

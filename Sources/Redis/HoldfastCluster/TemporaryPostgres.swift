@@ -7,6 +7,11 @@ package struct TemporaryPostgres {
     private static let nobody: UInt32 = 65534
     private static let startLimit: Duration = .seconds(30)
 
+    /// The words before a command of PostgreSQL, which refuses to run as root, as many CI jobs do.
+    package static let asOrdinaryUser: [String] =
+        getuid() == 0
+        ? ["setpriv", "--reuid", "\(nobody)", "--regid", "\(nobody)", "--clear-groups", "--pdeathsig", "keep"] : []
+
     /// The folder of `initdb` and `postgres`.
     private let programs: String
     private let directory: String
@@ -17,26 +22,26 @@ package struct TemporaryPostgres {
     package static var isInstalled: Bool { (try? findPrograms()) != nil }
 
     /// Runs `body` with the server's URL. Afterwards the server has ended, and its data is gone.
-    package static func with<Value>(runtime: any Runtime, _ body: (String) async throws -> Value) async throws -> Value
-    {
+    /// - Parameter programs: The folder of the server's programs. Nil finds those of the machine.
+    package static func with<Value>(
+        programs: String? = nil, runtime: any Runtime = LiveRuntime(), _ body: (String) async throws -> Value
+    ) async throws -> Value {
         let directory: String = FileManager.default.temporaryDirectory.path + "/holdfast-" + runtime.randomHex(bytes: 8)
-        let server: TemporaryPostgres = TemporaryPostgres(
-            programs: try findPrograms(), directory: directory, runtime: runtime)
+        let server = TemporaryPostgres(programs: try programs ?? findPrograms(), directory: directory, runtime: runtime)
         try FileManager.default.createDirectory(
             atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let password: String = runtime.randomHex(bytes: 16)
         try await server.initialize(password: password)
-        let reserve: PortReserve = try PortReserve()
-        reserve.release()
+        let port = try FreePort.choose(avoiding: [], runtime: runtime)
         let process: ChildProcess = try await ChildProcess.start(
             server.command(
                 "postgres",
-                ["-D", "data", "-F", "-h", "127.0.0.1", "-p", "\(reserve.port)", "-k", "", "-N", "300"]))
+                ["-D", "data", "-F", "-h", "127.0.0.1", "-p", "\(port)", "-k", "", "-N", "300"]))
         let result: Result<Value, any Error>
         do {
-            try await server.awaitStart(of: process, port: reserve.port)
-            result = .success(try await body("postgresql://verify:\(password)@127.0.0.1:\(reserve.port)/postgres"))
+            try await server.awaitStart(of: process, port: port)
+            result = .success(try await body("postgresql://verify:\(password)@127.0.0.1:\(port)/postgres"))
         } catch { result = .failure(error) }
         // This is PostgreSQL's fast shutdown.
         process.signal(.interrupt)
@@ -45,16 +50,16 @@ package struct TemporaryPostgres {
     }
 
     /// Debian keeps the server's programs out of `PATH`.
-    private static func findPrograms() throws(ChaosError) -> String {
+    private static func findPrograms() throws(ClusterError) -> String {
         if let path = try? Executable.find("initdb") {
             return URL(fileURLWithPath: path).resolvingSymlinksInPath().deletingLastPathComponent().path
         }
         let versions: [String] = (try? FileManager.default.contentsOfDirectory(atPath: "/usr/lib/postgresql")) ?? []
         let folders: [String] = versions.compactMap { Int($0) }.sorted().map { "/usr/lib/postgresql/\($0)/bin" }
         guard let folder = folders.last(where: { FileManager.default.isExecutableFile(atPath: $0 + "/initdb") }) else {
-            throw ChaosError(
-                "the adapter needs PostgreSQL, and there is no initdb here: install the server, or give "
-                    + "--nodes postgresql://…")
+            throw .didNotStart(
+                member: "PostgreSQL", reason: "there is no initdb here: install the server, or give the URL of one",
+                log: "")
         }
         return folder
     }
@@ -69,7 +74,7 @@ package struct TemporaryPostgres {
             "--no-sync",
         ]
         guard await (try ChildProcess.start(command("initdb", arguments))).wait().isSuccess else {
-            throw ChaosError("initdb has failed").quoting(log: log)
+            throw failure("initdb has failed")
         }
     }
 
@@ -78,17 +83,20 @@ package struct TemporaryPostgres {
         let check: Command = command("pg_isready", ["-q", "-h", "127.0.0.1", "-p", "\(port)", "-U", "verify"])
         while await !(try ChildProcess.start(check)).wait().isSuccess {
             guard server.isRunning, runtime.now < deadline else {
-                throw ChaosError("PostgreSQL has not started").quoting(log: log)
+                throw failure("it takes no connections")
             }
             try await runtime.sleep(for: .milliseconds(50))
         }
     }
 
-    /// PostgreSQL refuses to run as root, which many CI jobs are.
+    private func failure(_ reason: String) -> ClusterError {
+        let lines = String(decoding: FileManager.default.contents(atPath: log) ?? Data(), as: UTF8.self)
+        return .didNotStart(
+            member: "PostgreSQL", reason: reason, log: lines.split(separator: "\n").suffix(5).joined(separator: "\n"))
+    }
+
     private func command(_ program: String, _ arguments: [String]) -> Command {
-        let user: String = "\(Self.nobody)"
-        let asNobody: [String] = ["setpriv", "--reuid", user, "--regid", user, "--clear-groups", "--pdeathsig", "keep"]
-        let words: [String] = (getuid() == 0 ? asNobody : []) + ["\(programs)/\(program)"] + arguments
+        let words = Self.asOrdinaryUser + ["\(programs)/\(program)"] + arguments
         var command: Command = Command(words[0], Array(words.dropFirst()))
         command.directory = directory
         command.output = .null
