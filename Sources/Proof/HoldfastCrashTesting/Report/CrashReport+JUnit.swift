@@ -4,29 +4,16 @@ import HoldfastRaces
 extension CrashReport {
     /// The XML that CI servers read, with a test case for each run.
     package var junit: String {
-        let escape: (String) -> String = JUnitReport.escape
-        let cases: [String] = runs.map { run in
-            let head: String =
-                "    <testcase classname=\"\(escape(file))\" name=\"\(run.name)\" time=\"\(run.seconds)\""
-            if run.outcome.isAcceptable { return head + "/>" }
-            let tag: String = run.outcome == .undecided ? "error" : "failure"
+        let cases = runs.map { run in
+            if run.outcome.isAcceptable { return JUnitSuite.Case(run.name, in: file, seconds: run.seconds) }
             let lines: [String?] =
                 [run.cause, run.order] + run.timeline.map(\.line) + ["Repeat it: \(run.command)", run.output]
-            return "\(head)>\n      <\(tag) type=\"\(run.outcome.rawValue)\" message=\"\(escape(run.finding ?? ""))\">"
-                + "\(escape(lines.compactMap(\.self).joined(separator: "\n")))</\(tag)>\n    </testcase>"
+            return JUnitSuite.Case(
+                run.name, in: file, run.outcome == .undecided ? .error : .failure, kind: run.outcome.rawValue,
+                message: run.finding ?? "", details: lines.compactMap(\.self).joined(separator: "\n"),
+                seconds: run.seconds)
         }
-        let errors: Int = runs.count { $0.outcome == .undecided }
-        return """
-            <?xml version="1.0" encoding="UTF-8"?>
-            <testsuites>
-              <testsuite name="\(escape(file)) seed \(seed)" tests="\(runs.count)" \
-            failures="\(failures.count - errors)" errors="\(errors)" time="\(seconds)">
-            \(cases.joined(separator: "\n"))
-                <system-out>\(escape(notes.joined(separator: "\n")))</system-out>
-              </testsuite>
-            </testsuites>
-
-            """
+        return JUnitSuite.document([JUnitSuite("\(file) seed \(seed)", cases, notes: notes, seconds: seconds)])
     }
 }
 

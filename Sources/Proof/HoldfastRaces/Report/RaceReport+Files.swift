@@ -19,20 +19,11 @@ extension RaceReport {
 
     /// The report in the XML that CI servers read.
     public var junit: String {
-        let tag: String = hasPassed ? "system-out" : verdict == .invalid ? "failure" : "error"
-        let message: String = hasPassed ? "" : " message=\"\(escape(headline))\""
-        return """
-            <?xml version="1.0" encoding="UTF-8"?>
-            <testsuites>
-              <testsuite name="races" tests="1" failures="\(verdict == .invalid ? 1 : 0)" \
-            errors="\(verdict == .unknown ? 1 : 0)" time="\(seconds)">
-                <testcase classname="races" name="the callers end as in a serial order" time="\(seconds)">
-                  <\(tag)\(message)>\(escape(description))</\(tag)>
-                </testcase>
-              </testsuite>
-            </testsuites>
-
-            """
+        let search = JUnitSuite.Case(
+            "the callers end as in a serial order", in: "races",
+            hasPassed ? .passed : verdict == .invalid ? .failure : .error, message: headline, details: description,
+            seconds: seconds)
+        return JUnitSuite.document([JUnitSuite("races", [search], seconds: seconds)])
     }
 
     private static let style: String = """
