@@ -7,7 +7,8 @@ import pytest
 from support import PATIENCE, execute, holdfast, until_asked
 
 import holdfast_agents as hf
-from holdfast_agents._adapters.conversation import AskedCall, ModelTurn, masked, raise_if_ended, record_turn
+from holdfast_agents._adapters.conversation import AskedCall, ModelTurn, raise_if_ended, record_turn
+from holdfast_agents._adapters.masks import masked, masked_before_start
 
 SECRET = "sk-0123456789abcdef"
 
@@ -186,3 +187,13 @@ def test_code_without_steps_learns_of_a_cancellation(client, name):
     with pytest.raises(hf.RunFailed, match="cancelled"):
         execute(name, code)
     assert passed == [0]
+
+
+def test_a_secret_is_masked_whole_and_as_python_writes_it_in_json(client, name):
+    secrets = {"short": "pässword", "long": 'pässword-"2"'}
+    text = json.dumps([secrets["long"], secrets["short"]])
+    expected = '["{context.long}", "{context.short}"]'
+    assert masked_before_start(secrets, text) == expected
+    packed = []
+    hf.run_sync(name, lambda run: packed.append(masked(run.aio, text)), id=name, secrets=secrets)
+    assert packed == [expected]

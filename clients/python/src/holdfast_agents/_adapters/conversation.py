@@ -127,10 +127,3 @@ def own_thread(run: Run, namespace: str, thread: str) -> None:
         return
     fields = {"run": run.id, "namespace": namespace, "thread": thread, "token": run.token}
     finish(run._execution.owner.connection.call(True, "run.checkpoints", **fields))
-
-
-def masked(run: Run, text: str) -> str:
-    """Replace the run's secrets, in the forms that the engine knows, before a text is packed where it cannot look."""
-    for secret, mask in run._execution.event["masks"]:
-        text = text.replace(secret, mask)
-    return text

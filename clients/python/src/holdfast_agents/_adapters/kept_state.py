@@ -22,7 +22,7 @@ from .._values.encoding import is_model
 from .._values.references import Reference, weak_reference
 from .._values.results import record, replay
 from .._values.snapshots import Path, Snapshot
-from .conversation import masked
+from .masks import masked
 from .shared_objects import claim
 
 STATE: str = "state"

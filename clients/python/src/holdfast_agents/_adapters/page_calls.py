@@ -11,8 +11,8 @@ from weakref import WeakKeyDictionary
 import holdfast_agents as hf
 
 from .._execution import recording
-from .conversation import masked
 from .journal_steps import journal_steps
+from .masks import masked
 from .page_items import mark_failed, unmark_failed, unordered_items
 from .pages import UNKNOWN, Effect, call_digest
 from .tool_steps import Outcome, ToolStep

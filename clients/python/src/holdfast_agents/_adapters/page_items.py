@@ -13,7 +13,7 @@ import holdfast_agents as hf
 from .._execution.emitter import Emitter
 from .._values.encoding import to_json
 from ..emitting import Part
-from .conversation import masked
+from .masks import masked
 from .pages import FAILED, ITEM, PAGE
 from .tool_steps import as_text, beginning
 

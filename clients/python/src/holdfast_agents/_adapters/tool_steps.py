@@ -23,8 +23,8 @@ from .._values.encoding import to_json
 from . import answers
 from .answers import Place
 from .authors import SharedState
-from .conversation import masked
 from .kept_state import STATE, KeptState
+from .masks import masked
 
 Role = Literal["request", "bookkeeping"] | None
 _T = TypeVar("_T")

@@ -30,8 +30,9 @@ from langgraph.types import Command
 
 import holdfast_agents as hf
 
-from .._adapters.conversation import Streaming, masked, own_thread
+from .._adapters.conversation import Streaming, own_thread
 from .._adapters.kept_state import KeptState
+from .._adapters.masks import masked
 from .._adapters.pages import is_derived
 from .._adapters.tool_steps import Outcome
 from .._execution.recording import setting

@@ -19,6 +19,7 @@ import holdfast_agents as hf
 from .._adapters import contract
 from .._adapters.conversation import Streaming
 from .._adapters.kept_state import KeptState
+from .._adapters.masks import masked_before_start
 from .._adapters.pages import is_derived
 from .._adapters.stored_calls import StoredCall
 from .._adapters.tool_steps import digest, numbered, shown
@@ -185,10 +186,7 @@ class Request:
         return replace(self._agent.order(self.call, described, options), is_unnamed=is_unnamed)
 
     def _mask(self, text: str) -> str:
-        """The run's own masks come only with its execution, when its input is already stored."""
-        for name, secret in (self._options.secrets or {}).items():
-            text = text.replace(secret, f"{{context.{name}}}") if secret else text
-        return text
+        return masked_before_start(self._options.secrets, text)
 
     def _unfinished(self) -> Any:
         """The thread's latest request, if it is the one that None continues."""

@@ -9,7 +9,8 @@ from agents import SessionSettings, TResponseInputItem
 
 import holdfast_agents as hf
 
-from .._adapters.conversation import masked, own_map
+from .._adapters.conversation import own_map
+from .._adapters.masks import masked
 from ._open_calls import _NAMESPACE, session_map
 
 _ITEMS: str = "item/"

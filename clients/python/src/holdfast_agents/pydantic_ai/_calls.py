@@ -15,7 +15,7 @@ import holdfast_agents as hf
 
 from .._adapters.answers import Place, place_among
 from .._adapters.authors import SharedState, as_json, validated
-from .._adapters.conversation import masked
+from .._adapters.masks import masked
 from .._adapters.page_calls import PageCall
 from .._adapters.tool_steps import Outcome, ToolStep, as_text, digest, numbered
 from .._rules import CallRules

@@ -16,7 +16,8 @@ from pydantic_ai import ModelMessage, ModelMessagesTypeAdapter, ModelRequest, Mo
 
 import holdfast_agents as hf
 
-from .._adapters.conversation import masked, own_map, own_thread
+from .._adapters.conversation import own_map, own_thread
+from .._adapters.masks import masked
 from .._adapters.tool_steps import digest, own_step
 
 HISTORY: str = "message_history"

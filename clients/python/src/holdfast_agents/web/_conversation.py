@@ -11,6 +11,7 @@ from typing import Any
 import holdfast_agents as hf
 
 from .._adapters import contract
+from .._adapters.masks import masked_before_start
 from .._adapters.pages import PAGE, PageAgent, Pending, Turn, derived_id, is_derived, page_agent
 from .._adapters.tool_steps import beginning
 from .._client.options import Order, RunOptions
@@ -46,13 +47,9 @@ class Route:
         )
 
     def masked(self, turn: Turn) -> Turn:
-        """The run's own masks come only with its execution, when the turn is already stored."""
         if not self.options.secrets:
             return turn
-        text: str = json.dumps(asdict(turn))
-        for name, secret in self.options.secrets.items():
-            text = text.replace(json.dumps(secret)[1:-1], f"{{context.{name}}}") if secret else text
-        return Turn(**json.loads(text))
+        return Turn(**json.loads(masked_before_start(self.options.secrets, json.dumps(asdict(turn)))))
 
 
 class Conversation:

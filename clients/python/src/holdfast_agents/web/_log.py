@@ -16,7 +16,8 @@ from typing import Any
 
 import holdfast_agents as hf
 
-from .._adapters.conversation import masked, own_map, own_thread
+from .._adapters.conversation import own_map, own_thread
+from .._adapters.masks import masked
 from .._adapters.pages import Memory, Start
 from ._chat import ROOT, Chat, Entry
 
