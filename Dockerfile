@@ -26,6 +26,7 @@ COPY Benchmarks Benchmarks
 COPY Examples Examples
 COPY Tests Tests
 COPY chaos chaos
+COPY clients/python/src/holdfast_agents/postgres clients/python/src/holdfast_agents/postgres
 RUN swift build --configuration release --product holdfast
 COPY LICENSE ./
 COPY clients/python/src clients/python/src

@@ -77,6 +77,7 @@ let package = Package(
         .library(name: "HoldfastGateway", targets: ["HoldfastGateway"]),
         .library(name: "HoldfastAgents", targets: ["HoldfastAgents"]),
         .library(name: "HoldfastWorkflows", targets: ["HoldfastWorkflows"]),
+        .library(name: "HoldfastTransactions", targets: ["HoldfastTransactions"]),
         .library(name: "HoldfastCelery", targets: ["HoldfastCelery"]),
         .library(name: "HoldfastMCP", targets: ["HoldfastMCP"]),
         .library(name: "HoldfastDocuments", targets: ["HoldfastDocuments"]),
@@ -226,6 +227,12 @@ add(
                 "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastResources", "HoldfastRuntime", "HoldfastValues", "HoldfastWorkflows",
             ]),
+        module(
+            "HoldfastTransactions",
+            [
+                "HoldfastAgents", "HoldfastBridge", "HoldfastDigest", "HoldfastPostgres", "HoldfastRedis",
+                "HoldfastRuntime", "HoldfastWorkflows", log,
+            ], resources: [.embedInCode("holdfast.sql")]),
         module(
             "HoldfastCelery",
             [
@@ -394,6 +401,14 @@ add(
                 "AgentFaults", "HoldfastAgentFiles", "HoldfastAgents", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastProcess", "HoldfastRedis", "JobFaults",
             ]),
+        // A worker for the tests to kill at a statement of its transaction.
+        module("TransactionFaults", ["HoldfastTransactions", "HoldfastWorkflows"]),
+        program(
+            "transaction-worker",
+            [
+                "HoldfastAgents", "HoldfastJobs", "HoldfastRedis", "HoldfastTransactions", "HoldfastWorkflows",
+                "TransactionFaults",
+            ]),
         // A parent for the tests to kill: what it starts must die with it.
         program("holdfast-fixture", ["HoldfastCluster", "HoldfastProcess", "HoldfastRuntime"]),
         // All parsers of what comes from outside, for ParserTests and for `make fuzz`.
@@ -523,6 +538,13 @@ add(
                 "HoldfastProcess", "HoldfastRedis", "HoldfastRunCore", "HoldfastRuntime", "HoldfastTesting",
                 "HoldfastWorkflows", "LocalHTTPServer", "TestWorld", httpTypes, log, nioCore, nioHTTP1, nioPosix,
                 nioWebSocket,
+            ]),
+        tests(
+            "HoldfastTransactionsTests",
+            [
+                "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastMain", "HoldfastProcess", "HoldfastRedis",
+                "HoldfastRuntime", "HoldfastTesting", "HoldfastTransactions", "HoldfastWorkflows", "TestWorld",
+                "TransactionFaults", "transaction-worker",
             ]),
         tests(
             "HoldfastAgentFilesTests",

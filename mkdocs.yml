@@ -94,6 +94,7 @@ nav:
       - swift.md
       - agents.md
       - swift-workflows.md
+      - swift-transactions.md
       - swift-jobs.md
       - swift-locks-alone.md
   - Jobs:

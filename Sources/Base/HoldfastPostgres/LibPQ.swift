@@ -28,6 +28,8 @@ struct LibPQ: Sendable {
     let resultErrorField: @convention(c) (OpaquePointer, Int32) -> Text?
     let rowCount: @convention(c) (OpaquePointer) -> Int32
     let columnCount: @convention(c) (OpaquePointer) -> Int32
+    let columnName: @convention(c) (OpaquePointer, Int32) -> Text?
+    let columnType: @convention(c) (OpaquePointer, Int32) -> UInt32
     let value: @convention(c) (OpaquePointer, Int32, Int32) -> UnsafeRawPointer?
     let length: @convention(c) (OpaquePointer, Int32, Int32) -> Int32
     let isNull: @convention(c) (OpaquePointer, Int32, Int32) -> Int32
@@ -61,6 +63,8 @@ struct LibPQ: Sendable {
         resultErrorField = try function("PQresultErrorField")
         rowCount = try function("PQntuples")
         columnCount = try function("PQnfields")
+        columnName = try function("PQfname")
+        columnType = try function("PQftype")
         value = try function("PQgetvalue")
         length = try function("PQgetlength")
         isNull = try function("PQgetisnull")

@@ -28,6 +28,8 @@ package final class PostgresConnection: @unchecked Sendable {
 
     package struct Row: Sendable {
         package let columns: [Data?]
+        /// The name of each column, and the OID of its type.
+        package let header: [(name: String, type: UInt32)]
 
         package func text(_ column: Int) -> String? { columns[column].map { String(decoding: $0, as: UTF8.self) } }
         package func number(_ column: Int) -> Int64? { text(column).flatMap { Int64($0) } }
@@ -122,6 +124,10 @@ package final class PostgresConnection: @unchecked Sendable {
         defer { result.map(library.clear) }
         // PGRES_COMMAND_OK and PGRES_TUPLES_OK.
         guard let result, [1, 2].contains(library.resultStatus(result)) else { throw failure(result) }
+        let header = (0..<library.columnCount(result)).map { column in
+            let name = library.columnName(result, column).map { String(cString: $0) }
+            return (name: name ?? "", type: library.columnType(result, column))
+        }
         return (0..<library.rowCount(result)).map { row in
             Row(
                 columns: (0..<library.columnCount(result)).map { column in
@@ -130,7 +136,7 @@ package final class PostgresConnection: @unchecked Sendable {
                         return nil
                     }
                     return Data(bytes: bytes, count: Int(library.length(result, row, column)))
-                })
+                }, header: header)
         }
     }
 
@@ -140,9 +146,9 @@ package final class PostgresConnection: @unchecked Sendable {
         }
         let message: String = field("M") ?? Self.complaint(library, handle)
         switch field("C") {
-        case "3F000", "42P01": return PostgresError(.missingTable, message, isRefusal: true)
+        case "3F000", "42P01": return PostgresError(.missingTable, message, isRefusal: true, sqlState: field("C"))
         // An error that ends the session may come after the commit.
-        default: return PostgresError(.failed, message, isRefusal: field("V") == "ERROR")
+        default: return PostgresError(.failed, message, isRefusal: field("V") == "ERROR", sqlState: field("C"))
         }
     }
 

@@ -16,8 +16,11 @@ package struct PostgresError: Error, Sendable, Hashable {
     package let message: String
     /// Whether the server has refused the statement, which then has had no effect.
     package let isRefusal: Bool
+    /// Nil if the error does not come from the server.
+    package let sqlState: String?
 
-    init(_ code: Code, _ message: String, isRefusal: Bool = false) {
+    init(_ code: Code, _ message: String, isRefusal: Bool = false, sqlState: String? = nil) {
+        self.sqlState = sqlState
         self.code = code
         self.message = message
         self.isRefusal = isRefusal

@@ -54,6 +54,27 @@ package final class PostgresPool: Sendable {
         } catch { throw Task.isCancelled ? cancelled : error }
     }
 
+    /// Lends a connection to a body that waits between its statements. If the body throws, the connection is closed.
+    /// - Throws: ``PostgresError``, and what `body` throws.
+    package func withSession<Value>(_ body: (PostgresSession) async throws -> Value) async throws -> Value {
+        guard !Task.isCancelled, await permits.waitUnlessCancelled() else {
+            throw PostgresError(.cancelled, "cancelled")
+        }
+        defer { permits.signal() }
+        let connection = try await takeWhenServerHasRoom()
+        let session = PostgresSession(connection)
+        do {
+            let value = try await body(session)
+            await session.end()
+            putBack(connection)
+            return value
+        } catch {
+            connection.interrupt()
+            await session.end()
+            throw error
+        }
+    }
+
     /// Runs `body` with a connection, on this thread.
     package func useBlocking<Value>(_ body: (PostgresConnection) throws -> Value) throws -> Value {
         let connection: PostgresConnection = try take()

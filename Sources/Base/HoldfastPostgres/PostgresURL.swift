@@ -5,7 +5,7 @@ package struct PostgresURL: Sendable, Hashable, CustomStringConvertible {
     /// Without `max_connections`, which libpq does not know.
     let text: String
     /// The most connections of one process, from the parameter `max_connections`. Nil if that is no such number.
-    let mostConnections: Int?
+    package let mostConnections: Int?
 
     /// - Returns: nil if the text does not begin like such a URL.
     package init?(_ text: String) {

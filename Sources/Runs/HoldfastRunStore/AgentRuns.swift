@@ -193,7 +193,7 @@ public struct AgentRuns: Sendable {
         }
     }
 
-    static func check(_ request: RunRequest, id: String) throws(RunError) {
+    package static func check(_ request: RunRequest, id: String) throws(RunError) {
         for (name, text) in [
             ("run's id", id), ("thread's name", request.thread ?? "-"), ("agent's name", request.agent),
         ]

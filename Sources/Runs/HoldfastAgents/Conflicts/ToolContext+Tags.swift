@@ -33,6 +33,12 @@ extension ToolContext {
         } ?? false
     }
 
+    /// Whether this is the context of the named tool's own call in a durable run, whose tags a journal keeps.
+    package func keepsTags(of tool: String) -> Bool {
+        guard let access else { return false }
+        return access.tool == tool && access.usesTags && (access.isDurable || access.isRecheck)
+    }
+
     /// The tags of each read on which the call rests.
     package var expectedTags: [[String: String]] { access?.findings.withLock { $0.expected } ?? [] }
 }

@@ -41,9 +41,10 @@ package struct CallOrder: Sendable {
         self.conclude = conclude
     }
 
-    /// The processes that can repeat strict reads: that of the tool, and those of its model's reading tools.
+    /// The processes that can repeat strict reads: that of the tool, those of its model's reading tools, and this one.
     package var repeaters: [RepeatedRead.Repeater] {
         [tool.rules.repeater].compactMap(\.self) + (readers ?? [:]).values.compactMap(\.rules.repeater)
+            + LocalRepeaters.all
     }
 
     /// The order with the names that its ``NameArguments/function`` has given.

@@ -1,0 +1,202 @@
+import HoldfastAgents
+import HoldfastRedis
+import HoldfastRuntime
+import Synchronization
+
+/// One attempt of a writing step: it takes the key, checks the reads, calls the function, and stores the result.
+///
+/// Its statements, keys and advisory locks are those of Python's `_writes.py`, so steps of both languages are serial.
+final class Write {
+    /// The function must run again, at another level or with a newer snapshot.
+    private struct Unprepared: Error {}
+
+    /// The engine does not let the transaction commit. It finds out why, and may then ask for this attempt again.
+    private struct Unconfirmed: Error { let names: [String] }
+
+    /// The function has thrown this, so it is no verdict of the server on one of Holdfast's statements.
+    private struct Refusal: Error { let cause: any Error }
+
+    /// Another run may have its turn for these names.
+    private struct Contended: Error { let names: [String] }
+
+    private struct Committed: Sendable {
+        let value: JSONValue
+        /// The tags that the write has changed, so that they are no conflict for its own author.
+        let tags: [String: String]
+    }
+
+    private let writer: Writer
+    private let input: JSONValue
+    private let step: ToolContext
+    private let connections: Connections
+    private let reads: StrictReads
+    private let tags: [String: String]
+    private var origin: WriteOrigin
+    private var choice: IsolationChoice
+    /// Is set when a try has reached the database.
+    private var database: String?
+    /// Whether a try has got as far as its commit.
+    private var hasStored: Bool = false
+
+    init(_ writer: Writer, _ input: JSONValue, step: ToolContext, store: String, in database: Database) {
+        self.writer = writer
+        self.input = input
+        self.step = step
+        connections = database.connections
+        reads = database.reads
+        tags = StrictRead.tags(of: step)
+        origin = WriteOrigin(step, store: store)
+        choice = IsolationChoice(given: writer.isolation, tookLocks: writer.tookLocks.load(ordering: .relaxed))
+    }
+
+    /// Makes the transaction, and tells the engine for certain how it has ended.
+    func perform() async throws -> JSONValue {
+        let committed: Committed
+        do { committed = try await commit() } catch {
+            try Task.checkCancellation()
+            if (error as? ToolError)?.outcome == .unknown { throw error }
+            guard let stored = try await settle(after: error) else { throw Self.verdict(on: error) }
+            committed = try result(of: stored)
+        }
+        if let database { step.resultType?.value = ["receipts": JSONValue(texts: [database: origin.key])] }
+        // The write has taken effect by now. Without its tag, its author has a conflict at worst.
+        for (name, tag) in committed.tags { try? step.report(tag: tag, of: name) }
+        return committed.value
+    }
+
+    private func commit() async throws -> Committed {
+        while true {
+            do {
+                return try await connections.retrying {
+                    let mode = Connections.Mode.writing(choice.level)
+                    if tags.isEmpty {
+                        return try await connections.transaction(mode, step: step) { try await make($0) }
+                    }
+                    return try await connections.transaction(mode, step: step) { try await make($0, checker: $1) }
+                }
+            } catch is Unprepared {
+                continue
+            } catch let error where error is WriteOrigin.OtherCall || (error as? SQLError)?.isReusedKey == true {
+                let free = try await connections.retrying {
+                    try await connections.transaction(.writing(.readCommitted), step: step, origin.withFreeKey)
+                }
+                guard free != origin else { throw ToolError.permanent("another call has had the key \(origin.key)") }
+                origin = free
+            }
+        }
+    }
+
+    /// One try. Each error must roll the transaction back.
+    private func make(_ opened: Link, checker: Link? = nil) async throws -> Committed {
+        var link = opened
+        let began = try await link.ask("begin_step(\(origin.key), \(writer.name), \(step.attempt), '[]')")
+        let database = began["identity"]?.string ?? ""
+        self.database = database
+        if let taken = began["taken"], taken != .null { return try result(of: taken) }
+        if let seconds = try? began["lock_timeout"]?.decoded(as: Double.self) {
+            link.ownTimeout = connections.runs.client.runtime.now.advanced(by: .seconds(seconds))
+        }
+        try await origin.begin(link, database: database)
+
+        // A stale decision does not reach the function. At SERIALIZABLE, PostgreSQL also learns of the reads here.
+        let own = tags.filter { StrictRead.database(of: $0.value) == database }
+        if checker != nil { try confirm(try await reads.digests(of: own, on: link), of: own) }
+        let value = try await callFunction(link)
+        // Deferred triggers may change what was read, and the commit must not wait for a row after the last check.
+        if checker != nil { try await link.run("SET CONSTRAINTS ALL IMMEDIATE") }
+        let committed = Committed(value: value, tags: changed(try await reads.digests(of: own, on: link)))
+        try await store(committed, link, transaction: began["transaction"]?.integer)
+
+        if let checker {
+            // The second connection sees what others have committed while the function ran or waited for a lock.
+            try await link.ask("lock_commit()")
+            try await connections.setUp(checker)
+            try await checker.ask("begin_check()")
+            try confirm(try await reads.digests(of: own, on: checker), of: own)
+        }
+        hasStored = true
+        return committed
+    }
+
+    private func callFunction(_ link: Link) async throws -> JSONValue {
+        let (result, findings) = try await link.call { try await writer.function($0, input) }
+        let value: JSONValue
+        do { value = try result.get() } catch {
+            if choice.mayExplain(findings) { throw Unprepared() }
+            throw Refusal(cause: error)
+        }
+        if choice.isFinal { return value }
+        var takesLocks = findings.takesLocks
+        if !takesLocks { takesLocks = try await link.ask("has_own_locks()") == true }
+        writer.tookLocks.store(takesLocks, ordering: .relaxed)
+        guard choice.fits(takesLocks: takesLocks) else { throw Unprepared() }
+        return value
+    }
+
+    private func confirm(_ digests: [String: String], of own: [String: String]) throws(Unconfirmed) {
+        var results = digests.mapValues { RepeatedRead.result(digest: $0) }
+        for name in tags.keys where own[name] == nil { results[name] = .elsewhere }
+        guard step.allowsCommit(results) else { throw Unconfirmed(names: Array(changed(digests).keys)) }
+    }
+
+    private func changed(_ digests: [String: String]) -> [String: String] {
+        tags.reduce(into: [:]) { changed, read in
+            let tag = digests[read.key].map { StrictRead.tag(read.value, withResult: $0) }
+            if tag != read.value { changed[read.key] = tag }
+        }
+    }
+
+    private func store(_ committed: Committed, _ link: Link, transaction: Int64?) async throws {
+        let names = step.access?.isAgain == true ? [] : Array(committed.tags.keys)
+        // The place in the middle is for the shape of a Python value.
+        let returned = JSONValue.array([committed.value, .null, JSONValue(texts: committed.tags)])
+        let result: JSONValue = ["returned": .string(returned.text), "origin": origin.digests]
+        let contended = try await link.ask("end_step(\(origin.key), \(transaction), \(result), \(Self.digests(names)))")
+        guard contended == [] else {
+            throw Contended(names: names.filter { contended.array?.contains(Self.digest($0)) == true })
+        }
+        try await origin.end(link, result: result)
+    }
+
+    /// What the attempt that has committed has stored.
+    private func result(of stored: JSONValue) throws -> Committed {
+        guard origin.owns(stored) else { throw WriteOrigin.OtherCall() }
+        guard let text = stored["returned"]?.string else { throw WriteOrigin.superseded }
+        let returned = try JSONValue(text: text)
+        return Committed(value: returned[0] ?? .null, tags: returned[2]?.texts ?? [:])
+    }
+
+    /// Returns the stored result if the step has committed after all. Otherwise it never will.
+    private func settle(after error: any Error) async throws -> JSONValue? {
+        if error is Contended { return .none }
+        // An earlier attempt, or a try whose connection was lost, may still be under way.
+        let key = step.attempt > 1 || hasStored ? origin.key : nil
+        let names = (error as? Unconfirmed)?.names ?? []
+        if key == nil, names.isEmpty { return .none }
+        // The engine may ask for this attempt again, so only the earlier ones end here.
+        let attempt = error is Unconfirmed ? step.attempt - 1 : step.attempt
+        let stored = try await connections.retrying {
+            try await connections.transaction(.writing(.readCommitted), step: step) { link in
+                try await link.ask("refuse_step(\(key), \(writer.name), \(attempt), \(Self.digests(names)))")
+            }
+        }
+        return stored == .null || stored["refused"] != nil ? .none : .some(stored)
+    }
+
+    private static func verdict(on error: any Error) -> ToolError {
+        if let contended = error as? Contended {
+            var verdict = ToolError.stale(contended.names)
+            verdict.asksAgain = true
+            return verdict
+        }
+        let cause = (error as? Refusal)?.cause ?? error
+        var verdict = (error as? Unconfirmed).map { .stale($0.names) } ?? cause as? ToolError ?? .refused("\(cause)")
+        verdict.outcome = .notApplied
+        verdict.coversAllAttempts = true
+        return verdict
+    }
+
+    private static func digest(_ name: String) -> JSONValue { .string(JSONValue.string(name).digest) }
+
+    private static func digests(_ names: [String]) -> JSONValue { .array(names.map(digest)) }
+}

@@ -1,0 +1,1 @@
+../../../clients/python/src/holdfast_agents/postgres/holdfast.sql
