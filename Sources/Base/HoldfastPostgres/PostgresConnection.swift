@@ -124,8 +124,8 @@ package final class PostgresConnection: @unchecked Sendable {
         defer { result.map(library.clear) }
         // PGRES_COMMAND_OK and PGRES_TUPLES_OK.
         guard let result, [1, 2].contains(library.resultStatus(result)) else { throw failure(result) }
-        let header = (0..<library.columnCount(result)).map { column in
-            let name = library.columnName(result, column).map { String(cString: $0) }
+        let header: [(name: String, type: UInt32)] = (0..<library.columnCount(result)).map { column in
+            let name: String? = library.columnName(result, column).map { String(cString: $0) }
             return (name: name ?? "", type: library.columnType(result, column))
         }
         return (0..<library.rowCount(result)).map { row in

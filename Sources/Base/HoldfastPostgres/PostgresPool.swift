@@ -61,10 +61,10 @@ package final class PostgresPool: Sendable {
             throw PostgresError(.cancelled, "cancelled")
         }
         defer { permits.signal() }
-        let connection = try await takeWhenServerHasRoom()
+        let connection: PostgresConnection = try await takeWhenServerHasRoom()
         let session = PostgresSession(connection)
         do {
-            let value = try await body(session)
+            let value: Value = try await body(session)
             await session.end()
             putBack(connection)
             return value

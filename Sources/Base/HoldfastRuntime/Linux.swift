@@ -54,7 +54,7 @@ package enum Linux {
     }
 
     package static func contents(ofFile path: String, atMost limit: Int) throws(Failure) -> [UInt8] {
-        let file = open(path, O_RDONLY | O_CLOEXEC)
+        let file: Int32 = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw Failure(code: errno) }
         defer { close(file) }
         return try read(file, atMost: limit)
@@ -66,11 +66,11 @@ package enum Linux {
         var bytes: [UInt8] = []
         var chunk = [UInt8](repeating: 0, count: limit)
         while bytes.count < limit {
-            var watched = [pollfd(fd: file, events: Int16(POLLIN), revents: 0)]
+            var watched: [pollfd] = [pollfd(fd: file, events: Int16(POLLIN), revents: 0)]
             watched.append(pollfd(fd: socket, events: 0, revents: 0))
-            let isReady = poll(&watched, 2, -1) > 0
+            let isReady: Bool = poll(&watched, 2, -1) > 0
             if watched[1].revents != 0 { throw Failure(code: ECANCELED) }
-            let count = isReady ? Glibc.read(file, &chunk, limit - bytes.count) : -1
+            let count: Int = isReady ? Glibc.read(file, &chunk, limit - bytes.count) : -1
             if count == 0 { break }
             if count < 0, errno != EINTR { throw Failure(code: errno) }
             bytes += chunk.prefix(max(0, count))
@@ -82,7 +82,7 @@ package enum Linux {
         // A pair in place of `timespec()`. In some builds the compiler finds the members of that type in a module that
         // cannot be imported.
         var time: (seconds: Int, nanoseconds: Int) = (0, 0)
-        let status = withUnsafeMutablePointer(to: &time) { pointer in
+        let status: Int32 = withUnsafeMutablePointer(to: &time) { pointer in
             pointer.withMemoryRebound(to: timespec.self, capacity: 1) { clock_gettime(clock, $0) }
         }
         precondition(status == 0, "the kernel has no clock \(clock)")
@@ -114,7 +114,7 @@ extension Linux {
             var sockets: [Int32] = [-1, -1]
             var pipeEnds: [Int32] = [-1, -1]
             let kind = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue)
-            var code = socketpair(AF_UNIX, kind, 0, &sockets) == 0 && pipe(&pipeEnds) == 0 ? 0 : errno
+            var code: Int32 = socketpair(AF_UNIX, kind, 0, &sockets) == 0 && pipe(&pipeEnds) == 0 ? 0 : errno
             for end in pipeEnds { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
             var process = pid_t.zero
             if code == 0 { code = Self.spawn(line, input: sockets[1], output: pipeEnds[1], &process) }
@@ -139,9 +139,9 @@ extension Linux {
                 kill()
                 while waitpid(process, nil, 0) < 0, errno == EINTR {}
             }
-            let printed = try Linux.read(output, atMost: limit, while: socket)
+            let printed: [UInt8] = try Linux.read(output, atMost: limit, while: socket)
             guard printed.count < limit else { return (printed, nil) }
-            let status = try Linux.read(socket, atMost: 3, while: socket)
+            let status: [UInt8] = try Linux.read(socket, atMost: 3, while: socket)
             // An agent that the command has started in the background may stay.
             _ = [UInt8(ascii: "\n")].withUnsafeBytes { Linux.send($0, to: socket) }
             return (printed, Int(String(decoding: status, as: UTF8.self)))
@@ -165,7 +165,7 @@ extension Linux {
             posix_spawnattr_setsigdefault(&attributes, &signals)
             posix_spawnattr_setflags(&attributes, Int16(newSession | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
 
-            let arguments = ["sh", "-c", script, line].map { (word: String) in strdup(word) }
+            let arguments: [UnsafeMutablePointer<CChar>?] = ["sh", "-c", script, line].map { (word: String) in strdup(word) }
             defer { for argument in arguments { free(argument) } }
             return posix_spawn(&process, "/bin/sh", &actions, &attributes, arguments + [nil], environ)
         }

@@ -24,8 +24,8 @@ struct Connections: Sendable {
     /// Calls `attempt` until the server has given a verdict on it. It must be safe to repeat after a commit.
     /// - Throws: `ToolError.outage` if a later attempt may succeed. This one may then have committed.
     func retrying<Value>(_ attempt: () async throws -> Value) async throws -> Value {
-        let runtime = runs.client.runtime
-        var hasReconnected = false
+        let runtime: any Runtime = runs.client.runtime
+        var hasReconnected: Bool = false
         for tries in 1...Self.mostTries {
             do { return try await attempt() } catch let error as SQLError {
                 try Task.checkCancellation()
@@ -57,7 +57,7 @@ struct Connections: Sendable {
         _ mode: Mode, step: ToolContext, withChecker body: (Link, _ checker: Link) async throws -> Value
     ) async throws -> Value {
         guard await pairing.waitUnlessCancelled() else { throw CancellationError() }
-        var isPaired = false
+        var isPaired: Bool = false
         defer { if !isPaired { pairing.signal() } }
         return try await open(.reading, step: step) { checker in
             // It has no lock while it waits for the function. The statement also makes PgBouncer assign it now.
@@ -92,12 +92,12 @@ struct Connections: Sendable {
         let link = Link(connection: connection, step: step, outbox: outbox)
         do {
             try await link.run(mode.begin)
-            let value = try await body(link)
+            let value: Value = try await body(link)
             try await link.run(mode == .reading ? "ROLLBACK" : "COMMIT")
             return .success(value)
         } catch {
             // A connection to a former primary stays open, and would never take a write again.
-            let isSpoiled = [.standby, .outage].contains((error as? SQLError)?.meaning)
+            let isSpoiled: Bool = [.standby, .outage].contains((error as? SQLError)?.meaning)
             guard !isSpoiled, (try? await connection.query("ROLLBACK")) != nil else { throw error }
             return .failure(error)
         }

@@ -43,8 +43,8 @@ public final class Database: Sendable {
     /// checked against no reads, and is not repeated. It commits unless `body` throws.
     public func transaction<Value: Sendable>(_ body: (Transaction) async throws -> Value) async throws -> Value {
         try await connections.open(.writing(nil)) { link in
-            let (result, findings) = await link.transaction().call(body)
-            let value = try result.get()
+            let (result, findings): (Result<Value, any Error>, Transaction.Findings) = await link.transaction().call(body)
+            let value: Value = try result.get()
             // If the body has caught an error that ended the transaction, COMMIT would roll back without a word.
             if !findings.errors.isEmpty { try await link.run("SELECT 1") }
             return value
@@ -66,7 +66,7 @@ public final class Database: Sendable {
         _ function: @escaping @Sendable (Transaction, Input) async throws -> Output
     ) -> TransactionTool<Input, Output> {
         let reader = Reader(function: Self.erased(function), compared: compare)
-        let isNew = reads.add(reader, named: name)
+        let isNew: Bool = reads.add(reader, named: name)
         precondition(isNew, "this database has two reads named \(name)")
         return TransactionTool(name, description: description, effect: .pure, timeLimit: timeLimit) { [reads] in
             try await reads.read(reader, named: name, $0, step: $1)
@@ -118,7 +118,7 @@ public final class Database: Sendable {
 
     private func storeID() async throws(RunError) -> String {
         if let known = knownStoreID.withLock({ $0 }) { return known }
-        let id = try await connections.runs.store.first.storeID()
+        let id: String = try await connections.runs.store.first.storeID()
         knownStoreID.withLock { $0 = id }
         return id
     }

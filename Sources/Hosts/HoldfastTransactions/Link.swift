@@ -35,7 +35,7 @@ struct Link: Sendable {
     func call<Value>(
         _ function: (Transaction) async throws -> Value
     ) async throws -> (result: Result<Value, any Error>, findings: Transaction.Findings) {
-        let (result, findings) = await transaction().call(function)
+        let (result, findings): (Result<Value, any Error>, Transaction.Findings) = await transaction().call(function)
         try Task.checkCancellation()
         if let error = findings.errors.first(where: isPassing) { throw error }
         guard case .failure(let error) = result else { return (result, findings) }

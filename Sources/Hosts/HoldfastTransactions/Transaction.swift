@@ -54,7 +54,7 @@ public final class Transaction: Sendable {
             result = .failure(error)
         }
         isOpen.store(false, ordering: .releasing)
-        let found = findings.withLock { $0 }
+        let found: Transaction.Findings = findings.withLock { $0 }
         if let mistake = found.mistake { result = .failure(mistake) }
         return (result, found)
     }

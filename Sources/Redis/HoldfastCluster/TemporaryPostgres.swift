@@ -33,7 +33,7 @@ package struct TemporaryPostgres {
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let password: String = runtime.randomHex(bytes: 16)
         try await server.initialize(password: password)
-        let port = try FreePort.choose(avoiding: [], runtime: runtime)
+        let port: Int = try FreePort.choose(avoiding: [], runtime: runtime)
         let process: ChildProcess = try await ChildProcess.start(
             server.command(
                 "postgres",
@@ -96,7 +96,7 @@ package struct TemporaryPostgres {
     }
 
     private func command(_ program: String, _ arguments: [String]) -> Command {
-        let words = Self.asOrdinaryUser + ["\(programs)/\(program)"] + arguments
+        let words: [String] = Self.asOrdinaryUser + ["\(programs)/\(program)"] + arguments
         var command: Command = Command(words[0], Array(words.dropFirst()))
         command.directory = directory
         command.output = .null

@@ -62,7 +62,7 @@ public final class RedisPasswordSource: Sendable {
     public static func command(_ line: String, refreshInterval: Duration = .seconds(60)) -> RedisPasswordSource {
         RedisPasswordSource(refreshInterval: refreshInterval) {
             let shell = try Linux.Shell(line)
-            let (bytes, status) = try await withTaskCancellationHandler {
+            let (bytes, status): ([UInt8], Int?) = try await withTaskCancellationHandler {
                 try await withCheckedThrowingContinuation { continuation in
                     Thread.detachNewThread {
                         continuation.resume(with: Result { try shell.finish(reading: mostBytes + 1) })

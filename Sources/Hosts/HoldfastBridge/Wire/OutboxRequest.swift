@@ -18,7 +18,7 @@ package struct OutboxRequest: Sendable {
         try AgentRuns.check(request, id: id)
         func seconds(_ span: Duration?) -> JSONValue { span.map { .number($0.seconds) } ?? .null }
         func count(_ runs: Int?) -> JSONValue { runs.map { .integer(Int64($0)) } ?? .null }
-        let limits = request.limits
+        let limits: RunLimits = request.limits
         let fields: JSONValue = [
             "run": .string(id), "name": .string(request.agent), "input": .string(request.input),
             "thread": .text(request.thread), "on_busy": .string(policy.rawValue), "delay": seconds(request.delay),
@@ -30,7 +30,7 @@ package struct OutboxRequest: Sendable {
             ],
         ]
         // Whatever these fields cannot carry would be lost without a word. Spans lose only their last digits.
-        var carried = try Fields(fields).runRequest()
+        var carried: RunRequest = try Fields(fields).runRequest()
         carried.limits = limits
         carried.delay = request.delay
         guard carried == request else {
@@ -58,7 +58,7 @@ package struct OutboxRequest: Sendable {
         do {
             switch operation {
             case "run.start":
-                var request = try fields.runRequest()
+                var request: RunRequest = try fields.runRequest()
                 request.delay = request.delay.map { max(.zero, $0 - age) }
                 _ = try await runs.start(request, id: try fields.text("run"), policy: try fields.threadPolicy())
             case "run.send":

@@ -29,11 +29,11 @@ struct OutboxRelay {
     init(_ connections: Connections) { self.connections = connections }
 
     func run() async {
-        var nextReport = runtime.now
-        var nextExpiry = runtime.now
+        var nextReport: Instant = runtime.now
+        var nextExpiry: Instant = runtime.now
         while !Task.isCancelled {
             do {
-                let isIdle = try await sendBatch() < Self.batch
+                let isIdle: Bool = try await sendBatch() < Self.batch
                 if runtime.now >= nextReport {
                     nextReport = runtime.now.advanced(by: Self.reportInterval)
                     try await report()
@@ -55,7 +55,7 @@ struct OutboxRelay {
     func sendBatch() async throws -> Int {
         try await transaction { link in
             guard let sent = try await SentRows(link) else { return 0 }
-            let lost = try await sent.lost()
+            let lost: [(mark: Int64, row: SentRows.Row?)] = try await sent.lost()
             guard let last = lost.last else { return try await sendWaiting(link, sent) }
             logger.warning("the store has lost \(lost.count) starts and events of the outbox, which are sent again")
             for (_, row) in lost {
@@ -72,13 +72,13 @@ struct OutboxRelay {
 
     /// Tells the doctor and the metrics about the outbox, and deletes the rows of erased runs.
     func report() async throws {
-        let state = try await transaction { try await $0.ask("outbox_state()") }
+        let state: JSONValue = try await transaction { try await $0.ask("outbox_state()") }
         let report = OutboxReport(state, at: runtime.wallTime, isOfRelay: true)
         if report.isBehind(at: report.time) {
             logger.warning("the outbox \(report.name) is \(Int(report.lag(at: report.time))) s behind")
         }
         try await runs.record(report)
-        var erased = try await runs.erasures(for: report.name, after: [])
+        var erased: [String : Double] = try await runs.erasures(for: report.name, after: [])
         while !erased.isEmpty {
             try await transaction { try await SentRows.erase(erased, $0) }
             erased = try await runs.erasures(for: report.name, after: Array(erased.keys))
@@ -92,7 +92,7 @@ struct OutboxRelay {
             let row = SentRows.Row(
                 request: OutboxRequest(operation: waiting[1]?.string ?? "", text: waiting[2]?.string ?? ""),
                 created: runtime.wallTime.seconds - (try waiting[3]?.decoded(as: Double.self) ?? 0))
-            let refusal = try await send(row)
+            let refusal: String? = try await send(row)
             outcomes[waiting[0]?.text ?? ""] = refusal.map(JSONValue.string) ?? .null
             if refusal == nil { kept.append(row) }
         }

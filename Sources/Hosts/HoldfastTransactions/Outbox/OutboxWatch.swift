@@ -17,8 +17,8 @@ final class OutboxWatch: Sendable {
 
     /// Call it in a transaction that has written a row.
     func look(in transaction: Transaction) async throws {
-        let runtime = runs.client.runtime
-        let isDue = lastLook.withLock { last in
+        let runtime: any Runtime = runs.client.runtime
+        let isDue: Bool = lastLook.withLock { last in
             if let last, last.duration(to: runtime.now) < Self.interval { return false }
             last = runtime.now
             return true
@@ -30,7 +30,7 @@ final class OutboxWatch: Sendable {
             logger.warning("\(report.waiting) rows wait in the outbox \(report.name): does a worker call relay()?")
         }
         // The user's transaction must not wait for the store.
-        let task = runtime.own { [runs, logger] in
+        let task: OwnedTask = runtime.own { [runs, logger] in
             do { try await runs.record(report) } catch {
                 logger.warning("the store was not told of the outbox \(report.name): \(error)")
             }
@@ -42,7 +42,7 @@ final class OutboxWatch: Sendable {
 extension OutboxReport {
     /// - Parameter state: The result of `holdfast.outbox_state()`.
     init(_ state: JSONValue, at now: WallTime, isOfRelay: Bool) {
-        let age = try? state["oldest"]?.decoded(as: Double.self)
+        let age: Double? = try? state["oldest"]?.decoded(as: Double.self)
         self.init(
             name: state["outbox"]?.string ?? "", waiting: Int(state["waiting"]?.integer ?? 0),
             failed: Int(state["failed"]?.integer ?? 0), oldest: age.map { now.advanced(by: .seconds(-$0)) }, time: now,

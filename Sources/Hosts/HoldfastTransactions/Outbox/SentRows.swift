@@ -26,7 +26,7 @@ struct SentRows {
     /// Nil while another relay is at work.
     init?(_ link: Link) async throws {
         // The lock is that of holdfast.take_outbox.
-        let name = try await link.run(
+        let name: String? = try await link.run(
             """
             SELECT CASE WHEN pg_try_advisory_xact_lock(hashtext('holdfast.outbox'))
                 THEN current_database() || '-' || holdfast.store() END,
@@ -41,7 +41,7 @@ struct SentRows {
 
     /// The next rows that the store lacks. A row is nil if it cannot be decrypted.
     func lost() async throws -> [(mark: Int64, row: Row?)] {
-        let rows = try await link.connection.query(
+        let rows: [SQLRow] = try await link.connection.query(
             """
             SELECT right(key, 20), result ->> 'row' FROM holdfast.keys
             WHERE key > \(key(mark)) AND key < \(prefix + "~") ORDER BY key LIMIT \(OutboxRelay.batch)
@@ -50,7 +50,7 @@ struct SentRows {
     }
 
     func keep(_ rows: [Row]) async throws {
-        let first = max(mark + 1, link.runs.client.runtime.wallTime.microseconds)
+        let first: Int64 = max(mark + 1, link.runs.client.runtime.wallTime.microseconds)
         var kept: [String: JSONValue] = [:]
         for (mark, row) in zip(first..., rows) {
             let plain: JSONValue = [.string(row.request.operation), .string(row.request.text), .number(row.created)]

@@ -26,12 +26,12 @@ extension Transaction {
     public func start(
         _ request: RunRequest, id: String? = nil, policy: AgentRuns.ThreadPolicy = .reject
     ) async throws -> String {
-        var request = request
+        var request: RunRequest = request
         if let step {
             request.context.values.merge(step.values.values) { own, _ in own }
             if request.labels.count < RunLabels.most { request.labels.merge(["starter": step.runID]) { own, _ in own } }
         }
-        let id = id ?? outbox.runs.client.runtime.randomHex(bytes: 16)
+        let id: String = id ?? outbox.runs.client.runtime.randomHex(bytes: 16)
         try await add(try OutboxRequest(starting: request, id: id, policy: policy))
         return id
     }
@@ -41,7 +41,7 @@ extension Transaction {
     public func send(
         _ name: String, _ data: some Encodable = JSONValue.null, to run: String, key: String? = nil
     ) async throws {
-        let key = key ?? outbox.runs.client.runtime.randomHex(bytes: 16)
+        let key: String = key ?? outbox.runs.client.runtime.randomHex(bytes: 16)
         try await add(try OutboxRequest(sending: name, JSONValue(encoding: data), to: run, key: key))
     }
 

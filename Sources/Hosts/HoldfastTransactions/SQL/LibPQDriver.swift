@@ -6,8 +6,8 @@ public struct LibPQDriver: SQLDriver {
         let session: PostgresSession
 
         func query(_ statement: SQL) async throws -> [SQLRow] {
-            let text = statement.text
-            let parameters = statement.parameters
+            let text: String = statement.text
+            let parameters: [String?] = statement.parameters
             // libpq would end a text there.
             guard !(parameters + [text]).contains(where: { $0?.utf8.contains(0) == true }) else {
                 throw SQLError(code: "22021", message: "a text of PostgreSQL cannot have a zero byte")

@@ -34,7 +34,7 @@ public struct SQL: Sendable, ExpressibleByStringInterpolation {
 
     /// The statement with `$1`, `$2` and so on in the places of its parameters.
     public var text: String {
-        var count = 0
+        var count: Int = 0
         return parts.reduce(into: "") { text, part in
             switch part {
             case .text(let literal): text += literal

@@ -33,9 +33,9 @@ extension UUID: SQLValue {
 extension Date: SQLValue {
     public var sqlText: String? {
         // Foundation's formats end at milliseconds, and PostgreSQL keeps microseconds.
-        let microseconds = (timeIntervalSince1970 * 1e6).rounded()
-        let seconds = (microseconds / 1e6).rounded(.down)
-        let fraction = String(Int(microseconds - seconds * 1e6) + 1_000_000).dropFirst()
+        let microseconds: Double = (timeIntervalSince1970 * 1e6).rounded()
+        let seconds: Double = (microseconds / 1e6).rounded(.down)
+        let fraction: String.SubSequence = String(Int(microseconds - seconds * 1e6) + 1_000_000).dropFirst()
         return "\(Date(timeIntervalSince1970: seconds).ISO8601Format().dropLast()).\(fraction)Z"
     }
 }
@@ -52,10 +52,10 @@ extension Optional: SQLValue where Wrapped: SQLValue {
 /// An array of one dimension, as in `WHERE id = ANY(\(ids))`.
 extension Array: SQLValue where Element: SQLValue {
     public var sqlText: String? {
-        let elements = map { element in
+        let elements: [String] = map { element in
             guard let text = element.sqlText else { return "NULL" }
             // A quote with a combining mark is another character, but still a quote to the server.
-            let escaped = text.utf8.flatMap { "\"\\".utf8.contains($0) ? [UInt8(ascii: "\\"), $0] : [$0] }
+            let escaped: [UInt8] = text.utf8.flatMap { "\"\\".utf8.contains($0) ? [UInt8(ascii: "\\"), $0] : [$0] }
             return "\"\(String(decoding: escaped, as: UTF8.self))\""
         }
         return "{\(elements.joined(separator: ","))}"

@@ -9,7 +9,7 @@ struct SQLWords {
     init(_ text: String) {
         var rest = ArraySlice(text.utf8)
         while let first = rest.first {
-            let word = rest.prefix(while: Self.belongsToWord)
+            let word: ArraySlice<String.UTF8View.Element> = rest.prefix(while: Self.belongsToWord)
             if !word.isEmpty {
                 rest.removeFirst(word.count)
                 words.append(String(decoding: word, as: UTF8.self).lowercased())
@@ -37,7 +37,7 @@ struct SQLWords {
 
     /// `pg_locks` shows the same for a locking clause as for the check of a foreign key, so only the text tells.
     var takesLocks: Bool {
-        let hasClause = zip(words, words.dropFirst()).contains { first, second in
+        let hasClause: Bool = zip(words, words.dropFirst()).contains { first, second in
             ["for", "key"].contains(first) && ["update", "share"].contains(second)
         }
         return hasClause || words.first == "lock" || calls("xact_lock") || takesSessionLock
@@ -55,7 +55,7 @@ struct SQLWords {
     }
 
     private static func skipQuoted(_ rest: inout ArraySlice<UInt8>, hasEscapes: Bool) {
-        let quote = rest.removeFirst()
+        let quote: UInt8 = rest.removeFirst()
         while let byte = rest.popFirst() {
             if byte == quote, rest.first != quote { return }
             if byte == quote || hasEscapes && byte == UInt8(ascii: "\\") { rest = rest.dropFirst() }
@@ -64,9 +64,9 @@ struct SQLWords {
 
     /// PostgreSQL's comments nest.
     private static func skipComment(_ rest: inout ArraySlice<UInt8>) {
-        var depth = 0
+        var depth: Int = 0
         repeat {
-            let change = rest.starts(with: "/*".utf8) ? 1 : rest.starts(with: "*/".utf8) ? -1 : 0
+            let change: Int = rest.starts(with: "/*".utf8) ? 1 : rest.starts(with: "*/".utf8) ? -1 : 0
             depth += change
             rest = rest.dropFirst(change == 0 ? 1 : 2)
         } while depth > 0 && !rest.isEmpty

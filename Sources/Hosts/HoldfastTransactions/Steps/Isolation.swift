@@ -23,7 +23,7 @@ struct IsolationChoice {
     /// Whether the try may commit. A call that has once taken a lock stays at the connection's own level.
     mutating func fits(takesLocks: Bool) -> Bool {
         if isFinal { return true }
-        let tried = level
+        let tried: Isolation? = level
         level = takesLocks ? nil : .serializable
         isFinal = takesLocks
         return level == tried

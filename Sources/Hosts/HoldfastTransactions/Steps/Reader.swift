@@ -10,7 +10,7 @@ struct Reader: Sendable {
     let compared: [String]
 
     func call(_ link: Link, _ input: JSONValue) async throws -> Outcome {
-        let (outcome, findings) = try await link.call { try await function($0, input) }
+        let (outcome, findings): (Result<JSONValue, any Error>, Transaction.Findings) = try await link.call { try await function($0, input) }
         // A read that could not get its locks has seen nothing.
         if let error = findings.errors.first(where: \.isLockTimeout) { throw error }
         return outcome
@@ -49,7 +49,7 @@ struct Reader: Sendable {
     private static func field(_ path: ArraySlice<Substring>, of value: JSONValue) -> JSONValue? {
         guard let name = path.first else { return value }
         guard let items = value.array else { return value[String(name)].flatMap { field(path.dropFirst(), of: $0) } }
-        let fields = items.compactMap { field(path, of: $0) }
+        let fields: [JSONValue] = items.compactMap { field(path, of: $0) }
         return fields.count == items.count ? JSONValue.array(fields) : .none
     }
 

@@ -20,7 +20,7 @@ struct StrictRead {
 
     /// Nil if Python has made the read, or if the engine has masked a secret in it.
     init?(tag: String) {
-        let fields = Self.fields(of: tag)
+        let fields: JSONValue = Self.fields(of: tag)
         guard let database = fields["database"]?.string, let tool = fields["tool"]?.string,
             let input = fields["arguments"]?["input"], fields["check"]?.string == "swift \(input.digest)"
         else { return nil }
@@ -39,7 +39,7 @@ struct StrictRead {
 
     /// People and models see only what follows the last tab.
     var name: String {
-        let arguments = input.object?.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.text)" } ?? [input.text]
+        let arguments: [String] = input.object?.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.text)" } ?? [input.text]
         return "\(Self.prefix)\(id)\t\(tool)(\(arguments.joined(separator: ", ").prefix(150)))"
     }
 

@@ -57,7 +57,7 @@ final class StrictReads: Sendable {
     ) async throws -> [String: RepeatedRead] {
         guard tags.values.contains(where: { known($0) != nil }) else { return [:] }
         func own(_ link: Link) async throws -> [String: String] {
-            let database = try await link.ask("begin_check()").string
+            let database: String? = try await link.ask("begin_check()").string
             return tags.filter { StrictRead.database(of: $0.value) == database }
         }
         return try await connections.retrying {
@@ -76,14 +76,14 @@ final class StrictReads: Sendable {
         _ tags: [String: String], _ link: Link, _ checker: Link
     ) async throws -> [String: RepeatedRead] {
         // A second transaction has another now(), and with this snapshot it has the same data.
-        let snapshot = try await link.run("SELECT pg_export_snapshot()") ?? ""
+        let snapshot: String = try await link.run("SELECT pg_export_snapshot()") ?? ""
         try await checker.run(SQL(unescaped: "SET TRANSACTION SNAPSHOT '\(snapshot)'"))
         try await connections.setUp(checker)
         try await checker.ask("begin_check()")
-        let seconds = try await outcomes(of: tags, on: checker)
+        let seconds: [String : (reader: Reader, outcome: Reader.Outcome)] = try await outcomes(of: tags, on: checker)
         var results: [String: RepeatedRead] = [:]
         for (name, (reader, first)) in try await outcomes(of: tags, on: link) {
-            let digest = reader.digest(first)
+            let digest: String = reader.digest(first)
             if let second = seconds[name]?.outcome, reader.digest(second) != digest {
                 results[name] = .unstable(field: reader.differingField(first, second))
             } else {

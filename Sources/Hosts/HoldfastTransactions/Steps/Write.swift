@@ -77,7 +77,7 @@ final class Write {
             } catch is Unprepared {
                 continue
             } catch let error where error is WriteOrigin.OtherCall || (error as? SQLError)?.isReusedKey == true {
-                let free = try await connections.retrying {
+                let free: WriteOrigin = try await connections.retrying {
                     try await connections.transaction(.writing(.readCommitted), step: step, origin.withFreeKey)
                 }
                 guard free != origin else { throw ToolError.permanent("another call has had the key \(origin.key)") }
@@ -88,9 +88,9 @@ final class Write {
 
     /// One try. Each error must roll the transaction back.
     private func make(_ opened: Link, checker: Link? = nil) async throws -> Committed {
-        var link = opened
-        let began = try await link.ask("begin_step(\(origin.key), \(writer.name), \(step.attempt), '[]')")
-        let database = began["identity"]?.string ?? ""
+        var link: Link = opened
+        let began: JSONValue = try await link.ask("begin_step(\(origin.key), \(writer.name), \(step.attempt), '[]')")
+        let database: String = began["identity"]?.string ?? ""
         self.database = database
         if let taken = began["taken"], taken != .null { return try result(of: taken) }
         if let seconds = try? began["lock_timeout"]?.decoded(as: Double.self) {
@@ -99,9 +99,9 @@ final class Write {
         try await origin.begin(link, database: database)
 
         // A stale decision does not reach the function. At SERIALIZABLE, PostgreSQL also learns of the reads here.
-        let own = tags.filter { StrictRead.database(of: $0.value) == database }
+        let own: [String : String] = tags.filter { StrictRead.database(of: $0.value) == database }
         if checker != nil { try confirm(try await reads.digests(of: own, on: link), of: own) }
-        let value = try await callFunction(link)
+        let value: JSONValue = try await callFunction(link)
         // Deferred triggers may change what was read, and the commit must not wait for a row after the last check.
         if checker != nil { try await link.run("SET CONSTRAINTS ALL IMMEDIATE") }
         let committed = Committed(value: value, tags: changed(try await reads.digests(of: own, on: link)))
@@ -119,14 +119,14 @@ final class Write {
     }
 
     private func callFunction(_ link: Link) async throws -> JSONValue {
-        let (result, findings) = try await link.call { try await writer.function($0, input) }
+        let (result, findings): (Result<JSONValue, any Error>, Transaction.Findings) = try await link.call { try await writer.function($0, input) }
         let value: JSONValue
         do { value = try result.get() } catch {
             if choice.mayExplain(findings) { throw Unprepared() }
             throw Refusal(cause: error)
         }
         if choice.isFinal { return value }
-        var takesLocks = findings.takesLocks
+        var takesLocks: Bool = findings.takesLocks
         if !takesLocks { takesLocks = try await link.ask("has_own_locks()") == true }
         writer.tookLocks.store(takesLocks, ordering: .relaxed)
         guard choice.fits(takesLocks: takesLocks) else { throw Unprepared() }
@@ -134,24 +134,24 @@ final class Write {
     }
 
     private func confirm(_ digests: [String: String], of own: [String: String]) throws(Unconfirmed) {
-        var results = digests.mapValues { RepeatedRead.result(digest: $0) }
+        var results: [String : RepeatedRead] = digests.mapValues { RepeatedRead.result(digest: $0) }
         for name in tags.keys where own[name] == nil { results[name] = .elsewhere }
         guard step.allowsCommit(results) else { throw Unconfirmed(names: Array(changed(digests).keys)) }
     }
 
     private func changed(_ digests: [String: String]) -> [String: String] {
         tags.reduce(into: [:]) { changed, read in
-            let tag = digests[read.key].map { StrictRead.tag(read.value, withResult: $0) }
+            let tag: String? = digests[read.key].map { StrictRead.tag(read.value, withResult: $0) }
             if tag != read.value { changed[read.key] = tag }
         }
     }
 
     private func store(_ committed: Committed, _ link: Link, transaction: Int64?) async throws {
-        let names = step.access?.isAgain == true ? [] : Array(committed.tags.keys)
+        let names: [Dictionary<String, String>.Keys.Element] = step.access?.isAgain == true ? [] : Array(committed.tags.keys)
         // The place in the middle is for the shape of a Python value.
         let returned = JSONValue.array([committed.value, .null, JSONValue(texts: committed.tags)])
         let result: JSONValue = ["returned": .string(returned.text), "origin": origin.digests]
-        let contended = try await link.ask("end_step(\(origin.key), \(transaction), \(result), \(Self.digests(names)))")
+        let contended: JSONValue = try await link.ask("end_step(\(origin.key), \(transaction), \(result), \(Self.digests(names)))")
         guard contended == [] else {
             throw Contended(names: names.filter { contended.array?.contains(Self.digest($0)) == true })
         }
@@ -170,12 +170,12 @@ final class Write {
     private func settle(after error: any Error) async throws -> JSONValue? {
         if error is Contended { return .none }
         // An earlier attempt, or a try whose connection was lost, may still be under way.
-        let key = step.attempt > 1 || hasStored ? origin.key : nil
-        let names = (error as? Unconfirmed)?.names ?? []
+        let key: String? = step.attempt > 1 || hasStored ? origin.key : nil
+        let names: [String] = (error as? Unconfirmed)?.names ?? []
         if key == nil, names.isEmpty { return .none }
         // The engine may ask for this attempt again, so only the earlier ones end here.
-        let attempt = error is Unconfirmed ? step.attempt - 1 : step.attempt
-        let stored = try await connections.retrying {
+        let attempt: Int = error is Unconfirmed ? step.attempt - 1 : step.attempt
+        let stored: JSONValue = try await connections.retrying {
             try await connections.transaction(.writing(.readCommitted), step: step) { link in
                 try await link.ask("refuse_step(\(key), \(writer.name), \(attempt), \(Self.digests(names)))")
             }
@@ -189,8 +189,8 @@ final class Write {
             verdict.asksAgain = true
             return verdict
         }
-        let cause = (error as? Refusal)?.cause ?? error
-        var verdict = (error as? Unconfirmed).map { .stale($0.names) } ?? cause as? ToolError ?? .refused("\(cause)")
+        let cause: any Error = (error as? Refusal)?.cause ?? error
+        var verdict: ToolError = (error as? Unconfirmed).map { .stale($0.names) } ?? cause as? ToolError ?? .refused("\(cause)")
         verdict.outcome = .notApplied
         verdict.coversAllAttempts = true
         return verdict

@@ -22,7 +22,7 @@ struct WriteOrigin: Equatable {
     private let isCleared: Bool
 
     init(_ step: ToolContext, store: String) {
-        let given = step.origin?.json ?? .null
+        let given: JSONValue = step.origin?.json ?? .null
         position = "\(step.idempotencyKey)/transaction 0"
         key = position
         request = given["request"]?.string.map { "\($0) 0" }
@@ -52,13 +52,13 @@ struct WriteOrigin: Equatable {
 
     /// The same origin with the key that this call has used before, or with one of its own.
     func withFreeKey(_ link: Link) async throws -> WriteOrigin {
-        let found = try await link.json(
+        let found: JSONValue = try await link.json(
             """
             SELECT CAST(coalesce(jsonb_object_agg(key, coalesce(result, '{}') - 'returned'), '{}') AS text)
             FROM holdfast.keys WHERE key >= \(position) AND key < \(position + "0") OR key = \(request)
             """)
-        let rows = found.object ?? [:]
-        var origin = self
+        let rows: [String : JSONValue] = found.object ?? [:]
+        var origin: WriteOrigin = self
         origin.key = try key(among: rows.sorted { $0.key < $1.key })
         if let request, rows[request] != nil { origin.request = nil }
         return origin
@@ -68,7 +68,7 @@ struct WriteOrigin: Equatable {
         if let own = rows.first(where: { $0.value["origin"] == digests }) { return own.key }
         if rows.contains(where: { $0.key == position && $0.value["refused"] != nil }) { throw Self.superseded }
         for (key, row) in rows where row["refused"] == nil && !isCleared {
-            let other = row["origin"] ?? digests
+            let other: JSONValue = row["origin"] ?? digests
             guard other["cause"] == digests["cause"] || other["arguments"] == digests["arguments"] else { continue }
             throw .permanent(
                 "a similar transaction (\(key)) has committed before a restore, or for another run with this id. "

@@ -4,15 +4,15 @@ import HoldfastHistory
 package enum JUnitReport {
     /// - Parameter gaps: What had to happen in one of the runs, but did not.
     static func text(_ results: [ChaosResult], _ hunts: [MutantHunt], gaps: [String] = []) -> String {
-        var suites = results.map(suite)
+        var suites: [JUnitSuite] = results.map(suite)
         if !hunts.isEmpty { suites.append(JUnitSuite("mutants", hunts.map(testCase))) }
-        let missing = gaps.map { JUnitSuite.Case($0, in: "all runs", .error, message: "it did not happen in any run") }
+        let missing: [JUnitSuite.Case] = gaps.map { JUnitSuite.Case($0, in: "all runs", .error, message: "it did not happen in any run") }
         if !missing.isEmpty { suites.append(JUnitSuite("all runs", missing)) }
         return JUnitSuite.document(suites)
     }
 
     private static func suite(_ result: ChaosResult) -> JUnitSuite {
-        let accepted = (result.search?.accepted ?? []).map { violation in
+        let accepted: [JUnitSuite.Case] = (result.search?.accepted ?? []).map { violation in
             JUnitSuite.Case(
                 "accepted: \(violation.finding ?? "")", in: result.scenario, .skipped, message: violation.sentence)
         }
@@ -31,7 +31,7 @@ package enum JUnitReport {
                 return ([violation.sentence] + violation.operations + violation.faults.map { "fault: \($0)" } + name)
                     .joined(separator: "\n")
             }.joined(separator: "\n\n")
-            let message = judgement.violations.first?.sentence ?? "violated: \(judgement.counted)"
+            let message: String = judgement.violations.first?.sentence ?? "violated: \(judgement.counted)"
             return JUnitSuite.Case(judgement.guarantee, in: scenario, .failure, message: message, details: text)
         case .unknown:
             return JUnitSuite.Case(judgement.guarantee, in: scenario, .error, message: judgement.doubt ?? "unknown")

@@ -31,9 +31,9 @@ package struct JUnitSuite {
         }
 
         fileprivate var lines: [String] {
-            let head = "    <" + tag("testcase", ["classname": group, "name": name, "time": seconds])
+            let head: String = "    <" + tag("testcase", ["classname": group, "name": name, "time": seconds])
             if outcome == .passed, details.isEmpty { return [head + "/>"] }
-            let inner =
+            let inner: String =
                 outcome == .passed
                 ? element("system-out", [:], details)
                 : element(outcome.rawValue, ["type": kind, "message": message], details)
@@ -55,16 +55,16 @@ package struct JUnitSuite {
 
     /// The text of a file with these suites.
     package static func document(_ suites: [JUnitSuite]) -> String {
-        let head = [#"<?xml version="1.0" encoding="UTF-8"?>"#, "<testsuites>"]
+        let head: [String] = [#"<?xml version="1.0" encoding="UTF-8"?>"#, "<testsuites>"]
         return (head + suites.flatMap(\.lines) + ["</testsuites>", ""]).joined(separator: "\n")
     }
 
     private var lines: [String] {
-        let failures = cases.count { $0.outcome == .failure }
-        let errors = cases.count { $0.outcome == .error }
-        let head = tag(
+        let failures: Int = cases.count { $0.outcome == .failure }
+        let errors: Int = cases.count { $0.outcome == .error }
+        let head: String = tag(
             "testsuite", ["name": name, "tests": cases.count, "failures": failures, "errors": errors, "time": seconds])
-        let output = notes.isEmpty ? [] : ["    " + element("system-out", [:], notes.joined(separator: "\n"))]
+        let output: [String] = notes.isEmpty ? [] : ["    " + element("system-out", [:], notes.joined(separator: "\n"))]
         return ["  <\(head)>"] + cases.flatMap(\.lines) + output + ["  </testsuite>"]
     }
 }

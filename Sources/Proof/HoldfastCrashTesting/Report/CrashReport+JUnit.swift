@@ -4,7 +4,7 @@ import HoldfastRaces
 extension CrashReport {
     /// The XML that CI servers read, with a test case for each run.
     package var junit: String {
-        let cases = runs.map { run in
+        let cases: [JUnitSuite.Case] = runs.map { run in
             if run.outcome.isAcceptable { return JUnitSuite.Case(run.name, in: file, seconds: run.seconds) }
             let lines: [String?] =
                 [run.cause, run.order] + run.timeline.map(\.line) + ["Repeat it: \(run.command)", run.output]

@@ -208,7 +208,7 @@ private final class NIOByteStream: ByteStream, @unchecked Sendable {
         var rest = bytes
         // An active channel's socket is open: it is closed and made inactive in one step of the loop.
         if queued == 0, let socket, channel.isActive {
-            let sent = bytes.withUnsafeReadableBytes { Linux.send($0, to: socket) }
+            let sent: Int = bytes.withUnsafeReadableBytes { Linux.send($0, to: socket) }
             if sent == bytes.readableBytes { return }
             // A failure other than a full buffer comes back to the channel, which knows what to do.
             if sent > 0 { rest.moveReaderIndex(forwardBy: sent) }
