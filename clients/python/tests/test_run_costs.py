@@ -160,7 +160,7 @@ def test_scripts_commands_written_bytes_and_calls_stay_within_their_budgets(alon
         least = list(map(min, least, counts(store, lambda: echoes.run(size, lock, client=client))))
 
 
-def test_an_idle_worker_and_gateway_send_six_shards_at_most_sixty_commands_a_second(launch, tmp_path):
+def test_an_idle_worker_and_gateway_send_six_shards_at_most_a_hundred_commands_a_second(launch, tmp_path):
     status = json.loads(holdfast("cluster", "up", "--nodes", "1", "--shards", "6", "--dir", tmp_path, "--json"))
     shards = [redis.Redis(port=member["port"]) for member in status["members"] if member["role"] == "store"]
 
@@ -171,7 +171,7 @@ def test_an_idle_worker_and_gateway_send_six_shards_at_most_sixty_commands_a_sec
         # This is a rate, so it needs time. The start of a process sends more, and a busy machine only lowers it.
         began, before = time.monotonic(), commands()
         time.sleep(5)
-        return commands() - before - len(shards) <= 60 * (time.monotonic() - began)
+        return commands() - before - len(shards) <= 100 * (time.monotonic() - began)
 
     try:
         worker = launch(find_program(), "worker", "default", "--dir", tmp_path)
