@@ -165,7 +165,9 @@ extension Linux {
             posix_spawnattr_setsigdefault(&attributes, &signals)
             posix_spawnattr_setflags(&attributes, Int16(newSession | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
 
-            let arguments: [UnsafeMutablePointer<CChar>?] = ["sh", "-c", script, line].map { (word: String) in strdup(word) }
+            let arguments: [UnsafeMutablePointer<CChar>?] = ["sh", "-c", script, line].map { (word: String) in
+                strdup(word)
+            }
             defer { for argument in arguments { free(argument) } }
             return posix_spawn(&process, "/bin/sh", &actions, &attributes, arguments + [nil], environ)
         }

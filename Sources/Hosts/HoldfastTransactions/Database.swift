@@ -43,7 +43,8 @@ public final class Database: Sendable {
     /// checked against no reads, and is not repeated. It commits unless `body` throws.
     public func transaction<Value: Sendable>(_ body: (Transaction) async throws -> Value) async throws -> Value {
         try await connections.open(.writing(nil)) { link in
-            let (result, findings): (Result<Value, any Error>, Transaction.Findings) = await link.transaction().call(body)
+            let (result, findings): (Result<Value, any Error>, Transaction.Findings) = await link.transaction().call(
+                body)
             let value: Value = try result.get()
             // If the body has caught an error that ended the transaction, COMMIT would roll back without a word.
             if !findings.errors.isEmpty { try await link.run("SELECT 1") }

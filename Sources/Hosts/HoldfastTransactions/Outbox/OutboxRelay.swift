@@ -78,7 +78,7 @@ struct OutboxRelay {
             logger.warning("the outbox \(report.name) is \(Int(report.lag(at: report.time))) s behind")
         }
         try await runs.record(report)
-        var erased: [String : Double] = try await runs.erasures(for: report.name, after: [])
+        var erased: [String: Double] = try await runs.erasures(for: report.name, after: [])
         while !erased.isEmpty {
             try await transaction { try await SentRows.erase(erased, $0) }
             erased = try await runs.erasures(for: report.name, after: Array(erased.keys))

@@ -10,7 +10,9 @@ struct Reader: Sendable {
     let compared: [String]
 
     func call(_ link: Link, _ input: JSONValue) async throws -> Outcome {
-        let (outcome, findings): (Result<JSONValue, any Error>, Transaction.Findings) = try await link.call { try await function($0, input) }
+        let (outcome, findings): (Result<JSONValue, any Error>, Transaction.Findings) = try await link.call {
+            try await function($0, input)
+        }
         // A read that could not get its locks has seen nothing.
         if let error = findings.errors.first(where: \.isLockTimeout) { throw error }
         return outcome

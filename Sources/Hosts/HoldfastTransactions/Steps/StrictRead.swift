@@ -39,7 +39,8 @@ struct StrictRead {
 
     /// People and models see only what follows the last tab.
     var name: String {
-        let arguments: [String] = input.object?.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.text)" } ?? [input.text]
+        let arguments: [String] =
+            input.object?.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.text)" } ?? [input.text]
         return "\(Self.prefix)\(id)\t\(tool)(\(arguments.joined(separator: ", ").prefix(150)))"
     }
 

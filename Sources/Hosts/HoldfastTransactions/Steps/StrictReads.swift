@@ -80,7 +80,7 @@ final class StrictReads: Sendable {
         try await checker.run(SQL(unescaped: "SET TRANSACTION SNAPSHOT '\(snapshot)'"))
         try await connections.setUp(checker)
         try await checker.ask("begin_check()")
-        let seconds: [String : (reader: Reader, outcome: Reader.Outcome)] = try await outcomes(of: tags, on: checker)
+        let seconds: [String: (reader: Reader, outcome: Reader.Outcome)] = try await outcomes(of: tags, on: checker)
         var results: [String: RepeatedRead] = [:]
         for (name, (reader, first)) in try await outcomes(of: tags, on: link) {
             let digest: String = reader.digest(first)

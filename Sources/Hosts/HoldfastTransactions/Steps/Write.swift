@@ -99,7 +99,7 @@ final class Write {
         try await origin.begin(link, database: database)
 
         // A stale decision does not reach the function. At SERIALIZABLE, PostgreSQL also learns of the reads here.
-        let own: [String : String] = tags.filter { StrictRead.database(of: $0.value) == database }
+        let own: [String: String] = tags.filter { StrictRead.database(of: $0.value) == database }
         if checker != nil { try confirm(try await reads.digests(of: own, on: link), of: own) }
         let value: JSONValue = try await callFunction(link)
         // Deferred triggers may change what was read, and the commit must not wait for a row after the last check.
@@ -119,7 +119,9 @@ final class Write {
     }
 
     private func callFunction(_ link: Link) async throws -> JSONValue {
-        let (result, findings): (Result<JSONValue, any Error>, Transaction.Findings) = try await link.call { try await writer.function($0, input) }
+        let (result, findings): (Result<JSONValue, any Error>, Transaction.Findings) = try await link.call {
+            try await writer.function($0, input)
+        }
         let value: JSONValue
         do { value = try result.get() } catch {
             if choice.mayExplain(findings) { throw Unprepared() }
@@ -134,7 +136,7 @@ final class Write {
     }
 
     private func confirm(_ digests: [String: String], of own: [String: String]) throws(Unconfirmed) {
-        var results: [String : RepeatedRead] = digests.mapValues { RepeatedRead.result(digest: $0) }
+        var results: [String: RepeatedRead] = digests.mapValues { RepeatedRead.result(digest: $0) }
         for name in tags.keys where own[name] == nil { results[name] = .elsewhere }
         guard step.allowsCommit(results) else { throw Unconfirmed(names: Array(changed(digests).keys)) }
     }
@@ -147,11 +149,13 @@ final class Write {
     }
 
     private func store(_ committed: Committed, _ link: Link, transaction: Int64?) async throws {
-        let names: [Dictionary<String, String>.Keys.Element] = step.access?.isAgain == true ? [] : Array(committed.tags.keys)
+        let names: [Dictionary<String, String>.Keys.Element] =
+            step.access?.isAgain == true ? [] : Array(committed.tags.keys)
         // The place in the middle is for the shape of a Python value.
         let returned = JSONValue.array([committed.value, .null, JSONValue(texts: committed.tags)])
         let result: JSONValue = ["returned": .string(returned.text), "origin": origin.digests]
-        let contended: JSONValue = try await link.ask("end_step(\(origin.key), \(transaction), \(result), \(Self.digests(names)))")
+        let contended: JSONValue = try await link.ask(
+            "end_step(\(origin.key), \(transaction), \(result), \(Self.digests(names)))")
         guard contended == [] else {
             throw Contended(names: names.filter { contended.array?.contains(Self.digest($0)) == true })
         }
@@ -190,7 +194,8 @@ final class Write {
             return verdict
         }
         let cause: any Error = (error as? Refusal)?.cause ?? error
-        var verdict: ToolError = (error as? Unconfirmed).map { .stale($0.names) } ?? cause as? ToolError ?? .refused("\(cause)")
+        var verdict: ToolError =
+            (error as? Unconfirmed).map { .stale($0.names) } ?? cause as? ToolError ?? .refused("\(cause)")
         verdict.outcome = .notApplied
         verdict.coversAllAttempts = true
         return verdict

@@ -57,7 +57,7 @@ struct WriteOrigin: Equatable {
             SELECT CAST(coalesce(jsonb_object_agg(key, coalesce(result, '{}') - 'returned'), '{}') AS text)
             FROM holdfast.keys WHERE key >= \(position) AND key < \(position + "0") OR key = \(request)
             """)
-        let rows: [String : JSONValue] = found.object ?? [:]
+        let rows: [String: JSONValue] = found.object ?? [:]
         var origin: WriteOrigin = self
         origin.key = try key(among: rows.sorted { $0.key < $1.key })
         if let request, rows[request] != nil { origin.request = nil }

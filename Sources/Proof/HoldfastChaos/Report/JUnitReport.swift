@@ -6,7 +6,9 @@ package enum JUnitReport {
     static func text(_ results: [ChaosResult], _ hunts: [MutantHunt], gaps: [String] = []) -> String {
         var suites: [JUnitSuite] = results.map(suite)
         if !hunts.isEmpty { suites.append(JUnitSuite("mutants", hunts.map(testCase))) }
-        let missing: [JUnitSuite.Case] = gaps.map { JUnitSuite.Case($0, in: "all runs", .error, message: "it did not happen in any run") }
+        let missing: [JUnitSuite.Case] = gaps.map {
+            JUnitSuite.Case($0, in: "all runs", .error, message: "it did not happen in any run")
+        }
         if !missing.isEmpty { suites.append(JUnitSuite("all runs", missing)) }
         return JUnitSuite.document(suites)
     }
