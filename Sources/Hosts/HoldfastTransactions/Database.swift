@@ -83,11 +83,12 @@ public final class Database: Sendable {
     ///   - mustRead: The reads that the author must have made, with the write's values for the fields that they share.
     ///   - isolation: By default `serializable`, or the connection's own level for a function that takes locks.
     ///   - timeLimit: Another attempt begins after this time.
+    ///   - undo: Takes a call back. It is usually another write with the same input, as in `ToolUndo(takeBack)`.
     ///   - function: It may be called several times before one call commits, so it must have no other effect. An error
     ///     that it throws rolls the transaction back, and refuses the call.
     public func write<Input, Output>(
         _ name: String, description: String = "", approval: ToolApproval = .never, mustRead: [any Tool] = [],
-        isolation: Isolation? = nil, timeLimit: Duration = .seconds(60),
+        isolation: Isolation? = nil, timeLimit: Duration = .seconds(60), undo: ToolUndo? = nil,
         _ function: @escaping @Sendable (Transaction, Input) async throws -> Output
     ) -> TransactionTool<Input, Output> {
         let writer = Writer(name: name, isolation: isolation, function: Self.erased(function))
@@ -97,6 +98,7 @@ public final class Database: Sendable {
             try await Write(writer, input, step: step, store: try await storeID(), in: self).perform()
         }
         tool.approval = approval
+        tool.undo = undo
         tool.sharedNames.requiredReaders = mustRead.map(\.name)
         return tool
     }
@@ -105,12 +107,12 @@ public final class Database: Sendable {
     @_disfavoredOverload
     public func write<Input>(
         _ name: String, description: String = "", approval: ToolApproval = .never, mustRead: [any Tool] = [],
-        isolation: Isolation? = nil, timeLimit: Duration = .seconds(60),
+        isolation: Isolation? = nil, timeLimit: Duration = .seconds(60), undo: ToolUndo? = nil,
         _ function: @escaping @Sendable (Transaction, Input) async throws -> Void
     ) -> TransactionTool<Input, NoResult> {
         write(
             name, description: description, approval: approval, mustRead: mustRead, isolation: isolation,
-            timeLimit: timeLimit
+            timeLimit: timeLimit, undo: undo
         ) { (transaction, input: Input) -> NoResult in
             try await function(transaction, input)
             return NoResult()

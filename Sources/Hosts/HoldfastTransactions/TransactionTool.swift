@@ -4,9 +4,9 @@ public import HoldfastWorkflows
 /// A read or a write of a ``Database``. Give it to an agent as a tool, or call it in a workflow:
 ///
 ///     let cents = try await balance(run, Account(name: "ann"))
-public struct TransactionTool<Input: Codable & Sendable, Output: Codable & Sendable>: Tool {
+public struct TransactionTool<Input: Codable & Sendable, Output: Codable & Sendable>: Tool, RowCountingTool {
     /// The row of a transaction's key knows whether it has committed, so it is worth waiting for the database.
-    private static var patience: Duration { .seconds(30 * 86_400) }
+    private static var retryTime: Duration { .seconds(30 * 86_400) }
 
     public let name: String
     public let description: String
@@ -14,11 +14,12 @@ public struct TransactionTool<Input: Codable & Sendable, Output: Codable & Senda
     public let timeLimit: Duration
     public internal(set) var approval: ToolApproval = .never
     public internal(set) var sharedNames: SharedNames = .tags
+    public internal(set) var undo: ToolUndo?
     private let body: AnyTool.Body
 
     public var parameters: JSONSchema { JSONSchema(of: Input.self) }
-    public var keyLifetime: Duration { Self.patience }
-    public var retry: RetryPolicy? { .within(Self.patience) }
+    public var keyLifetime: Duration { Self.retryTime }
+    public var retry: RetryPolicy? { .within(Self.retryTime) }
 
     init(_ name: String, description: String, effect: ToolEffect, timeLimit: Duration, body: @escaping AnyTool.Body) {
         self.name = name
@@ -42,6 +43,8 @@ public struct TransactionTool<Input: Codable & Sendable, Output: Codable & Senda
         step.sharedNames = sharedNames
         step.keyLifetime = keyLifetime
         step.retry = retry
+        step.undo = undo
+        step.rules.countsRows = true
         return try await run.call(step, JSONValue(encoding: input)).decoded()
     }
 

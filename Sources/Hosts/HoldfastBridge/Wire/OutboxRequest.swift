@@ -23,6 +23,7 @@ package struct OutboxRequest: Sendable {
             "run": .string(id), "name": .string(request.agent), "input": .string(request.input),
             "thread": .text(request.thread), "on_busy": .string(policy.rawValue), "delay": seconds(request.delay),
             "context": JSONValue(texts: request.context.values), "labels": JSONValue(texts: request.labels),
+            "started_in": request.startedIn?.json ?? .null,
             "limits": [
                 "deadline": seconds(limits.deadline), "runs": count(limits.concurrency.runs),
                 "per_context": .object(limits.concurrency.perContext.mapValues(count)),

@@ -27,6 +27,7 @@ extension Transaction {
         _ request: RunRequest, id: String? = nil, policy: AgentRuns.ThreadPolicy = .reject
     ) async throws -> String {
         var request: RunRequest = request
+        request.startedIn = step?.startingCall ?? StartingCall.current
         if let step {
             request.context.values.merge(step.values.values) { own, _ in own }
             if request.labels.count < RunLabels.most { request.labels.merge(["starter": step.runID]) { own, _ in own } }

@@ -101,7 +101,7 @@ final class Write {
         // A stale decision does not reach the function. At SERIALIZABLE, PostgreSQL also learns of the reads here.
         let own: [String: String] = tags.filter { StrictRead.database(of: $0.value) == database }
         if checker != nil { try confirm(try await reads.digests(of: own, on: link), of: own) }
-        let value: JSONValue = try await callFunction(link)
+        let value: JSONValue = try await countingRows(link) { try await callFunction(link) }
         // Deferred triggers may change what was read, and the commit must not wait for a row after the last check.
         if checker != nil { try await link.run("SET CONSTRAINTS ALL IMMEDIATE") }
         let committed = Committed(value: value, tags: changed(try await reads.digests(of: own, on: link)))
@@ -116,6 +116,18 @@ final class Write {
         }
         hasStored = true
         return committed
+    }
+
+    /// Rolls back if `change` has changed more rows than a cap allows.
+    private func countingRows(_ link: Link, _ change: () async throws -> JSONValue) async throws -> JSONValue {
+        guard let check = step.rowCheck else { return try await change() }
+        let before: String = try await link.run(SQL(unescaped: RowCheck.statement)) ?? ""
+        let value: JSONValue = try await change()
+        // Deferred triggers may change further rows.
+        try await link.run("SET CONSTRAINTS ALL IMMEDIATE")
+        let after: String = try await link.run(SQL(unescaped: RowCheck.statement)) ?? ""
+        if let reason = check.refusal(before: before, after: after) { throw ToolError.refused(reason) }
+        return value
     }
 
     private func callFunction(_ link: Link) async throws -> JSONValue {

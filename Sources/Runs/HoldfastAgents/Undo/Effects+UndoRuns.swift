@@ -50,7 +50,7 @@ extension Effects {
 
     private static func program(of undo: ToolUndo, named name: String, _ effect: JSONValue) -> RunProgram {
         RunProgram { driver, _ in
-            var tool: AnyTool = undo.tool(effect["result"] ?? .null).with(name: "undo \(name)")
+            var tool: AnyTool = undo.tool(effect["result"] ?? .null, name)
             if !tool.rules.names.declaresNames { tool.rules.names.writes = effect.texts("names").map { "\($0)" } }
             let steps = await SerialSteps(driver)
             guard let result = await steps.perform(StepOrder(tool, effect["arguments"] ?? [:])) else {

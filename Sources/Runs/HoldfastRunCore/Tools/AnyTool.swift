@@ -82,6 +82,7 @@ public struct AnyTool: Tool {
         }
         (approval, keyLifetime, onRepeat) = (tool.approval, tool.keyLifetime, tool.onRepeat)
         (sharedNames, retry, lookUp, undo) = (tool.sharedNames, tool.retry, tool.lookUp, tool.undo)
+        rules.countsRows = tool is any RowCountingTool
     }
 
     /// Whether a call may run at the same time as its neighbours. Jobs and other runs are started to work side by side.
