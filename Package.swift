@@ -195,7 +195,7 @@ add(
                 "HoldfastJobs", "HoldfastLocks", "HoldfastModels", "HoldfastRedis", "HoldfastResources",
                 "HoldfastRunArchive", "HoldfastRuntime", "HoldfastValues", log, metrics, tracing,
             ]),
-        module("HoldfastWorkflows", ["HoldfastAgents", "HoldfastJobs", "HoldfastRuntime"]),
+        module("HoldfastWorkflows", ["HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastRuntime"]),
         module("HoldfastCompatibility", ["HoldfastAgents"]),
         module(
             "HoldfastConnection",
@@ -212,9 +212,8 @@ add(
         module(
             "HoldfastTesting",
             [
-                "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
-                "HoldfastRuntime",
-                "HoldfastWorkflows",
+                "COpenSSL", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
+                "HoldfastRuntime", "HoldfastWorkflows", nioCore,
             ]),
     ])
 
@@ -515,7 +514,7 @@ add(
             "HoldfastWorkflowsTests",
             [
                 "AgentFaults", "HoldfastAgents", "HoldfastJobs", "HoldfastProcess", "HoldfastRedis", "HoldfastRunCore",
-                "HoldfastRuntime", "HoldfastWorkflows", "RedisFixture", "TestWorld", "agent-worker",
+                "HoldfastRuntime", "HoldfastTesting", "HoldfastWorkflows", "RedisFixture", "TestWorld", "agent-worker",
             ]),
         tests(
             "HoldfastAgentsTests",

@@ -18,6 +18,10 @@ static void fetch(void) {
 
 static const EVP_MD *sha256(void) { return CRYPTO_THREAD_run_once(&once, fetch) ? algorithm : NULL; }
 
+int hf_sha1(const uint8_t *bytes, size_t count, uint8_t *digest) {
+    return EVP_Digest(bytes, count, digest, NULL, EVP_sha1(), NULL) == 1;
+}
+
 int hf_sha256(const uint8_t *bytes, size_t count, uint8_t *digest) {
     const EVP_MD *type = sha256();
     return type && EVP_Digest(bytes, count, digest, NULL, type, NULL) == 1;

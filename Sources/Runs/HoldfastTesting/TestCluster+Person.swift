@@ -12,8 +12,13 @@ extension TestCluster {
     public typealias Person = @Sendable (RunQuestion) async throws -> RunDecision.Verdict
 
     /// Waits for the end of a run that a worker executes, and lets `person` answer its questions and its children's.
+    /// A cluster with a clock skips the time in which the run only waits.
     /// - Throws: ``UnfinishedRun`` if the run has a question and there is no person, or if it takes too long.
     public func end(of run: String, patience: Duration = .seconds(60), person: Person? = nil) async throws -> RunEnd {
+        try await skippingWaits { try await awaitEnd(of: run, patience: patience, person: person) }
+    }
+
+    private func awaitEnd(of run: String, patience: Duration, person: Person?) async throws -> RunEnd {
         let runtime: any Runtime = store.runtime
         let deadline: Instant = runtime.now.advanced(by: patience)
         while true {

@@ -69,13 +69,17 @@ extension TestCluster {
     public func run<Input, Output>(
         _ workflow: Workflow<Input, Output>, _ input: Input, patience: Duration = .seconds(60), person: Person? = nil
     ) async throws -> Output {
-        var handlers: HandlerRegistry = HandlerRegistry()
+        try await output(of: try await runs.start(workflow, input).id, workflow, patience: patience, person: person)
+    }
+
+    /// Lets a worker execute a run to its end.
+    func output<Input, Output>(
+        of run: String, _ workflow: Workflow<Input, Output>, patience: Duration, person: Person?
+    ) async throws -> Output {
+        var handlers = HandlerRegistry()
         runs.serve(in: &handlers, workflows: workflow)
-        let id: String = try await runs.start(workflow, input).id
-        let end: RunEnd = try await withWorker(handlers) {
-            try await self.end(of: id, patience: patience, person: person)
-        }
-        guard end.status == .completed, let output = try await runs.result(of: id, workflow, patience: patience) else {
+        let end = try await withWorker(handlers) { try await self.end(of: run, patience: patience, person: person) }
+        guard end.status == .completed, let output = try await runs.result(of: run, workflow, patience: patience) else {
             throw UnfinishedRun(description: "the workflow is \(end.status.rawValue): \(end.reason)")
         }
         return output

@@ -3,6 +3,7 @@ public import HoldfastCluster
 import HoldfastJobs
 public import HoldfastLocks
 public import HoldfastRedis
+import HoldfastRuntime
 
 /// Real servers for one test: three lock nodes and a store, on free ports, with a client of each.
 ///
@@ -32,13 +33,21 @@ public struct TestCluster: Sendable {
         configure: (inout LockClusterConfiguration) -> Void = { _ in },
         _ body: (TestCluster) async throws -> Value
     ) async throws -> Value {
+        try await start(hasClock: false, configure: configure, body)
+    }
+
+    static func start<Value>(
+        hasClock: Bool, isolation: isolated (any Actor)? = #isolation,
+        configure: (inout LockClusterConfiguration) -> Void, _ body: (TestCluster) async throws -> Value
+    ) async throws -> Value {
         try await withTemporaryCluster(nodes: 3) { servers in
-            var nodes: LockClusterConfiguration = try LockClusterConfiguration(urls: servers.nodeURLs)
+            var nodes = try LockClusterConfiguration(urls: servers.nodeURLs)
             configure(&nodes)
             _ = try await LockCluster.initialize(nodes)
-            let address: RedisConfiguration = try RedisConfiguration(url: servers.storeURLs[0])
-            let locks: LockCluster = try await LockCluster.connect(nodes)
-            let store: RedisClient = RedisClient(address, scripts: JobScripts.all)
+            let address = try RedisConfiguration(url: servers.storeURLs[0])
+            let clock = hasClock ? try TestClock(LiveRuntime(), path: servers.directory + "/clock") : nil
+            let locks = try await LockCluster.connect(nodes)
+            let store = connect(address, clock: clock)
             let result: Result<Value, any Error>
             do {
                 result = .success(try await body(TestCluster(processes: servers, locks: locks, store: store)))
@@ -47,5 +56,10 @@ public struct TestCluster: Sendable {
             await locks.close()
             return try result.get()
         }
+    }
+
+    static func connect(_ address: RedisConfiguration, clock: TestClock?) -> RedisClient {
+        guard let clock else { return RedisClient(address, scripts: JobScripts.all) }
+        return RedisClient(address, scripts: JobScripts.all, transport: ClockTransport(), runtime: clock)
     }
 }

@@ -85,7 +85,11 @@ extension AgentRuns {
     public func result<Input, Output>(
         of run: String, _ workflow: Workflow<Input, Output>, patience: Duration
     ) async throws -> Output? {
-        let info: RunInfo = try await wait(for: run, patience: patience)
+        try await output(of: run, as: Output.self, timeout: patience)
+    }
+
+    func output<Output: Decodable>(of run: String, as type: Output.Type, timeout: Duration) async throws -> Output? {
+        let info = try await wait(for: run, patience: timeout)
         guard info.status.isOver, let end = try await end(of: info.id) else { return nil }
         guard end.status == .completed else { throw WorkflowFailure(run: run, end: end) }
         return try Stored.input(end.text ?? "", as: Output.self)

@@ -22,6 +22,8 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
     /// The limits for its runs, where their requests set none.
     public var limits: RunLimits = RunLimits()
     let body: @Sendable (WorkflowRun, Input) async throws -> Output
+    /// Lets a test crash its worker at a step.
+    package var aroundSteps: StepWrapper?
 
     public init(_ name: String, _ body: @escaping @Sendable (WorkflowRun, Input) async throws -> Output) {
         self.name = name
@@ -40,23 +42,33 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
         }
     }
 
-    var program: RunProgram {
-        RunProgram(limits: limits) { driver, request in
-            do {
-                let input = try Stored.input(request.input, as: Input.self)
-                let output = try await body(WorkflowRun(driver), input)
-                return RunEnd(.completed, reason: "completed", text: try Stored.text(output))
-            } catch let next as WorkflowContinuation {
-                // The new run would fail at once, and keep the events that wait.
-                do { _ = try Stored.input(next.input, as: Input.self) } catch { return RunEnd(changed: "\(error)") }
-                return RunEnd(continuingWith: next.input)
-            } catch {
-                if case RunError.changed = error { return RunEnd(changed: "\(error)") }
-                return RunEnd(.failed, reason: "\(error)")
+    package var program: RunProgram {
+        var program = RunProgram(limits: limits) { driver, request in
+            await CodeExecution.run(on: driver, around: aroundSteps) { execution in
+                await end(of: WorkflowRun(execution, context: request.context), request.input)
             }
+        }
+        program.kind.cleansUp = true
+        return program
+    }
+
+    private func end(of run: WorkflowRun, _ input: String) async -> RunEnd {
+        do {
+            let output = try await body(run, try Stored.input(input, as: Input.self))
+            return RunEnd(.completed, reason: "completed", text: try Stored.text(output))
+        } catch let next as WorkflowContinuation {
+            // The new run would fail at once, and keep the events that wait.
+            do { _ = try Stored.input(next.input, as: Input.self) } catch { return RunEnd(changed: "\(error)") }
+            return RunEnd(continuingWith: next.input)
+        } catch {
+            if case RunError.changed = error { return RunEnd(changed: "\(error)") }
+            return RunEnd(.failed, reason: "\(error)")
         }
     }
 }
+
+/// Gets the name and the code of each attempt of a step, and must call that code.
+package typealias StepWrapper = @Sendable (String, () async throws -> JSONValue) async throws -> JSONValue
 
 /// The result of a workflow or a step that returns nothing.
 public struct NoResult: Codable, Sendable, Hashable {

@@ -50,7 +50,12 @@ extension WorkflowRun {
 
     private func send(_ reply: RunReply, to event: ReceivedEvent) async throws {
         guard let request = event.request else { return }
-        _ = try await perform([.reply(reply, to: request, named: event.name)])[0].get()
+        // The code has acted on the request, so its sender must learn that, even if the task is cancelled.
+        var branch = Branch.current
+        branch.isCancellable = false
+        _ = try await Branch.$current.withValue(branch) {
+            try await perform([.reply(reply, to: request, named: event.name)])[0].get()
+        }
     }
 }
 

@@ -2,16 +2,22 @@ public import HoldfastAgents
 
 /// A run of a workflow, while a worker executes it.
 ///
-/// Steps follow one after the other. Use ``all(_:)`` or ``race(_:)`` for steps that run at the same time.
+/// Steps under `async let` or in a task group run at the same time, eight at most, and a replay gets their results in
+/// the same order. Cancelling such a task cancels its step, unless the step's effect has begun.
 ///
 /// A step throws ``WorkflowPause`` when the worker must leave the run, for example because it waits. Let that error
 /// pass: the code is executed again later. Whatever the code does after it is ignored.
 public struct WorkflowRun: Sendable {
-    private typealias Halt = StepDriver.Halt
+    let execution: CodeExecution
+    /// The values and secrets with which the run was started.
+    public let context: RunContext
 
-    let driver: StepDriver
+    init(_ execution: CodeExecution, context: RunContext) {
+        self.execution = execution
+        self.context = context
+    }
 
-    init(_ driver: StepDriver) { self.driver = driver }
+    var driver: StepDriver { execution.driver }
 
     public var id: String { driver.run }
 
@@ -123,16 +129,18 @@ public struct WorkflowRun: Sendable {
     /// Executes steps at the same time, eight at most, and returns their results in the order of `steps`.
     /// - Throws: the failure of the first step that failed, when all have ended.
     public func all<Value: Codable & Sendable>(_ steps: [Step<Value>]) async throws -> [Value] {
-        try await all(steps, width: 8)
+        try await results(of: steps, width: nil)
     }
 
     /// Like ``all(_:)``, with at most `width` steps at the same time.
     public func all<Value: Codable & Sendable>(_ steps: [Step<Value>], width: Int) async throws -> [Value] {
+        try await results(of: steps, width: width)
+    }
+
+    private func results<Value>(of steps: [Step<Value>], width: Int?) async throws -> [Value] {
         guard !steps.isEmpty else { return [] }
-        let results: [JSONValue] = try await perform(steps.map(\.order), width: width).map { try $0.get() }
-        var values: [Value] = []
-        for (step, result) in zip(steps, results) { values.append(try await value(result, of: step.order)) }
-        return values
+        let results = try await perform(steps.map(\.order), width: width).map { try $0.get() }
+        return try zip(steps, results).map { try value($1, of: $0.order) }
     }
 
     /// Executes steps and waits at the same time, and returns the first that ends. The others are cancelled.
@@ -147,11 +155,10 @@ public struct WorkflowRun: Sendable {
     /// - Precondition: `steps` is not empty.
     public func race<Value: Codable & Sendable>(_ steps: [Step<Value>]) async throws -> (index: Int, value: Value) {
         precondition(!steps.isEmpty, "a race needs a step")
-        let first: (index: Int, result: StepResult) = try await ask(steps[0].order.tool.name) { driver throws(Halt) in
-            try await driver.race(steps.map(\.order))
-        }
-        let order: StepOrder = steps[first.index].order
-        return (first.index, try await value(first.result.result(of: order.tool.name).get(), of: order))
+        let (results, index) = try await execution.perform(steps.map(\.order), .race)
+        let order = steps[index].order
+        if results[index].isDropped { throw CancellationError() }
+        return (index, try value(results[index].result(of: order.tool.name).get(), of: order))
     }
 
     /// Whether the run takes the new branch of a change of the code. That is so unless it had passed this line before
@@ -159,7 +166,7 @@ public struct WorkflowRun: Sendable {
     ///
     ///     if try await run.patched("check stock") { try await run.step("check stock", .pure) { … } }
     public func patched(_ name: String) async throws -> Bool {
-        try await ask(name) { driver throws(Halt) in try await driver.isPatched(name) }
+        try execution.isPatched(name)
     }
 
     /// Calls a tool once. This is also how a workflow starts jobs, with `AnyTool.job`, and agents or other workflows,
@@ -187,34 +194,23 @@ public struct WorkflowRun: Sendable {
     }
 
     func perform<Value: Decodable>(_ order: StepOrder) async throws -> Value {
-        try await value(perform([order])[0].get(), of: order)
+        try value(await perform([order])[0].get(), of: order)
     }
 
     func perform(_ orders: [StepOrder], width: Int? = nil) async throws -> [Result<JSONValue, StepFailure>] {
-        let outcomes: [StepResult] = try await ask(orders[0].tool.name) { driver throws(Halt) in
-            try await driver.perform(orders, width: width)
-        }
-        return zip(orders, outcomes).map { order, outcome in outcome.result(of: order.tool.name) }
+        let results = try await execution.perform(orders, .all(width: width)).results
+        if results.contains(where: \.isDropped) { throw CancellationError() }
+        return zip(orders, results).map { order, result in result.result(of: order.tool.name) }
     }
 
-    private func ask<Answer>(
-        _ step: String, _ question: (StepDriver) async throws(Halt) -> Answer?
-    ) async throws -> Answer {
-        let answer: Answer?
-        do throws(Halt) { answer = try await question(driver) } catch {
-            if case .changed(let error) = error { throw error }
-            throw WorkflowPause()
-        }
-        guard let answer else { throw OverlappingSteps(step: step) }
-        return answer
-    }
-
-    private func value<Value: Decodable>(_ result: JSONValue, of order: StepOrder) async throws -> Value {
-        do { return try result.decoded() } catch {
+    func value<Value: Decodable>(
+        _ result: JSONValue, of order: StepOrder, decode: (JSONValue) throws -> Value = { try $0.decoded() }
+    ) throws -> Value {
+        do { return try decode(result) } catch {
             let misfit: RunError = .wrongState(
                 "the recorded result of the step \(order.tool.name) is no \(Value.self): \(error). Nothing was undone. "
                     + "Let the type read old results too, then continue the run with 'holdfast agent resume --detach'")
-            await driver.stop(misfit)
+            execution.stop(misfit)
             throw misfit
         }
     }
@@ -223,14 +219,6 @@ public struct WorkflowRun: Sendable {
 /// The worker must leave the run now: it waits, was cancelled, or another worker continues it.
 public struct WorkflowPause: Error, Sendable, Hashable, CustomStringConvertible {
     public var description: String { "the run does not continue here now" }
-}
-
-/// Two steps were started at the same time, and a later execution could not tell them apart.
-public struct OverlappingSteps: Error, Sendable, Hashable, CustomStringConvertible {
-    public let step: String
-    public var description: String {
-        "the step \(step) began while another step was running: pass both to WorkflowRun.all, or wait for the first"
-    }
 }
 
 extension StepResult {

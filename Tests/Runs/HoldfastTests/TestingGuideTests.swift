@@ -56,6 +56,25 @@ private let refund = Workflow("refund") { (run, cents: Int) in
             #expect(cents == 0)
         }
     }
+    // GUIDE crash
+    @Test func aRefundSurvivesACrash() async throws {
+        try await TestCluster.with { cluster in
+            let cents = try await cluster.run(refund, 700, crashing: .after("pay back")) { question in
+                .approve(arguments: nil)
+            }
+            #expect(cents == 700)
+        }
+    }
+    // GUIDE clock
+    @Test func aTrialEndsAfterAMonth() async throws {
+        let trial = Workflow("trial") { (run, days: Int) in
+            try await run.receive(WorkflowEvent<String>("order"), timeout: .seconds(days * 86_400)) ?? "expired"
+        }
+        try await TestCluster.withClock { cluster in
+            let outcome = try await cluster.run(trial, 30)
+            #expect(outcome == "expired")
+        }
+    }
     // GUIDE end
 
     @Test func aQuestionWithoutAPersonFailsAtOnce() async throws {
@@ -83,7 +102,7 @@ private let refund = Workflow("refund") { (run, cents: Int) in
         let guide = try String(
             contentsOf: Checkout.root.appending(path: "docs/swift.md"), encoding: .utf8)
         let blocks = source.components(separatedBy: "\n    // GUIDE ").dropFirst().filter { !$0.hasPrefix("end") }
-        #expect(blocks.count == 3)
+        #expect(blocks.count == 5)
         for block in blocks {
             let code = block.split(separator: "\n").dropFirst().map { $0.dropFirst(4) }.joined(separator: "\n")
             #expect(guide.contains("```swift\n\(code)\n```"), "copy this into docs/swift.md:\n\(code)")

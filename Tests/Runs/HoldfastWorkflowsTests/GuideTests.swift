@@ -2,7 +2,9 @@ import Checkout
 import Foundation
 import HoldfastAgents
 import HoldfastJobs
+import HoldfastTesting
 import HoldfastWorkflows
+import TestWorld
 import Testing
 
 /// The code of docs/swift-workflows.md, compiled and run. `theGuideShowsThisCode` compares the two.
@@ -13,6 +15,8 @@ private actor Bank {
 
     /// At most once a key.
     func payBack(_ cents: Int, for order: String, key: String) throws { paid[key] = cents }
+
+    func close(key: String) throws { paid[key] = 0 }
 }
 
 private struct Order: Codable { var id: String }
@@ -61,13 +65,69 @@ struct Claim: GraphState {
             let worker = try Worker(queues: [runs.queue], client: client, handlers: handlers)
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await worker.run() }
-                try await runs.start(refund, Order(id: "7"), id: "refund-7")
-                let cents = try await runs.result(of: "refund-7", refund, patience: .seconds(60))
+                let handle = try await refund.start(Order(id: "7"), on: runs, options: StartOptions(id: "refund-7"))
+                let cents = try await handle.result()
                 #expect(cents == 900)
                 worker.shutdown()
                 try await group.waitForAll()
             }
             #expect(await bank.paid == ["refund-7:2:0": 900])
+        }
+    }
+
+    @Test func tasksRun() async throws {
+        let bank = Bank()
+        let quote = Workflow("quote") { (run, order: Order) in
+            async let paid = run.step("find the payment", .pure) { try await bank.payment(for: order.id) }
+            async let answer = run.ask("quote", about: order.id)
+            return try await answer.isApproved ? paid : 0
+        }
+        let cents = try await TestCluster.with { cluster in
+            try await cluster.run(quote, Order(id: "7")) { _ in .approve(arguments: nil) }
+        }
+        #expect(cents == 900)
+    }
+
+    @Test func messagesArrive() async throws {
+        try await WorkflowFixture.with { fixture in
+            let (runs, bank) = (fixture.runs, Bank())
+            let deposit = WorkflowEvent<Int>("deposit")
+            let withdraw = WorkflowRequest<Int, Int>("withdraw")
+            let balance = PublishedValue<Int>("balance")
+
+            let account = Workflow("account") { (run, owner: String) in
+                var cents = try await run.receive(deposit)
+                while cents > 0 {
+                    try await run.publish(balance, cents)
+                    try await run.answer(withdraw) { amount in
+                        guard amount <= cents else { throw RequestRefusal("\(owner) has only \(cents) cents") }
+                        cents -= amount
+                        return cents
+                    }
+                }
+            }
+            let opening = Workflow("opening") { (run, _: String) in
+                try await run.withCleanup {
+                    try await run.receive(deposit)
+                } cleanup: {
+                    try await run.step("close", .idempotent) { try await bank.close(key: $0.idempotencyKey) }
+                }
+            }
+            var handlers = HandlerRegistry()
+            runs.serve(in: &handlers, workflows: account, opening)
+            try await fixture.serving(handlers) {
+                let handle = try await account.start("Ann", on: runs)
+                try await handle.send(deposit, 500)
+                let before = try await handle.value(balance)
+                let left = try await handle.request(withdraw, 200)
+                #expect(before == 500 && left == 300)
+
+                let cancelled = try await opening.start("go", on: runs, options: StartOptions(id: "r"))
+                try await eventually { try await cancelled.info().status == .waiting }
+                try await cancelled.cancel()
+                await #expect(throws: WorkflowFailure.self) { try await cancelled.result() }
+            }
+            #expect(await bank.paid == ["r:2:0": 0])
         }
     }
 
@@ -122,7 +182,7 @@ struct Claim: GraphState {
         let guide = Checkout.root.appending(path: "docs/swift-workflows.md")
         let pieces = try String(contentsOf: guide.standardized, encoding: .utf8).components(separatedBy: "```")
         let blocks = pieces.filter { $0.hasPrefix("swift\n") }.map { Self.squeezed(String($0.dropFirst(6))) }
-        #expect(blocks.count == 7)
+        #expect(blocks.count == 11)
         for block in blocks { #expect(source.contains(block), "not compiled:\n\(block)") }
     }
 

@@ -1,4 +1,4 @@
-// What Holdfast uses of OpenSSL's libcrypto: SHA-256, HMAC-SHA256, AES-256-GCM and Base64.
+// What Holdfast uses of OpenSSL's libcrypto: SHA-256, SHA-1, HMAC-SHA256, AES-256-GCM and Base64.
 //
 // Written for OpenSSL 3.0 or newer (Debian 12 ships 3.0). Any thread may call these functions at any time; a context
 // belongs to one caller. Those that return an int say 1, or 0 when memory is exhausted or when the provider that the
@@ -14,6 +14,9 @@ enum { HF_SHA256_BYTES = 32, HF_KEY_BYTES = 32, HF_NONCE_BYTES = 12, HF_TAG_BYTE
 
 /// Writes HF_SHA256_BYTES to `digest`, as the other functions do.
 int hf_sha256(const uint8_t *bytes, size_t count, uint8_t *digest);
+
+/// Writes 20 bytes. It protects nothing: Redis names its scripts by this digest.
+int hf_sha1(const uint8_t *bytes, size_t count, uint8_t *digest);
 
 /// A context for bytes that come in pieces; NULL where the others return 0. It may be freed at any time, and is of no
 /// more use after hf_sha256_final.

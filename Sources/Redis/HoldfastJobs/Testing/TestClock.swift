@@ -11,15 +11,20 @@ package final class TestClock: Runtime {
         .flatMap { $0.isEmpty ? nil : $0 }
 
     /// The lines that make `T` of ``Lua/prelude`` the time of the test. Empty outside of one.
-    static var lua: String {
-        guard path != nil else { return "" }
-        return """
+    static var lua: String { path == nil ? "" : shift }
 
-            do
-              local time = T[1] * 1000000 + T[2] + (redis.call('GET', P .. ':hf:skipped') or 0)
-              T = { math.floor(time / 1000000), time % 1000000 }
-            end
-            """
+    private static let shift = """
+
+        do
+          local time = T[1] * 1000000 + T[2] + (redis.call('GET', P .. ':hf:skipped') or 0)
+          T = { math.floor(time / 1000000), time % 1000000 }
+        end
+        """
+
+    /// A script as it would be with ``path``, for a test that shares its process with others.
+    package static func shifted(_ source: String) -> String {
+        let reading = "local call = redis.call\nlocal T = redis.call('TIME')"
+        return path == nil ? source.replacing(reading, with: reading + shift, maxReplacements: 1) : source
     }
 
     /// The numbers in the file.

@@ -88,7 +88,7 @@ extension CallExecutor {
                     for index in choice.lookUps {
                         running.insert(index)
                         let work: @Sendable () async -> LookUpEnd = lookUpWork(index, source.orders[index])
-                        group.addTask { .lookedUp(await work()) }
+                        group.addTask { [caller = source.orders[index].caller] in .lookedUp(await caller.run(work)) }
                     }
                     for (index, check) in checks {
                         running.insert(index)
@@ -105,7 +105,7 @@ extension CallExecutor {
                         running.insert(index)
                         passed[index] = nil
                         let work: @Sendable () async -> AttemptEnd = work(of: attempt, source.orders[index])
-                        group.addTask { .ended(await work()) }
+                        group.addTask { [caller = source.orders[index].caller] in .ended(await caller.run(work)) }
                     }
                     let open: Int = state.calls.open
                     code = try await source.exchange(with: &self)

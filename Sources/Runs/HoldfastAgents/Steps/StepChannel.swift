@@ -42,6 +42,11 @@ package final class StepChannel: Sendable {
         news.signal()
     }
 
+    /// See ``StepSequencer/isIdle``.
+    package var isIdle: Bool { sequencer.withLock { $0.isIdle } }
+
+    func skip(positions: Int) { change { $0.skip(positions: positions) } }
+
     package func noteStuck(inquiry: Int) {
         change { $0.noteStuck(inquiry: inquiry) }
         news.signal()

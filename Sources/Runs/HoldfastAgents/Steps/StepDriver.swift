@@ -1,4 +1,3 @@
-import HoldfastLocks
 package import HoldfastRuntime
 import HoldfastValues
 
@@ -28,6 +27,7 @@ package actor StepDriver {
     private static let stallLimitOfCheck: Duration = .seconds(2)
 
     package nonisolated let run: String
+    package nonisolated let runs: AgentRuns
     package nonisolated let runtime: any Runtime
     package nonisolated let mask: SecretMask
     package nonisolated let stream: StreamWriter
@@ -47,8 +47,9 @@ package actor StepDriver {
     private var afterWriting: CheckedContinuation<Void, Never>?
     private let results = AsyncStream.makeStream(of: Int.self, bufferingPolicy: .bufferingNewest(1))
 
-    init(_ runner: StepRunner) {
+    init(_ runner: StepRunner, runs: AgentRuns) {
         self.runner = runner
+        self.runs = runs
         run = runner.executor.run
         (runtime, due) = (runner.executor.runtime, runner.executor.state.request?.due)
         (mask, stop) = (runner.executor.mask, runner.executor.host.stop)
@@ -64,35 +65,16 @@ package actor StepDriver {
         if let step = StreamPart.ofStep, step.writer === stream { step } else { codeOutput }
     }
 
+    /// Whether the caller runs in a step of this run.
+    package nonisolated var isInStep: Bool { StreamPart.ofStep?.writer === stream }
+
     /// Whether this worker still has the lease of the run.
     package nonisolated var hasLease: Bool { runtime.now < leaseEnd() }
 
     /// See ``RunJournal/token``. The code must read it before its first step.
     package var token: Int64 { runner?.executor.journal.token ?? 0 }
 
-    /// - Returns: the outcomes of the steps. Nil if the code asks for them while other steps are executed.
-    package func perform(_ orders: [StepOrder], width: Int? = nil) async throws(Halt) -> [StepResult]? {
-        try await withRunner { runner throws(Halt) in try await runner.perform(orders, width: width, isRace: false) }
-    }
-
-    /// Like ``perform(_:width:)``, but the first step that ends cancels the others.
-    package func race(_ orders: [StepOrder]) async throws(Halt) -> (index: Int, result: StepResult)? {
-        try await withRunner { runner throws(Halt) in
-            let results: [StepResult] = try await runner.perform(orders, width: orders.count, isRace: true)
-            let index: Int = runner.winner()
-            return (index, results[index])
-        }
-    }
-
-    /// See ``StepRunner/isPatched(_:)``. Nil while steps are executed.
-    package func isPatched(_ name: String) async throws(Halt) -> Bool? {
-        try await withRunner { $0.isPatched(name) }
-    }
-
-    /// Leaves the run unharmed whatever the code does next, because a recorded value does not fit it any more.
-    package func stop(_ error: RunError) { halt = halt ?? .changed(error) }
-
-    /// Opens the way for code whose branches ask for steps at any time. It must use no other way.
+    /// Opens the way by which the code asks for its steps.
     /// - Parameters:
     ///   - isIndependent: Whether the code takes each result by itself, in the order of the replies.
     ///   - isInspected: Whether the client answers ``CodeReply/stalled(inquiry:for:)``.
@@ -167,7 +149,6 @@ package actor StepDriver {
             preconditionFailure("only performing and writing take the runner")
         }
         defer { self.runner = runner }
-        runner.source.isInsideLock = ReentrantLeases.isAnyHeld
         do throws(Halt) {
             let value: Value = try await body(&runner)
             ended += 1
@@ -179,13 +160,13 @@ package actor StepDriver {
         }
     }
 
-    /// Skips the steps that other executions have completed.
-    /// - Returns: these steps, and the names of the steps at the next position if they have begun.
-    package func resume() -> (ended: [[CallTable.Call]], begun: [String]) {
-        guard var runner, !isPerforming else { return ([], []) }
-        let ended = runner.skipEnded()
-        self.runner = runner
-        return (ended, runner.unfinished.map(\.wanted.tool))
+    /// Skips the positions that other executions have completed. The code must not have asked for a step yet.
+    /// - Returns: their steps, and the names of the steps at the next position if they have begun.
+    package func skipEnded(in channel: StepChannel) -> (ended: [[CallTable.Call]], begun: [String]) {
+        guard let steps = runner?.executor.state.forward else { preconditionFailure("no step has been asked for") }
+        let ended = steps.prefix { $0.allSatisfy { $0.outcome != nil } }
+        channel.skip(positions: ended.count)
+        return (Array(ended), steps.dropFirst(ended.count).first?.map(\.wanted.tool) ?? [])
     }
 
     /// Executes the code of the workflow until the run is over or waits.

@@ -1,6 +1,6 @@
 import HoldfastRuntime
 
-/// Compares the steps that a workflow asks for with those of its journal, and has the new ones executed.
+/// Has the steps executed that a workflow's sequencer hands over, and ends the run.
 struct StepRunner: Sendable {
     var executor: CallExecutor<StepState>
     var source: StepSource = StepSource()
@@ -11,61 +11,14 @@ struct StepRunner: Sendable {
     var leftOut: [String] = []
     /// Passes events on to the next run of the thread.
     var forward: @Sendable ([Mailbox.Event]) async throws(RunError) -> Void = { _ in }
-    /// The number of the positions that the workflow has asked for, recorded ones included.
-    private var position: Int = 0
-    /// The entries of the history that belong to earlier positions.
-    private var passed: Int = 0
-    /// The patches that the run had passed before the code got them.
-    private var unpatched: Set<String> = []
 
     init(_ executor: CallExecutor<StepState>, isCheck: Bool = false) {
         (self.executor, self.isCheck) = (executor, isCheck)
     }
 
-    private var steps: ArraySlice<[CallTable.Call]> { executor.state.forward }
-
-    /// Returns the recorded outcomes of these steps, or executes them.
-    /// - Parameter isRace: Whether the first step that ends cancels the others.
-    mutating func perform(
-        _ wanted: [StepOrder], width: Int?, isRace: Bool
-    ) async throws(StepDriver.Halt) -> [StepResult] {
-        if position < steps.count {
-            try check(wanted, against: steps[position].map(\.wanted))
-        } else {
-            try checkThatStepsMayBegin()
-            let now: WallTime = executor.runtime.wallTime
-            executor.record(.planned(wanted.map { $0.call(at: now, isIndependent: isRace) }))
-        }
-        position += 1
-        for (index, order) in wanted.enumerated() {
-            source.adopt(order, at: CallPlace(step: position, index: index), &executor)
-        }
-        if steps[position - 1].contains(where: { $0.outcome == nil }) {
-            if executor.state.undoing != nil { throw .undoing }
-            (source.width, source.isRace) = (width ?? StepSource.usualWidth, isRace)
-            // The losers of a race that has its winner must not begin, although resuming the run has opened them.
-            if isRace, !isCheck, executor.state.calls.open < wanted.count {
-                do { _ = try await source.exchange(with: &executor) } catch { throw .failed(error) }
-            }
-            try await executeOpenSteps()
-        }
-        return steps[position - 1].compactMap(StepResult.init)
-    }
-
-    /// The index of the step that ended first at the position that the code has last asked for.
-    mutating func winner() -> Int {
-        while passed < executor.state.history.entries.count {
-            if case .ended(let places) = executor.state.history.entries[passed], places[0].step == position {
-                return places[0].index
-            }
-            passed += 1
-        }
-        preconditionFailure("a position that has ended is in the history")
-    }
-
-    /// Executes the steps that code with branches has asked for, until none is open.
+    /// Executes the steps that the code has asked for, until none is open.
     mutating func advance(_ channel: StepChannel) async throws(StepDriver.Halt) {
-        (source.channel, position) = (channel, steps.count)
+        source.channel = channel
         while true {
             source.takeRequests(&executor, mayAsk: false)
             switch channel.phase(at: executor.runtime.wallTime) {
@@ -93,30 +46,10 @@ struct StepRunner: Sendable {
         }
     }
 
-    /// Whether the run takes the new branch of a change of its code: it has not passed this line before.
-    mutating func isPatched(_ name: String) -> Bool {
-        if executor.state.history.patches.contains(name) { return true }
-        if position < steps.count || executor.state.undoing != nil { unpatched.insert(name) }
-        if unpatched.contains(name) { return false }
-        executor.record(.marked(.patched(name)))
-        return true
-    }
-
-    /// Skips the steps that another execution has completed, and returns them.
-    mutating func skipEnded() -> [[CallTable.Call]] {
-        let ended = steps[position...].prefix { $0.allSatisfy { $0.outcome != nil } }
-        position += ended.count
-        return Array(ended)
-    }
-
-    /// The recorded steps at the current position, which have not all ended.
-    var unfinished: [CallTable.Call] { steps.indices.contains(position) ? steps[position] : [] }
-
     /// The first recorded step that the workflow has not asked for.
     var unreached: (number: Int, names: String)? {
         if let channel = source.channel { return channel.unreached }
-        guard position < steps.count else { return nil }
-        return (position + 1, steps[position].map(\.wanted.tool).joined(separator: ", "))
+        return executor.state.forward.first.map { (1, $0.map(\.wanted.tool).joined(separator: ", ")) }
     }
 
     /// Leaves the run to other code.
@@ -192,17 +125,5 @@ struct StepRunner: Sendable {
         case .timeUp: throw .stopped(executor.timeLimitReason)
         case .left(let exit): throw exit == .waiting ? .waits : .interrupted
         }
-    }
-
-    private func check(_ wanted: [StepOrder], against recorded: [ToolCall]) throws(StepDriver.Halt) {
-        let copies: CopyNames = CopyNames(executor.run, executor.state.request)
-        if recorded.count == wanted.count, zip(wanted, recorded).allSatisfy({ $0.matches($1, copies) }) { return }
-        let (old, new) = (recorded.map(\.tool), wanted.map(\.tool.name))
-        let described: [String] = zip(wanted, recorded).map { order, call in
-            order.matches(call, copies) ? call.tool : order.call(at: executor.runtime.wallTime).name(inPlaceOf: call)
-        }
-        let names: String = (old == new ? described : new).joined(separator: ", ")
-        throw .changed(
-            .changed(run: executor.run, step: position + 1, recorded: old.joined(separator: ", "), wanted: names))
     }
 }

@@ -10,15 +10,11 @@ struct StepSource: CallSource {
 
     var orders: [CallOrder] = []
     var width: Int = Self.usualWidth
-    /// Whether the first step of the last position that ends cancels the others.
-    var isRace: Bool = false
-    /// Set for code whose branches ask for steps at any time.
+    /// Nil until the code has asked for a step or has ended.
     var channel: StepChannel?
     /// Set if the execution may stay in memory while its run waits.
     var kept: KeptExecution?
-    /// Whether Swift code holds a lock, and the open steps around which a client's code does. Such code must unwind at
-    /// a wait, so that the locks are released.
-    var isInsideLock: Bool = false
+    /// The open steps around which the code holds a lock. It must unwind at a wait, so that the lock is released.
     private var lockHolders: Set<CallPlace> = []
     /// Whether all steps with a name were pure, as far as the code has asked for them here.
     private(set) var purity: [String: Bool] = [:]
@@ -33,7 +29,7 @@ struct StepSource: CallSource {
     /// The last step that has blocked the code.
     private var blocker: CallPlace?
 
-    var isIndependent: Bool { isRace || channel?.isIndependent == true }
+    var isIndependent: Bool { channel?.isIndependent == true }
     var news: WakeUp? { isIndependent ? channel?.news : nil }
 
     /// Takes note of the step that the code means by a recorded one.
@@ -50,7 +46,7 @@ struct StepSource: CallSource {
             lockHolders = []
         }
         let call: CallTable.Call = executor.state.calls[place]
-        if !order.heldLocks.isEmpty { lockHolders.insert(place) }
+        if order.isInsideLock || !order.heldLocks.isEmpty { lockHolders.insert(place) }
         if order.blocksCode, call.outcome == nil { blocker = place }
         hasAnswers = hasAnswers || call.wanted.answerPlace != nil
         var own: CallOrder = order.order(for: call.wanted)
@@ -116,13 +112,6 @@ struct StepSource: CallSource {
             entry.details?.hasReceived = true
             executor.record(entry)
         }
-        if isRace, executor.state.calls.open < executor.state.calls.current.count {
-            for index in executor.state.calls.openIndexes where !executor.state.calls[index].isWithdrawn {
-                executor.record(.withdrawn(executor.state.calls.place(index)))
-                executor.polled.reset(executor.state.calls.place(index))
-                status.firstChange = 0
-            }
-        }
         status.due = pauses.compactMap { orders[$0].pauseEnd }.min()
         guard let channel else { return status }
         let code: CodeStatus = try await deliver(to: channel, &executor)
@@ -173,12 +162,12 @@ struct StepSource: CallSource {
     /// The loser of a race must not use up an event. So a step gets one only when the code has reacted to all earlier
     /// results, and still waits for it.
     private func mayReceive(_ executor: inout CallExecutor<StepState>) async throws(RunError) -> Bool {
-        guard let channel else { return !isRace || executor.state.calls.open == executor.state.calls.current.count }
+        guard let channel else { return true }
         return try await deliver(to: channel, &executor).isIdle
     }
 
     func prepareWait(_ executor: inout CallExecutor<StepState>) {
-        let holdsLocks: Bool = isInsideLock || lockHolders.contains { executor.state.calls[$0].outcome == nil }
+        let holdsLocks: Bool = lockHolders.contains { executor.state.calls[$0].outcome == nil }
         let worker: String = executor.host.name
         executor.journal.keeper = holdsLocks ? nil : kept?.lane.mark(for: worker)
         for (name, due) in channel?.timers ?? [:] where executor.state.history.timers[name] != due {

@@ -258,7 +258,7 @@ extension AgentRuns.Service {
                 runner.source.kept = KeptExecution(
                     of: run, setting, owner, lane: kept.lane, runtime: runs.client.runtime)
             }
-            let driver: StepDriver = StepDriver(runner)
+            let driver = StepDriver(runner, runs: runs)
             // A parent would take the end of its child for a failure, and undo its own steps.
             let mayRefuse: Bool = owner.job != nil || request.inherited != nil
             let body: @Sendable () async throws(RunError) -> RunExit = { [pauses] () async throws(RunError) in

@@ -26,6 +26,8 @@ package struct CallOrder: Sendable {
     var heldLocks: Set<String> = []
     /// See ``StepOrder/blocksCode``.
     package var blocksCode: Bool = false
+    /// Gives the attempts the task-local values of the Swift code that has asked for the call.
+    package var caller: CallerTask?
     /// Makes the outcome that is recorded.
     var conclude: @Sendable (CallReport) -> CallOutcome
 

@@ -28,6 +28,8 @@ package struct RecordedSteps: Sendable {
 
     /// Equal steps in the order in which they were asked for.
     private var steps: [Identity: ArraySlice<Step>] = [:]
+    /// The identities of the waits without a key, in their order. Their argument is an end, which a replay does not know.
+    private var waits: [Identity: ArraySlice<Identity>] = [:]
     package private(set) var count: Int = 0
 
     /// The step with the lowest place.
@@ -35,7 +37,26 @@ package struct RecordedSteps: Sendable {
 
     mutating func add(_ call: CallTable.Call, at place: CallPlace) {
         steps[Identity(call.wanted), default: []].append(Step(place: place, call: call))
+        if call.wanted.id.isEmpty, call.wanted.isWait {
+            waits[call.wanted.ignoringArguments, default: []].append(Identity(call.wanted))
+        }
         count += 1
+    }
+
+    /// Forgets the steps of the first positions.
+    mutating func remove(positions: Int) {
+        steps = steps.mapValues { $0.drop { $0.place.step <= positions } }
+        count = steps.values.reduce(0) { $0 + $1.count }
+    }
+
+    /// Takes the first wait that has this name and no key, whenever it ends.
+    mutating func take(wait wanted: ToolCall) -> Step? {
+        while let identity = waits[wanted.ignoringArguments]?.popFirst() {
+            guard let step = steps[identity]?.popFirst() else { continue }
+            count -= 1
+            return step
+        }
+        return nil
     }
 
     /// Takes a kept step of a fork. Its identity is a digest that covers the original's id, so the arguments decide.
@@ -82,6 +103,10 @@ extension RecordedSteps.Step {
 }
 
 extension ToolCall {
+    fileprivate var isWait: Bool { arguments.hasPrefix(#"{"until":"#) || !awaitedEvents.isEmpty }
+
+    fileprivate var ignoringArguments: RecordedSteps.Identity { .identity(name: tool, identity ?? "") }
+
     /// Holds among the steps that are known by their names. A pause has its end as an argument.
     fileprivate var recordsValue: Bool { arguments == "{}" && awaitedEvents.isEmpty }
 }

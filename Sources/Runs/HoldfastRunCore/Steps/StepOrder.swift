@@ -6,11 +6,14 @@ package struct StepResult: Sendable {
     package let details: CallDetails
     /// Set if the step was not made because it would have rested on a stale read.
     package let conflict: Conflict?
+    /// Whether the step has ended without an effect after the code had cancelled it.
+    package let isDropped: Bool
 
     /// Nil if the call has not ended.
     package init?(_ call: CallTable.Call) {
         guard let outcome = call.outcome else { return nil }
         (self.outcome, details, conflict) = (outcome, call.details, call.refusal)
+        isDropped = call.isDropped
     }
 }
 
@@ -62,6 +65,15 @@ package struct StepOrder: Sendable {
     package var blocksCode: Bool = false
     /// Whether the step starts a run, and its attempts execute that run.
     package var executesChild: Bool = false
+    /// Whether Swift code holds a lock of this process around the step.
+    package var isInsideLock = false
+    /// Whether the code gets the step's end as a result even after it has cancelled the step.
+    package var isAlwaysAwaited = false
+    /// See ``CallOrder/caller``.
+    package var caller: CallerTask?
+
+    /// Whether the step only waits or records a value, so that its tool is never called.
+    package var isPassive: Bool { isQuestion || pause != nil || !awaitedEvents.isEmpty || value != nil }
 
     package init(
         _ tool: AnyTool, _ arguments: JSONValue = .object([:]), retry: RetryPolicy = .steps,
@@ -110,16 +122,8 @@ package struct StepOrder: Sendable {
         order.answer = answer
         order.heldLocks = heldLocks
         order.blocksCode = blocksCode
+        order.caller = caller
         return order
-    }
-
-    /// Whether the journal's step is this one.
-    package func matches(_ recorded: ToolCall, _ copies: CopyNames) -> Bool {
-        let wanted: ToolCall = ToolCall(id: key ?? "", tool: tool.name, arguments: arguments.text)
-        return ([wanted] + copies.earlierForms(of: wanted)).contains {
-            recorded.tool == $0.tool && recorded.id == $0.id
-                && (keepsFirstArguments || recorded.arguments == $0.arguments)
-        }
     }
 }
 

@@ -31,6 +31,9 @@ package struct StepSequencer: Sendable {
         let call: ToolCall
         let identity: RecordedSteps.Identity
         var isWithdrawn: Bool = false
+
+        /// Whether the code has gone on without the step.
+        var isAbandoned: Bool { isWithdrawn && !order.isAlwaysAwaited }
     }
 
     private enum Item: Sendable {
@@ -142,6 +145,16 @@ package struct StepSequencer: Sendable {
         drain()
     }
 
+    /// Lets code that knows the results of the first positions go on behind them. It must not have asked for a step.
+    package mutating func skip(positions: Int) {
+        recorded.remove(positions: positions)
+        backlog = backlog.drop { item in
+            if case .results(let ended) = item { ended[0].place.step <= positions } else { false }
+        }
+        turns = [known - backlog.count]
+        drain()
+    }
+
     /// The client has found that all branches of the code wait for steps.
     package mutating func noteStuck(inquiry: Int) { stall.noteStuck(inquiry: inquiry) }
 
@@ -170,7 +183,7 @@ package struct StepSequencer: Sendable {
         drain()
     }
 
-    /// See ``StepRunner/isPatched(_:)``.
+    /// Whether the run takes the new branch of a change of its code: it has not passed this line before.
     package mutating func isPatched(_ name: String) -> Bool {
         if let known = patches[name] { return known }
         patches[name] = recorded.count == 0
@@ -261,7 +274,7 @@ package struct StepSequencer: Sendable {
     }
 
     private var isWaiting: Bool {
-        !held.isEmpty || end == nil && placed.values.contains { !$0.isWithdrawn || !isUnwanted($0) }
+        !held.isEmpty || end == nil && placed.values.contains { !$0.isAbandoned || !isUnwanted($0) }
     }
 
     /// The next time limit that the journal does not know. A known one fires in a replay only where it did before.
@@ -286,7 +299,8 @@ package struct StepSequencer: Sendable {
             return reply([(asked.id, result)], isRecorded: false)
         }
         if asked.identity.isKey { followers[asked.identity] = [] }
-        var step: RecordedSteps.Step? = recorded.take(asked.call)
+        let isWait = asked.order.keepsFirstArguments && asked.order.key == nil
+        var step = isWait ? recorded.take(wait: asked.call) : recorded.take(asked.call)
         for earlier in recorded.count > 0 ? copies.earlierForms(of: asked.call) : [] where step == nil {
             step = recorded.take(copyOf: earlier)
         }
@@ -340,7 +354,7 @@ package struct StepSequencer: Sendable {
         for (place, call) in ended {
             guard let asked = placed.removeValue(forKey: place), let result = StepResult(call) else { continue }
             places[asked.id] = nil
-            if asked.isWithdrawn { replies.append(.dropped(asked.id)) } else { results.append((asked.id, result)) }
+            if asked.isAbandoned { replies.append(.dropped(asked.id)) } else { results.append((asked.id, result)) }
             guard let waiting = followers.removeValue(forKey: asked.identity) else { continue }
             if call.isDropped {
                 again += waiting

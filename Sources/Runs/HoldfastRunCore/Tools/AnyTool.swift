@@ -103,6 +103,13 @@ public struct AnyTool: Tool {
         return tool
     }
 
+    /// The same tool with code around its own, inside of its locks.
+    package func wrappingBody(
+        _ wrapper: @escaping @Sendable (Body, JSONValue, ToolContext) async throws -> JSONValue
+    ) -> AnyTool {
+        with { [body] in try await wrapper(body, $0, $1) }
+    }
+
     public func call(_ arguments: JSONValue, context: ToolContext) async throws -> JSONValue {
         if rules.names.isEmpty { return try await body(arguments, context) }
         if let locking = context.locking ?? locking {

@@ -1,0 +1,22 @@
+import HoldfastAgents
+
+/// The part of a workflow's code that a task belongs to.
+struct Branch: Sendable {
+    @TaskLocal static var current = Branch(author: .root, owner: nil)
+
+    var author: Author
+    /// Stands for the task that has entered the branch. Swift gives the tasks below it no identity that a replay has too.
+    var owner: Int?
+    /// Whether the task is in the `cleanup` of ``WorkflowRun/withCleanup(_:cleanup:)``.
+    var isCleanup = false
+    /// Whether cancelling the task cancels its steps.
+    var isCancellable = true
+
+    static var currentTask: Int? { withUnsafeCurrentTask { $0?.hashValue } }
+
+    /// The author of a branch below this one. A slash would begin another level, and a tilde a scope.
+    func author(named name: String) -> Author {
+        let part = name.isEmpty ? "%" : name.replacing("%", with: "%25").replacing("/", with: "%2F")
+        return Author((author == .root ? "" : author.path + "/") + part.replacing("~", with: "%7E"))
+    }
+}

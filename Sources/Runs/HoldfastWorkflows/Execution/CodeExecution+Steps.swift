@@ -1,0 +1,112 @@
+import HoldfastAgents
+import HoldfastLocks
+import HoldfastRuntime
+import Synchronization
+
+/// What the tasks of the code call.
+extension CodeExecution {
+    /// Waits until all these steps have ended, also if the task is cancelled.
+    /// - Returns: their results, and the index of the one that has ended first.
+    func perform(_ given: [StepOrder], _ mode: StepRequest.Mode) async throws -> (results: [StepResult], first: Int) {
+        if driver.isInStep { throw OverlappingSteps(step: given[0].tool.name) }
+        let branch = Branch.current
+        if !branch.isCleanup, let halt = state.withLock({ $0.halt }) { throw halt }
+        if branch.isCancellable { try Task.checkCancellation() }
+        let orders = orders(given, of: branch)
+        let request = StepRequest(
+            orders: orders, mode: mode, author: branch.author, isOfOwner: branch.owner == Branch.currentTask)
+        var end = await end(of: request, isCancellable: branch.isCancellable)
+        if let error = end.error {
+            guard branch.isCleanup, error is WorkflowPause, mode != .race, end.begun.isEmpty else { throw error }
+            for index in orders.indices where end.results[index] == nil {
+                guard let result = await resultOfCleanup(orders[index]) else { throw error }
+                end.results[index] = result
+            }
+        }
+        return (end.results.compactMap(\.self), end.first ?? 0)
+    }
+
+    /// Executes `body` as an author of its own.
+    func inBranch<Value>(_ name: String, _ body: () async throws -> Value) async throws -> Value {
+        var branch = Branch.current
+        branch.author = branch.author(named: name)
+        branch.owner = Branch.currentTask
+        let author = branch.author
+        branch.author.predecessors = try state.withLock { state in
+            guard state.activeBranches.insert(author).inserted else {
+                throw RunError.invalid("two branches are named \(name) at the same time: give each its own name")
+            }
+            return state.endedBranches
+        }
+        defer {
+            state.withLock { state in
+                state.activeBranches.remove(author)
+                if state.strictBranches.contains(author), !state.endedBranches.contains(author) {
+                    state.endedBranches.append(author)
+                }
+            }
+        }
+        return try await Branch.$current.withValue(branch) { try await body() }
+    }
+
+    private func orders(_ given: [StepOrder], of branch: Branch) -> [StepOrder] {
+        let caller = given.allSatisfy(\.isPassive) ? nil : CallerTask(driver.runtime)
+        let isInsideLock = ReentrantLeases.isAnyHeld
+        if given.contains(where: \.tool.sharedNames.isStrict) {
+            state.withLock { _ = $0.strictBranches.insert(branch.author) }
+        }
+        return given.map { order in
+            var order = wrapper.map(order.wrapped) ?? order
+            order.caller = caller
+            order.isInsideLock = isInsideLock
+            order.isAlwaysAwaited = true
+            guard branch.author != .root else { return order }
+            order.author = order.tool.effect == .pure ? Author(branch.author.path) : branch.author
+            // The argument of a wait is its end, which differs in each execution.
+            let arguments = order.keepsFirstArguments ? "" : order.arguments.text
+            order.identity = String(RunNames.digest("\(branch.author.path)\n\(arguments)").prefix(32))
+            return order
+        }
+    }
+
+    private func end(of request: StepRequest, isCancellable: Bool) async -> StepRequest.End {
+        let number = state.withLock { $0.requests.reserve(request.orders.count) }
+        @Sendable func add() {
+            guard let turn = executor.currentTurn else { return executor.schedule(isForeign: true, add) }
+            var request = request
+            request.turn = turn
+            let halt: (any Error)? = state.withLock { [request] state in
+                if state.halt == nil { state.requests.add(request, as: number) }
+                state.hasNews = true
+                return state.halt
+            }
+            guard let halt else { return }
+            request.waiter.resolve(StepRequest.End(results: request.orders.map { _ in nil }, error: halt))
+        }
+        add()
+        return await request.waiter.value { if isCancellable { change { $0.requests.withdraw(number) } } }
+    }
+
+    /// - Returns: nil if the step is not made, for example because the run only waits.
+    private func resultOfCleanup(_ order: StepOrder) async -> StepResult? {
+        let waiter = OneShot<StepResult?>()
+        let isTaken = state.withLock { state in
+            if !state.hasLeft { state.cleanups.append((order, waiter)) }
+            return !state.hasLeft
+        }
+        guard isTaken else { return nil }
+        unwinding.signal()
+        return await waiter.value()
+    }
+}
+
+extension StepOrder {
+    fileprivate func wrapped(in wrapper: @escaping StepWrapper) -> StepOrder {
+        var order = self
+        order.tool = tool.wrappingBody { [name = tool.name] body, arguments, context in
+            try await wrapper(name) { try await body(arguments, context) }
+        }
+        order.undo = undo.map { undo in { @Sendable result in undo(result).wrapped(in: wrapper) } }
+        return order
+    }
+}

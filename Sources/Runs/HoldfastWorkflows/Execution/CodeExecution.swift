@@ -1,0 +1,192 @@
+import HoldfastAgents
+import HoldfastRuntime
+import Synchronization
+
+/// One execution of a workflow's code: from its beginning until the run is over, waits or is lost.
+///
+/// The code has a task of its own on a ``CodeExecutor``. Each reply of the sequencer begins a turn there, and at the end
+/// of the turn the sequencer learns what the code has asked for.
+final class CodeExecution: Sendable {
+    struct State {
+        var requests = OpenRequests()
+        /// The serial number of the last reply that the code has got.
+        var seen = 0
+        /// Whether the sequencer lacks something of the current turn.
+        var hasNews = false
+        /// Whether the code has asked for a step, or has ended.
+        var hasBegun = false
+        /// Once this is set, no step is made any more but those that clean up, and the others throw it.
+        var halt: (any Error)?
+        var end: RunEnd?
+        var cleanups: [(order: StepOrder, waiter: OneShot<StepResult?>)] = []
+        var hasLeft = false
+        var activeBranches: Set<Author> = []
+        /// The branches with strict reads, and those of them that have ended.
+        var strictBranches: Set<Author> = []
+        var endedBranches: [Author] = []
+    }
+
+    /// Code with several tasks may be busy outside of a step, which nothing shows. It has so long to ask for the next
+    /// recorded step.
+    private static let stallLimit = Duration.seconds(10)
+
+    let driver: StepDriver
+    let channel: StepChannel
+    let executor: CodeExecutor
+    let wrapper: StepWrapper?
+    let state = Mutex(State())
+    /// Is signalled when the code ends, or asks for a step that cleans up.
+    let unwinding = WakeUp()
+
+    private init(_ driver: StepDriver, _ channel: StepChannel, _ executor: CodeExecutor, _ wrapper: StepWrapper?) {
+        self.wrapper = wrapper
+        self.driver = driver
+        self.channel = channel
+        self.executor = executor
+    }
+
+    /// Executes the code, and passes its steps to the journal.
+    static func run(
+        on driver: StepDriver, around wrapper: StepWrapper?, _ code: @escaping @Sendable (CodeExecution) async -> RunEnd
+    ) async -> RunEnd {
+        let executor = CodeExecutor()
+        let receiver = Receiver()
+        let channel = await driver.channel(isIndependent: true, keepsCheckpoints: false, isInspected: true) { reply in
+            executor.schedule { receiver.execution.withLock { $0 }?.receive(reply) }
+        }
+        let execution = CodeExecution(driver, channel, executor, wrapper)
+        receiver.execution.withLock { $0 = execution }
+        executor.onRest { execution.rest() }
+        defer {
+            receiver.execution.withLock { $0 = nil }
+            executor.onRest(nil)
+        }
+        // This is no child task, because a worker that stops must not look like code that cancels its steps.
+        let task = driver.runtime.own(on: executor) {
+            let end = await Branch.$current.withValue(Branch(author: .root, owner: Branch.currentTask)) {
+                await code(execution)
+            }
+            execution.change { $0.end = end }
+            execution.unwinding.signal()
+        }
+        let hasEnded = await execution.advance()
+        await execution.cleanUp()
+        await task.end()
+        if let end = channel.end, end.isChanged || hasEnded { return end }
+        // Code that has swallowed its halt has not come to a real end.
+        return RunEnd(.failed, reason: "the worker has left the run")
+    }
+
+    /// See ``StepDriver/skipEnded(in:)``.
+    func skipEnded() async -> (ended: [[CallTable.Call]], begun: [String]) { await driver.skipEnded(in: channel) }
+
+    func isPatched(_ name: String) throws -> Bool {
+        if let halt = state.withLock({ $0.halt }) { throw halt }
+        if driver.isInStep { throw OverlappingSteps(step: name) }
+        return channel.isPatched(name)
+    }
+
+    /// Leaves the run unharmed whatever the code does next, because a recorded value does not fit it any more.
+    func stop(_ error: RunError) {
+        channel.finish(RunEnd(changed: "\(error)"))
+        halt(with: error, begun: [])
+    }
+
+    /// Changes what the sequencer learns at the end of the turn. A caller on another executor gets a turn for that.
+    func change(_ body: @escaping @Sendable (inout State) -> Void) {
+        guard executor.currentTurn != nil else { return executor.schedule(isForeign: true) { self.change(body) } }
+        state.withLock { state in
+            body(&state)
+            state.hasNews = true
+        }
+    }
+
+    /// Has the code's steps executed until the code has ended or must unwind.
+    /// - Returns: whether it has ended.
+    private func advance() async -> Bool {
+        var error: any Error = WorkflowPause()
+        while true {
+            let hasEnded = channel.end != nil
+            if Task.isCancelled, !hasEnded { break }
+            // Code that has not seen all results yet may still cancel a step, as it does with the losers of a race.
+            if state.withLock({ $0.hasBegun }), channel.isIdle {
+                do { try await driver.advance(channel) } catch let halt {
+                    if case .changed(let change) = halt { error = change }
+                    break
+                }
+                if hasEnded { return true }
+            }
+            if channel.end == nil { await channel.news.wait(until: channel.deadline, driver.runtime) }
+        }
+        let begun = await driver.unwind(channel)
+        executor.schedule { [error] in self.halt(with: error, begun: begun) }
+        return false
+    }
+
+    private func halt(with error: any Error, begun: Set<Int64>) {
+        // Code that handles a halt takes a path that the next execution does not replay.
+        driver.output.close()
+        let endings = state.withLock { state in
+            state.halt = state.halt ?? error
+            return state.requests.removeAll(with: error, begun: begun)
+        }
+        for (waiter, end) in endings { waiter.resolve(end) }
+    }
+
+    /// Makes the steps that the code asks for while it unwinds, until it has ended.
+    private func cleanUp() async {
+        while !Task.isCancelled {
+            if let (order, waiter) = state.withLock({ $0.cleanups.isEmpty ? nil : $0.cleanups.removeFirst() }) {
+                let result = await driver.cleanUp(order)
+                executor.schedule { waiter.resolve(result) }
+            } else if state.withLock({ $0.end != nil }) {
+                break
+            } else {
+                await unwinding.wait()
+            }
+        }
+        let left = state.withLock { state in
+            state.hasLeft = true
+            return exchange(&state.cleanups, with: [])
+        }
+        for cleanup in left { cleanup.waiter.resolve(nil) }
+    }
+
+    private func receive(_ reply: CodeReply) {
+        switch reply {
+        case .results(let results, let turn):
+            let endings = state.withLock { state in
+                state.seen = turn.serial
+                state.hasNews = true
+                return results.compactMap { state.requests.receive($0.result, of: $0.id) }
+            }
+            for (waiter, end) in endings { waiter.resolve(end) }
+        case .stalled(let inquiry, let length):
+            guard state.withLock({ !$0.requests.isEmpty }) else { return }
+            if !executor.hasBranched || length >= Self.stallLimit { channel.noteStuck(inquiry: inquiry) }
+        // Swift code sets no timers, blocks no thread, and awaits each step until its own end.
+        case .timer, .dropped, .unwind: break
+        }
+    }
+
+    private func rest() {
+        let refusals = state.withLock { $0.requests.refuseAmbiguous() }
+        for (waiter, end) in refusals { waiter.resolve(end) }
+        guard refusals.isEmpty else { return }
+        let news: (message: CodeMessage, end: RunEnd?)? = state.withLock { state in
+            guard exchange(&state.hasNews, with: false), state.halt == nil else { return nil }
+            var message = state.requests.takeMessage()
+            message.seen = state.seen
+            state.hasBegun = true
+            return (message, state.end)
+        }
+        guard let news else { return }
+        channel.post(news.message)
+        if let end = news.end { channel.finish(end) }
+    }
+}
+
+/// The channel needs a receiver for its replies before the execution exists.
+private final class Receiver: Sendable {
+    let execution = Mutex<CodeExecution?>(nil)
+}

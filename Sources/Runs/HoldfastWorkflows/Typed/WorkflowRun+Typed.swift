@@ -1,0 +1,70 @@
+import HoldfastAgents
+
+extension WorkflowRun {
+    /// Starts a run of another workflow, and waits for its output without a worker. A worker must serve that workflow.
+    /// Cancelling this run or the calling task cancels the child.
+    ///
+    /// - Parameter options: Its labels, context and secrets add to those of this run. The child gets its id from the
+    ///   step, and has no thread.
+    /// - Throws: ``StepFailure`` if the child fails; ``WorkflowPause``; `RunError.invalid` for an `id` or a `thread`.
+    @discardableResult
+    public func child<Input, Output>(
+        _ workflow: Workflow<Input, Output>, _ input: Input, options: StartOptions = StartOptions()
+    ) async throws -> Output {
+        guard options.id == nil, options.thread == nil else {
+            throw RunError.invalid("the child \(workflow.name) can have no id and no thread: use labels to find it")
+        }
+        let request = try workflow.request(input, options: options)
+        let tool = AnyTool.child(
+            name: workflow.name, description: workflow.name, input: .string(), like: request, runs: driver.runs)
+        let order = StepOrder(tool, ["input": .string(request.input)])
+        return try value(await perform([order])[0].get(), of: order) {
+            try Stored.input($0.string ?? $0.text, as: Output.self)
+        }
+    }
+
+    /// Waits without a worker for the next event of this kind, and returns its data.
+    /// - Throws: ``WorkflowPause``; `RunError.invalid` if the data is no `Payload`. The event is then used up.
+    public func receive<Payload>(_ event: WorkflowEvent<Payload>) async throws -> Payload {
+        guard let payload = try await receive(event.name, as: Payload.self) else {
+            preconditionFailure("a wait without a timeout ends with its event")
+        }
+        return payload
+    }
+
+    /// Like ``receive(_:)``, but returns nil after the timeout.
+    public func receive<Payload>(_ event: WorkflowEvent<Payload>, timeout: Duration) async throws -> Payload? {
+        try await receive(event.name, as: Payload.self, timeout: timeout)
+    }
+
+    /// Waits without a worker for the next request of this kind, and replies with what `handler` returns.
+    ///
+    /// The sender gets a refusal if `handler` throws ``RequestRefusal``, or if its data is no `Payload`.
+    /// - Parameter handler: Is code of the workflow, so it may make steps.
+    /// - Returns: the reply, or nil after a refusal.
+    @discardableResult
+    public func answer<Payload, Reply>(
+        _ request: WorkflowRequest<Payload, Reply>, _ handler: (Payload) async throws -> Reply
+    ) async throws -> Reply? {
+        guard let event = try await nextEvent([request.name]) else {
+            preconditionFailure("a wait without a timeout ends with its event")
+        }
+        guard let payload = try? event.data.decoded(as: Payload.self) else {
+            try await refuse(event, because: "the data of \(request.name) is no \(Payload.self)")
+            return nil
+        }
+        do {
+            let value = try await handler(payload)
+            try await reply(to: event, with: value)
+            return value
+        } catch let refusal as RequestRefusal {
+            try await refuse(event, because: refusal.reason)
+            return nil
+        }
+    }
+
+    /// Makes a value of up to 512 KiB the newest one of its name; see ``WorkflowHandle/value(_:timeout:)``.
+    public func publish<Value>(_ name: PublishedValue<Value>, _ value: Value) async throws {
+        try await publish(name.name, value)
+    }
+}
