@@ -2,12 +2,12 @@ import Holdfast
 
 /// The stock of one item. All instances of the service share it.
 struct Stock: Codable, Sendable {
-    var left: Int = 10
+    var left = 10
 }
 
 /// Reserves one piece for an order, and returns how many are left.
 struct Reserve: Job {
-    static let name: String = "stock.reserve"
+    static let name = "stock.reserve"
 
     var item: String
     var order: String
@@ -29,13 +29,13 @@ struct Restock: Tool {
         var count: UInt16
     }
 
-    let name: String = "restock"
-    let description: String = "Adds a delivery to the stock."
-    let effect: ToolEffect = .idempotent
+    let name = "restock"
+    let description = "Adds a delivery to the stock."
+    let effect = ToolEffect.idempotent
     let holdfast: HoldfastClient
 
     func call(_ arguments: Arguments, context: ToolContext) async throws -> JSONValue {
-        let stock: FencedValue<Stock> = try holdfast.value("stock/\(arguments.item)", initially: Stock())
+        let stock = try holdfast.value("stock/\(arguments.item)", initially: Stock())
         try await stock.update(key: context.idempotencyKey) { $0.left += Int(arguments.count) }
         return "entered"
     }

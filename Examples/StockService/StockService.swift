@@ -10,20 +10,20 @@ import Logging
 @main
 struct StockService {
     static func main() async throws {
-        let metrics: PrometheusMetrics = PrometheusMetrics()
+        let metrics = PrometheusMetrics()
         MetricsSystem.bootstrap(metrics)
-        let holdfast: HoldfastClient = try await HoldfastClient.connect()
+        let holdfast = try await HoldfastClient.connect()
 
-        let clerk: Agent = Agent(
+        let clerk = Agent(
             model: try model(), tools: try ToolSet([Restock(holdfast: holdfast)]),
             instructions: "You enter delivery notes into the stock.")
-        var handlers: HandlerRegistry = HandlerRegistry()
+        var handlers = HandlerRegistry()
         handlers.register(Reserve.self)
         holdfast.runs.serve(in: &handlers) { request in request.agent == "clerk" ? clerk : nil }
-        let worker: Worker = try holdfast.worker(queues: ["stock", holdfast.runs.queue.text], handlers: handlers)
+        let worker = try holdfast.worker(queues: ["stock", holdfast.runs.queue.text], handlers: handlers)
 
-        let port: Int = ProcessInfo.processInfo.environment["PORT"].flatMap(Int.init) ?? 8080
-        let application: some ApplicationProtocol = Application(
+        let port = ProcessInfo.processInfo.environment["PORT"].flatMap(Int.init) ?? 8080
+        let application = Application(
             router: try routes(holdfast, metrics), configuration: .init(address: .hostname("127.0.0.1", port: port)),
             services: [RedisClientService(holdfast.store), LockClusterService(holdfast.locks), WorkerService(worker)],
             logger: Logger(label: "stock"))
@@ -31,16 +31,16 @@ struct StockService {
     }
 
     static func routes(_ holdfast: HoldfastClient, _ metrics: PrometheusMetrics) throws -> Router<BasicRequestContext> {
-        let queue: Queue = try holdfast.queue("stock")
-        let router: Router<BasicRequestContext> = Router()
+        let queue = try holdfast.queue("stock")
+        let router = Router()
         router.add(middleware: LogRequestsMiddleware(.info))
         router.get("metrics") { _, _ in metrics.text() }
         router.get("stock/:item") { _, context in
-            let item: String = try context.parameters.require("item")
+            let item = try context.parameters.require("item")
             return "\(try await holdfast.value("stock/\(item)", initially: Stock()).read().left) left\n"
         }
         router.put("stock/:item/orders/:order") { _, context in
-            let job: JobID = try await queue.enqueue(
+            let job = try await queue.enqueue(
                 Reserve(item: try context.parameters.require("item"), order: try context.parameters.require("order")))
             do {
                 return "\(try await queue.wait(for: job, patience: .seconds(30)).value(as: Int.self)) left\n"
@@ -49,9 +49,9 @@ struct StockService {
             }
         }
         router.put("deliveries/:id") { request, context in
-            let note: String = String(buffer: try await request.body.collect(upTo: 10_000))
+            let note = String(buffer: try await request.body.collect(upTo: 10_000))
             // The same id finds the same run, so a client can repeat its request.
-            let run: String = "delivery-\(try context.parameters.require("id"))"
+            let run = "delivery-\(try context.parameters.require("id"))"
             _ = try await holdfast.runs.start("clerk", note, id: run)
             return "\(try await holdfast.runs.wait(for: run, patience: .seconds(60)).status)\n"
         }
