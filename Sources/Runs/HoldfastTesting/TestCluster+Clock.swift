@@ -6,7 +6,7 @@ extension TestCluster {
     /// Like ``with(isolation:configure:_:)``, but ``store`` has a clock that can skip time.
     ///
     /// `run` and ``end(of:patience:person:)`` then skip the time in which runs and jobs only wait, and
-    /// ``advanceTime(by:)`` moves the clock by hand. Locks, the time limits of steps and other processes keep real time.
+    /// ``advanceTime(by:)`` moves the clock by hand. Locks, limits of steps and other processes keep real time.
     public static func withClock<Value>(
         isolation: isolated (any Actor)? = #isolation, _ body: (TestCluster) async throws -> Value
     ) async throws -> Value {

@@ -6,7 +6,7 @@ import Synchronization
 import TestWorld
 import Testing
 
-/// Interrupts and replays seeded workflows with tasks. `HOLDFAST_SEEDS` says how many, and `HOLDFAST_SEED` where to begin.
+/// Interrupts and replays seeded workflows with tasks. `HOLDFAST_SEEDS` says how many, and `HOLDFAST_SEED` the first.
 @Suite("Code with tasks sees the same in every execution", .timeLimit(.minutes(30))) struct ReplaySearchTests {
     private static func variable(_ name: String) -> UInt64? {
         ProcessInfo.processInfo.environment[name].flatMap { UInt64($0) }

@@ -28,7 +28,7 @@ package struct RecordedSteps: Sendable {
 
     /// Equal steps in the order in which they were asked for.
     private var steps: [Identity: ArraySlice<Step>] = [:]
-    /// The identities of the waits without a key, in their order. Their argument is an end, which a replay does not know.
+    /// The identities of the waits without a key, in their order. A replay does not know their ends.
     private var waits: [Identity: ArraySlice<Identity>] = [:]
     package private(set) var count: Int = 0
 

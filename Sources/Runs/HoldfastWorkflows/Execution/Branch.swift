@@ -5,7 +5,7 @@ struct Branch: Sendable {
     @TaskLocal static var current = Branch(author: .root, owner: nil)
 
     var author: Author
-    /// Stands for the task that has entered the branch. Swift gives the tasks below it no identity that a replay has too.
+    /// Stands for the task that has entered the branch. The tasks below it have no identity that a replay keeps.
     var owner: Int?
     /// Whether the task is in the `cleanup` of ``WorkflowRun/withCleanup(_:cleanup:)``.
     var isCleanup = false

@@ -4,7 +4,7 @@ import Synchronization
 
 /// One execution of a workflow's code: from its beginning until the run is over, waits or is lost.
 ///
-/// The code has a task of its own on a ``CodeExecutor``. Each reply of the sequencer begins a turn there, and at the end
+/// The code has its own task on a ``CodeExecutor``. Each reply of the sequencer begins a turn there, and at the end
 /// of the turn the sequencer learns what the code has asked for.
 final class CodeExecution: Sendable {
     struct State {
