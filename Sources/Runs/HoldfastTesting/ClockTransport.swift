@@ -83,9 +83,9 @@ private final class ShiftedScripts: Sendable {
 
     private func add(_ source: ByteBuffer) -> ByteBuffer {
         var digest = [UInt8](repeating: 0, count: 20)
-        let isDone = hf_sha1(Array(source.readableBytesView), source.readableBytes, &digest) == 1
+        let isDone: Bool = hf_sha1(Array(source.readableBytesView), source.readableBytes, &digest) == 1
         precondition(isDone, "libcrypto has no SHA-1, which a test with a clock needs")
-        let name = digest.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
+        let name: String = digest.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
         if let known = sources.withLock({ $0[name] }) { return known }
         let shifted = ByteBuffer(string: TestClock.shifted(String(buffer: source)))
         sources.withLock { $0[name] = shifted }
@@ -97,7 +97,7 @@ private final class ShiftedScripts: Sendable {
 extension ByteBuffer {
     /// - Returns: nil if the command is not complete. Nothing is read then.
     fileprivate mutating func readCommand() -> [ByteBuffer]? {
-        var input = self
+        var input: ByteBuffer = self
         guard let count = input.readHeader() else { return nil }
         var command: [ByteBuffer] = []
         for _ in 0..<count {

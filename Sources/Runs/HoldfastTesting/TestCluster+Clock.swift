@@ -17,7 +17,7 @@ extension TestCluster {
     /// - Throws: `RunError.invalid` unless the cluster comes from ``withClock(isolation:_:)``.
     public func advanceTime(by span: Duration) async throws {
         guard let clock else { throw RunError.invalid("this cluster has real time: use TestCluster.withClock") }
-        let wasSkipping = clock.isSkipping
+        let wasSkipping: Bool = clock.isSkipping
         clock.isSkipping = true
         defer { clock.isSkipping = wasSkipping }
         try await runs.advance(clock, by: span)
@@ -28,7 +28,7 @@ extension TestCluster {
     /// Skips time while `body` runs, if the cluster has a clock.
     func skippingWaits<Value>(_ body: () async throws -> Value) async throws -> Value {
         guard let clock else { return try await body() }
-        let wasSkipping = clock.isSkipping
+        let wasSkipping: Bool = clock.isSkipping
         clock.isSkipping = true
         defer { clock.isSkipping = wasSkipping }
         // A cancelled jump could move the time of the store and not that of this process.

@@ -22,7 +22,7 @@ extension TestCluster {
         _ workflow: Workflow<Input, Output>, _ input: Input, crashing point: CrashPoint,
         timeout: Duration = .seconds(60), person: Person? = nil
     ) async throws -> Output {
-        let id = try await runs.start(workflow, input).id
+        let id: String = try await runs.start(workflow, input).id
         try await crash(id, workflow, at: point, timeout: timeout, person: person)
         return try await output(of: id, workflow, patience: timeout, person: person)
     }
@@ -30,7 +30,7 @@ extension TestCluster {
     private func crash<Input, Output>(
         _ run: String, _ workflow: Workflow<Input, Output>, at point: CrashPoint, timeout: Duration, person: Person?
     ) async throws {
-        let client = Self.connect(store.configuration, clock: clock)
+        let client: RedisClient = Self.connect(store.configuration, clock: clock)
         let isReached = OneWayFlag()
         let crashed = WakeUp()
         @Sendable func pass(_ current: CrashPoint) async throws {
@@ -41,7 +41,7 @@ extension TestCluster {
             // A process that has died begins no other step either.
             if isReached.isSet { try await client.runtime.sleep(for: timeout) }
         }
-        var doomed = workflow
+        var doomed: Workflow<Input, Output> = workflow
         doomed.aroundSteps = { step, body in
             try await pass(.before(step))
             let result: Result<JSONValue, any Error>

@@ -78,7 +78,9 @@ extension TestCluster {
     ) async throws -> Output {
         var handlers = HandlerRegistry()
         runs.serve(in: &handlers, workflows: workflow)
-        let end = try await withWorker(handlers) { try await self.end(of: run, patience: patience, person: person) }
+        let end: RunEnd = try await withWorker(handlers) {
+            try await self.end(of: run, patience: patience, person: person)
+        }
         guard end.status == .completed, let output = try await runs.result(of: run, workflow, patience: patience) else {
             throw UnfinishedRun(description: "the workflow is \(end.status.rawValue): \(end.reason)")
         }

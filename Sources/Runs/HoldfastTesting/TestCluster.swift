@@ -45,9 +45,9 @@ public struct TestCluster: Sendable {
             configure(&nodes)
             _ = try await LockCluster.initialize(nodes)
             let address = try RedisConfiguration(url: servers.storeURLs[0])
-            let clock = hasClock ? try TestClock(LiveRuntime(), path: servers.directory + "/clock") : nil
+            let clock: TestClock? = hasClock ? try TestClock(LiveRuntime(), path: servers.directory + "/clock") : nil
             let locks = try await LockCluster.connect(nodes)
-            let store = connect(address, clock: clock)
+            let store: RedisClient = connect(address, clock: clock)
             let result: Result<Value, any Error>
             do {
                 result = .success(try await body(TestCluster(processes: servers, locks: locks, store: store)))

@@ -89,7 +89,7 @@ extension AgentRuns {
     }
 
     func output<Output: Decodable>(of run: String, as type: Output.Type, timeout: Duration) async throws -> Output? {
-        let info = try await wait(for: run, patience: timeout)
+        let info: RunInfo = try await wait(for: run, patience: timeout)
         guard info.status.isOver, let end = try await end(of: info.id) else { return nil }
         guard end.status == .completed else { throw WorkflowFailure(run: run, end: end) }
         return try Stored.input(end.text ?? "", as: Output.self)

@@ -54,7 +54,7 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
 
     private func end(of run: WorkflowRun, _ input: String) async -> RunEnd {
         do {
-            let output = try await body(run, try Stored.input(input, as: Input.self))
+            let output: Output = try await body(run, try Stored.input(input, as: Input.self))
             return RunEnd(.completed, reason: "completed", text: try Stored.text(output))
         } catch let next as WorkflowContinuation {
             // The new run would fail at once, and keep the events that wait.

@@ -139,7 +139,7 @@ public struct WorkflowRun: Sendable {
 
     private func results<Value>(of steps: [Step<Value>], width: Int?) async throws -> [Value] {
         guard !steps.isEmpty else { return [] }
-        let results = try await perform(steps.map(\.order), width: width).map { try $0.get() }
+        let results: [JSONValue] = try await perform(steps.map(\.order), width: width).map { try $0.get() }
         return try zip(steps, results).map { try value($1, of: $0.order) }
     }
 
@@ -155,8 +155,8 @@ public struct WorkflowRun: Sendable {
     /// - Precondition: `steps` is not empty.
     public func race<Value: Codable & Sendable>(_ steps: [Step<Value>]) async throws -> (index: Int, value: Value) {
         precondition(!steps.isEmpty, "a race needs a step")
-        let (results, index) = try await execution.perform(steps.map(\.order), .race)
-        let order = steps[index].order
+        let (results, index): ([StepResult], Int) = try await execution.perform(steps.map(\.order), .race)
+        let order: StepOrder = steps[index].order
         if results[index].isDropped { throw CancellationError() }
         return (index, try value(results[index].result(of: order.tool.name).get(), of: order))
     }
@@ -198,7 +198,7 @@ public struct WorkflowRun: Sendable {
     }
 
     func perform(_ orders: [StepOrder], width: Int? = nil) async throws -> [Result<JSONValue, StepFailure>] {
-        let results = try await execution.perform(orders, .all(width: width)).results
+        let results: [StepResult] = try await execution.perform(orders, .all(width: width)).results
         if results.contains(where: \.isDropped) { throw CancellationError() }
         return zip(orders, results).map { order, result in result.result(of: order.tool.name) }
     }

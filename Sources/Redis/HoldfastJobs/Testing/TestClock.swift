@@ -13,7 +13,7 @@ package final class TestClock: Runtime {
     /// The lines that make `T` of ``Lua/prelude`` the time of the test. Empty outside of one.
     static var lua: String { path == nil ? "" : shift }
 
-    private static let shift = """
+    private static let shift: String = """
 
         do
           local time = T[1] * 1000000 + T[2] + (redis.call('GET', P .. ':hf:skipped') or 0)
@@ -23,7 +23,7 @@ package final class TestClock: Runtime {
 
     /// A script as it would be with ``path``, for a test that shares its process with others.
     package static func shifted(_ source: String) -> String {
-        let reading = "local call = redis.call\nlocal T = redis.call('TIME')"
+        let reading: String = "local call = redis.call\nlocal T = redis.call('TIME')"
         return path == nil ? source.replacing(reading, with: reading + shift, maxReplacements: 1) : source
     }
 

@@ -164,7 +164,7 @@ package actor StepDriver {
     /// - Returns: their steps, and the names of the steps at the next position if they have begun.
     package func skipEnded(in channel: StepChannel) -> (ended: [[CallTable.Call]], begun: [String]) {
         guard let steps = runner?.executor.state.forward else { preconditionFailure("no step has been asked for") }
-        let ended = steps.prefix { $0.allSatisfy { $0.outcome != nil } }
+        let ended: ArraySlice<[CallTable.Call]> = steps.prefix { $0.allSatisfy { $0.outcome != nil } }
         channel.skip(positions: ended.count)
         return (Array(ended), steps.dropFirst(ended.count).first?.map(\.wanted.tool) ?? [])
     }

@@ -20,7 +20,7 @@ package final class CallerTask: Sendable {
         let started = OneShot<OwnedTask>()
         let result = OneShot<Value>()
         starts.yield { [runtime] in started.resolve(runtime.own { result.resolve(await work()) }) }
-        let task = await started.value()
+        let task: OwnedTask = await started.value()
         defer { withExtendedLifetime((self, task)) {} }
         return await result.value { task.cancel() }
     }

@@ -66,9 +66,9 @@ package struct StepOrder: Sendable {
     /// Whether the step starts a run, and its attempts execute that run.
     package var executesChild: Bool = false
     /// Whether Swift code holds a lock of this process around the step.
-    package var isInsideLock = false
+    package var isInsideLock: Bool = false
     /// Whether the code gets the step's end as a result even after it has cancelled the step.
-    package var isAlwaysAwaited = false
+    package var isAlwaysAwaited: Bool = false
     /// See ``CallOrder/caller``.
     package var caller: CallerTask?
 

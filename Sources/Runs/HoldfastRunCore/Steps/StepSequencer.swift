@@ -299,8 +299,8 @@ package struct StepSequencer: Sendable {
             return reply([(asked.id, result)], isRecorded: false)
         }
         if asked.identity.isKey { followers[asked.identity] = [] }
-        let isWait = asked.order.keepsFirstArguments && asked.order.key == nil
-        var step = isWait ? recorded.take(wait: asked.call) : recorded.take(asked.call)
+        let isWait: Bool = asked.order.keepsFirstArguments && asked.order.key == nil
+        var step: RecordedSteps.Step? = isWait ? recorded.take(wait: asked.call) : recorded.take(asked.call)
         for earlier in recorded.count > 0 ? copies.earlierForms(of: asked.call) : [] where step == nil {
             step = recorded.take(copyOf: earlier)
         }

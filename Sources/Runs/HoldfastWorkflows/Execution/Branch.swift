@@ -8,15 +8,15 @@ struct Branch: Sendable {
     /// Stands for the task that has entered the branch. The tasks below it have no identity that a replay keeps.
     var owner: Int?
     /// Whether the task is in the `cleanup` of ``WorkflowRun/withCleanup(_:cleanup:)``.
-    var isCleanup = false
+    var isCleanup: Bool = false
     /// Whether cancelling the task cancels its steps.
-    var isCancellable = true
+    var isCancellable: Bool = true
 
     static var currentTask: Int? { withUnsafeCurrentTask { $0?.hashValue } }
 
     /// The author of a branch below this one. A slash would begin another level, and a tilde a scope.
     func author(named name: String) -> Author {
-        let part = name.isEmpty ? "%" : name.replacing("%", with: "%25").replacing("/", with: "%2F")
+        let part: String = name.isEmpty ? "%" : name.replacing("%", with: "%25").replacing("/", with: "%2F")
         return Author((author == .root ? "" : author.path + "/") + part.replacing("~", with: "%7E"))
     }
 }

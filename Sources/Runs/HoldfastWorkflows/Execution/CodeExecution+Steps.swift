@@ -12,10 +12,10 @@ extension CodeExecution {
         let branch = Branch.current
         if !branch.isCleanup, let halt = state.withLock({ $0.halt }) { throw halt }
         if branch.isCancellable { try Task.checkCancellation() }
-        let orders = orders(given, of: branch)
+        let orders: [StepOrder] = orders(given, of: branch)
         let request = StepRequest(
             orders: orders, mode: mode, author: branch.author, isOfOwner: branch.owner == Branch.currentTask)
-        var end = await end(of: request, isCancellable: branch.isCancellable)
+        var end: StepRequest.End = await end(of: request, isCancellable: branch.isCancellable)
         if let error = end.error {
             guard branch.isCleanup, error is WorkflowPause, mode != .race, end.begun.isEmpty else { throw error }
             for index in orders.indices where end.results[index] == nil {
@@ -31,7 +31,7 @@ extension CodeExecution {
         var branch = Branch.current
         branch.author = branch.author(named: name)
         branch.owner = Branch.currentTask
-        let author = branch.author
+        let author: Author = branch.author
         branch.author.predecessors = try state.withLock { state in
             guard state.activeBranches.insert(author).inserted else {
                 throw RunError.invalid("two branches are named \(name) at the same time: give each its own name")
@@ -50,30 +50,30 @@ extension CodeExecution {
     }
 
     private func orders(_ given: [StepOrder], of branch: Branch) -> [StepOrder] {
-        let caller = given.allSatisfy(\.isPassive) ? nil : CallerTask(driver.runtime)
-        let isInsideLock = ReentrantLeases.isAnyHeld
+        let caller: CallerTask? = given.allSatisfy(\.isPassive) ? nil : CallerTask(driver.runtime)
+        let isInsideLock: Bool = ReentrantLeases.isAnyHeld
         if given.contains(where: \.tool.sharedNames.isStrict) {
             state.withLock { _ = $0.strictBranches.insert(branch.author) }
         }
         return given.map { order in
-            var order = wrapper.map(order.wrapped) ?? order
+            var order: StepOrder = wrapper.map(order.wrapped) ?? order
             order.caller = caller
             order.isInsideLock = isInsideLock
             order.isAlwaysAwaited = true
             guard branch.author != .root else { return order }
             order.author = order.tool.effect == .pure ? Author(branch.author.path) : branch.author
             // The argument of a wait is its end, which differs in each execution.
-            let arguments = order.keepsFirstArguments ? "" : order.arguments.text
+            let arguments: String = order.keepsFirstArguments ? "" : order.arguments.text
             order.identity = String(RunNames.digest("\(branch.author.path)\n\(arguments)").prefix(32))
             return order
         }
     }
 
     private func end(of request: StepRequest, isCancellable: Bool) async -> StepRequest.End {
-        let number = state.withLock { $0.requests.reserve(request.orders.count) }
+        let number: Int64 = state.withLock { $0.requests.reserve(request.orders.count) }
         @Sendable func add() {
             guard let turn = executor.currentTurn else { return executor.schedule(isForeign: true, add) }
-            var request = request
+            var request: StepRequest = request
             request.turn = turn
             let halt: (any Error)? = state.withLock { [request] state in
                 if state.halt == nil { state.requests.add(request, as: number) }
@@ -90,7 +90,7 @@ extension CodeExecution {
     /// - Returns: nil if the step is not made, for example because the run only waits.
     private func resultOfCleanup(_ order: StepOrder) async -> StepResult? {
         let waiter = OneShot<StepResult?>()
-        let isTaken = state.withLock { state in
+        let isTaken: Bool = state.withLock { state in
             if !state.hasLeft { state.cleanups.append((order, waiter)) }
             return !state.hasLeft
         }
@@ -102,7 +102,7 @@ extension CodeExecution {
 
 extension StepOrder {
     fileprivate func wrapped(in wrapper: @escaping StepWrapper) -> StepOrder {
-        var order = self
+        var order: StepOrder = self
         order.tool = tool.wrappingBody { [name = tool.name] body, arguments, context in
             try await wrapper(name) { try await body(arguments, context) }
         }

@@ -10,16 +10,16 @@ final class CodeExecution: Sendable {
     struct State {
         var requests = OpenRequests()
         /// The serial number of the last reply that the code has got.
-        var seen = 0
+        var seen: Int = 0
         /// Whether the sequencer lacks something of the current turn.
-        var hasNews = false
+        var hasNews: Bool = false
         /// Whether the code has asked for a step, or has ended.
-        var hasBegun = false
+        var hasBegun: Bool = false
         /// Once this is set, no step is made any more but those that clean up, and the others throw it.
         var halt: (any Error)?
         var end: RunEnd?
         var cleanups: [(order: StepOrder, waiter: OneShot<StepResult?>)] = []
-        var hasLeft = false
+        var hasLeft: Bool = false
         var activeBranches: Set<Author> = []
         /// The branches with strict reads, and those of them that have ended.
         var strictBranches: Set<Author> = []
@@ -51,7 +51,8 @@ final class CodeExecution: Sendable {
     ) async -> RunEnd {
         let executor = CodeExecutor()
         let receiver = Receiver()
-        let channel = await driver.channel(isIndependent: true, keepsCheckpoints: false, isInspected: true) { reply in
+        let channel: StepChannel = await driver.channel(isIndependent: true, keepsCheckpoints: false, isInspected: true)
+        { reply in
             executor.schedule { receiver.execution.withLock { $0 }?.receive(reply) }
         }
         let execution = CodeExecution(driver, channel, executor, wrapper)
@@ -62,14 +63,14 @@ final class CodeExecution: Sendable {
             executor.onRest(nil)
         }
         // This is no child task, because a worker that stops must not look like code that cancels its steps.
-        let task = driver.runtime.own(on: executor) {
-            let end = await Branch.$current.withValue(Branch(author: .root, owner: Branch.currentTask)) {
+        let task: OwnedTask = driver.runtime.own(on: executor) {
+            let end: RunEnd = await Branch.$current.withValue(Branch(author: .root, owner: Branch.currentTask)) {
                 await code(execution)
             }
             execution.change { $0.end = end }
             execution.unwinding.signal()
         }
-        let hasEnded = await execution.advance()
+        let hasEnded: Bool = await execution.advance()
         await execution.cleanUp()
         await task.end()
         if let end = channel.end, end.isChanged || hasEnded { return end }
@@ -106,7 +107,7 @@ final class CodeExecution: Sendable {
     private func advance() async -> Bool {
         var error: any Error = WorkflowPause()
         while true {
-            let hasEnded = channel.end != nil
+            let hasEnded: Bool = channel.end != nil
             if Task.isCancelled, !hasEnded { break }
             // Code that has not seen all results yet may still cancel a step, as it does with the losers of a race.
             if state.withLock({ $0.hasBegun }), channel.isIdle {
@@ -118,7 +119,7 @@ final class CodeExecution: Sendable {
             }
             if channel.end == nil { await channel.news.wait(until: channel.deadline, driver.runtime) }
         }
-        let begun = await driver.unwind(channel)
+        let begun: Set<Int64> = await driver.unwind(channel)
         executor.schedule { [error] in self.halt(with: error, begun: begun) }
         return false
     }
@@ -126,7 +127,7 @@ final class CodeExecution: Sendable {
     private func halt(with error: any Error, begun: Set<Int64>) {
         // Code that handles a halt takes a path that the next execution does not replay.
         driver.output.close()
-        let endings = state.withLock { state in
+        let endings: [OpenRequests.Ending] = state.withLock { state in
             state.halt = state.halt ?? error
             return state.requests.removeAll(with: error, begun: begun)
         }
@@ -137,7 +138,7 @@ final class CodeExecution: Sendable {
     private func cleanUp() async {
         while !Task.isCancelled {
             if let (order, waiter) = state.withLock({ $0.cleanups.isEmpty ? nil : $0.cleanups.removeFirst() }) {
-                let result = await driver.cleanUp(order)
+                let result: StepResult? = await driver.cleanUp(order)
                 executor.schedule { waiter.resolve(result) }
             } else if state.withLock({ $0.end != nil }) {
                 break
@@ -145,7 +146,7 @@ final class CodeExecution: Sendable {
                 await unwinding.wait()
             }
         }
-        let left = state.withLock { state in
+        let left: [(order: StepOrder, waiter: OneShot<StepResult?>)] = state.withLock { state in
             state.hasLeft = true
             return exchange(&state.cleanups, with: [])
         }
@@ -155,7 +156,7 @@ final class CodeExecution: Sendable {
     private func receive(_ reply: CodeReply) {
         switch reply {
         case .results(let results, let turn):
-            let endings = state.withLock { state in
+            let endings: [OpenRequests.Ending] = state.withLock { state in
                 state.seen = turn.serial
                 state.hasNews = true
                 return results.compactMap { state.requests.receive($0.result, of: $0.id) }
@@ -170,12 +171,12 @@ final class CodeExecution: Sendable {
     }
 
     private func rest() {
-        let refusals = state.withLock { $0.requests.refuseAmbiguous() }
+        let refusals: [OpenRequests.Ending] = state.withLock { $0.requests.refuseAmbiguous() }
         for (waiter, end) in refusals { waiter.resolve(end) }
         guard refusals.isEmpty else { return }
         let news: (message: CodeMessage, end: RunEnd?)? = state.withLock { state in
             guard exchange(&state.hasNews, with: false), state.halt == nil else { return nil }
-            var message = state.requests.takeMessage()
+            var message: CodeMessage = state.requests.takeMessage()
             message.seen = state.seen
             state.hasBegun = true
             return (message, state.end)

@@ -8,10 +8,10 @@ import Synchronization
 /// task of the code can run any more. Only then does the next turn begin.
 final class CodeExecutor: TaskExecutor {
     struct Turn: Sendable {
-        var number = 0
+        var number: Int = 0
         /// Whether something other than the run has begun it, such as a timer or a busy actor. A replay may have such
         /// a turn at another place.
-        var isForeign = false
+        var isForeign: Bool = false
     }
 
     private struct Start {
@@ -23,11 +23,11 @@ final class CodeExecutor: TaskExecutor {
         var starts: ArraySlice<Start> = []
         var jobs: ArraySlice<UnownedJob> = []
         var turn = Turn()
-        var isScheduled = false
+        var isScheduled: Bool = false
         /// The thread that executes a turn now.
         var thread: pthread_t?
-        var isInJob = false
-        var hasBranched = false
+        var isInJob: Bool = false
+        var hasBranched: Bool = false
         var rest: (@Sendable () -> Void)?
     }
 
@@ -44,7 +44,7 @@ final class CodeExecutor: TaskExecutor {
 
     func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
-        let isInTurn = state.withLock { state in
+        let isInTurn: Bool = state.withLock { state in
             guard state.thread == pthread_self() else { return false }
             state.jobs.append(job)
             state.hasBranched = state.hasBranched || state.isInJob
@@ -55,7 +55,7 @@ final class CodeExecutor: TaskExecutor {
 
     /// Adds a turn that begins with `action`. It does not block.
     func schedule(isForeign: Bool = false, _ action: @escaping @Sendable () -> Void) {
-        let wasScheduled = state.withLock { state in
+        let wasScheduled: Bool = state.withLock { state in
             state.starts.append(Start(isForeign: isForeign, action: action))
             return exchange(&state.isScheduled, with: true)
         }
@@ -88,7 +88,7 @@ final class CodeExecutor: TaskExecutor {
 
     private func nextJob() -> UnownedJob? {
         state.withLock { state in
-            let job = state.jobs.popFirst()
+            let job: UnownedJob? = state.jobs.popFirst()
             state.isInJob = job != nil
             if job == nil { state.jobs = [] }
             return job

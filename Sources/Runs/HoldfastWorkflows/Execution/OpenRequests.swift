@@ -39,7 +39,7 @@ struct OpenRequests {
         var missing: Int
     }
 
-    private static let usualWidth = 8
+    private static let usualWidth: Int = 8
 
     /// By the numbers of their first steps. The steps of a request have consecutive numbers.
     private var entries: [Int64: Entry] = [:]
@@ -63,7 +63,7 @@ struct OpenRequests {
     }
 
     mutating func add(_ request: StepRequest, as number: Int64) {
-        let count = request.orders.count
+        let count: Int = request.orders.count
         let end = StepRequest.End(results: Array(repeating: nil, count: count))
         entries[number] = Entry(request: request, end: end, missing: count)
         for step in number..<number + Int64(count) { firstNumbers[step] = number }
@@ -83,7 +83,7 @@ struct OpenRequests {
     mutating func receive(_ result: StepResult, of step: Int64) -> Ending? {
         guard let number = firstNumbers.removeValue(forKey: step), var entry = entries.removeValue(forKey: number)
         else { return nil }
-        let isFirst = entry.end.first == nil
+        let isFirst: Bool = entry.end.first == nil
         entry.end.results[Int(step - number)] = result
         entry.end.first = entry.end.first ?? Int(step - number)
         entry.missing -= 1
@@ -104,7 +104,9 @@ struct OpenRequests {
 
     /// Ends the new requests that a replay could not tell from others. Call it when all tasks have come to rest.
     mutating func refuseAmbiguous() -> [Ending] {
-        let refusals = added.compactMap { number in entries[number].flatMap(ambiguity).map { (number, $0) } }
+        let refusals: [(Int64, any Error)] = added.compactMap { number in
+            entries[number].flatMap(ambiguity).map { (number, $0) }
+        }
         return refusals.compactMap { remove($0, with: $1) }
     }
 
@@ -122,7 +124,7 @@ struct OpenRequests {
     /// The run has one width, so the lowest limit holds while its steps are open.
     private var width: Int {
         var limit: Int?
-        var racing = 0
+        var racing: Int = 0
         for (mode, count) in widths.values {
             if case .all(let width?) = mode { limit = min(limit ?? width, width) } else { racing += count }
         }
@@ -130,13 +132,13 @@ struct OpenRequests {
     }
 
     private func ambiguity(of entry: Entry) -> (any Error)? {
-        let request = entry.request
+        let request: StepRequest = entry.request
         guard forked.contains(request.author) else { return nil }
         if !request.isOfOwner, let order = request.orders.first(where: { !$0.tool.sharedNames.isEmpty }) {
             return UnnamedBranch(step: order.tool.name)
         }
         guard request.turn.isForeign else { return nil }
-        let earlier = entries.values.map(\.request).filter {
+        let earlier: [StepRequest] = entries.values.map(\.request).filter {
             $0.author == request.author && $0.turn.number < request.turn.number
         }
         let names = Set(earlier.flatMap(\.orders).map(\.tool.name))

@@ -59,7 +59,7 @@ extension Workflow {
     public func start(
         _ input: Input, on runs: AgentRuns, options: StartOptions = StartOptions()
     ) async throws -> WorkflowHandle<Output> {
-        let request = try request(input, options: options)
+        let request: RunRequest = try request(input, options: options)
         return handle(
             try await runs.start(request, id: options.id, policy: options.policy, by: options.by).id, on: runs)
     }
@@ -72,7 +72,7 @@ extension Workflow {
     /// The request for a run, as `AgentRuns.schedule` needs it. It has no `id`, `policy` and `by`.
     /// - Throws: `RunError.invalid` for a budget that is not above 0, and what the encoder of `input` throws.
     public func request(_ input: Input, options: StartOptions = StartOptions()) throws -> RunRequest {
-        let tokens = options.budget.tokens.map(Double.init)
+        let tokens: Double? = options.budget.tokens.map(Double.init)
         guard [tokens, options.budget.cost].allSatisfy({ $0.map { $0 > 0 && $0.isFinite } ?? true }) else {
             throw RunError.invalid("the tokens and the cost of a budget must be above 0")
         }

@@ -14,7 +14,7 @@ extension WorkflowRun {
         guard options.id == nil, options.thread == nil else {
             throw RunError.invalid("the child \(workflow.name) can have no id and no thread: use labels to find it")
         }
-        let request = try workflow.request(input, options: options)
+        let request: RunRequest = try workflow.request(input, options: options)
         let tool = AnyTool.child(
             name: workflow.name, description: workflow.name, input: .string(), like: request, runs: driver.runs)
         let order = StepOrder(tool, ["input": .string(request.input)])
@@ -54,7 +54,7 @@ extension WorkflowRun {
             return nil
         }
         do {
-            let value = try await handler(payload)
+            let value: Reply = try await handler(payload)
             try await reply(to: event, with: value)
             return value
         } catch let refusal as RequestRefusal {
