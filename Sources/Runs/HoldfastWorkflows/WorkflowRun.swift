@@ -170,10 +170,23 @@ public struct WorkflowRun: Sendable {
     }
 
     /// Calls a tool once. This is also how a workflow starts jobs, with `AnyTool.job`, and agents or other workflows,
-    /// with `AnyTool.agent`. It waits for their results without a worker.
+    /// with `AnyTool.agent`. It waits for their results without a worker. If the run later fails or is cancelled, it
+    /// calls the tool's `undo`.
     public func call(_ tool: some Tool, _ arguments: JSONValue = .object([:])) async throws -> JSONValue {
         let tool = AnyTool(tool)
-        return try await perform(StepOrder(tool, try tool.parameters.checked(arguments)))
+        return try await result(of: tool, try tool.parameters.checked(arguments))
+    }
+
+    /// Calls a tool as a step, whose undo is that of the tool.
+    package func result<Value: Decodable>(of tool: AnyTool, _ arguments: JSONValue) async throws -> Value {
+        var order = StepOrder(tool, arguments)
+        order.undo = tool.undo.map { undo in
+            { @Sendable result in
+                let undoing: AnyTool = undo.tool(result, tool.name)
+                return StepOrder(undoing.with(rules: undoing.rules.undoing(tool.rules)), arguments)
+            }
+        }
+        return try await perform(order)
     }
 
     /// Asks a person, and waits for the answer without a worker.

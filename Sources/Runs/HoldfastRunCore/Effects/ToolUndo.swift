@@ -1,4 +1,4 @@
-/// Takes back a call of a tool, when an operator asks for that with `Effects.undo(_:by:)`.
+/// Takes back a call of a tool, when its workflow fails or an operator asks with `Effects.undo(_:by:)`.
 ///
 /// The undo gets the arguments and the context values of the call, but no secrets. Unless it has names of its own, it
 /// writes those that the call wrote.
