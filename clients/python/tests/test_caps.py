@@ -48,7 +48,7 @@ def test_beyond_the_sum_a_person_sees_the_total_and_an_approved_call_counts(cont
     controls.cap(name, 5000, tool=name, sum="cents", within=HOUR)
     assert attempt(refund, 4900) is None
     question = until_asked(f"{name}-2", second)
-    assert question.reason == "operator"
+    assert (question.reason, question.is_for_operator) == ("unknown", True)
     assert question.message.endswith("5000 of cents within 1 h. The total is 4900, and this call would add 4900.")
     assert attempt(refund, 100) is None
     client.approve(question)
@@ -80,7 +80,7 @@ def test_a_refused_call_gives_its_share_back_and_an_unknown_one_keeps_it(control
     with pytest.raises(hf.StepFailed, match="closed"):
         attempt(refund, 60, "closed")
     assert total(controls) == 0
-    assert attempt(refund, 70, "unknown").reason == "unknown"
+    assert not attempt(refund, 70, "unknown").is_for_operator
     assert total(controls) == 70
 
 

@@ -155,7 +155,7 @@ def test_the_approval_of_a_tool_does_not_answer_for_the_operator(controls, clien
     controls.switch("ask", agent=name)
     client.approve(until_asked(name, code), by="customer")
     question = until_asked(name, code)
-    assert (question.reason, paid) == ("operator", [])
+    assert (question.is_for_operator, paid) == (True, [])
     client.approve(question, by="operator")
     hf.run_sync(name, code, id=name)
     assert [effect.approvers for effect in controls.list(agent=name).effects] == [["customer", "operator"]]

@@ -155,7 +155,7 @@ extension RunApproval {
         return [
             "id": .string(id), "run": .string(run), "asked": .integer(asked.microseconds),
             "tool": .string(question.tool), "arguments": question.arguments, "reason": .string(question.reasonWord),
-            "message": .string(message ?? ""),
+            "message": .string(message ?? ""), "is_for_operator": .bool(question.isForOperator),
         ]
     }
 }

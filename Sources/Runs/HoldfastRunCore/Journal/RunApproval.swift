@@ -41,7 +41,7 @@ public struct RunQuestion: Sendable, Hashable {
     public var isForOperator: Bool { control != nil }
 
     /// The reason for clients. One that lets a customer give permissions must not take an operator's question for one.
-    package var reasonWord: String { reason != .permission ? "unknown" : isForOperator ? "operator" : "permission" }
+    package var reasonWord: String { reason == .permission && !isForOperator ? "permission" : "unknown" }
 }
 
 /// A person's answer to a question.

@@ -137,8 +137,10 @@ class RunWaiting(Error):
             return f"the run {self.run} waits: call it again with the same id"
         first = self.questions[0]
         about = f"{first.tool} needs permission"
-        if first.reason == "unknown":
-            cause = first.message.partition("\n")[0]
+        cause = first.message.partition("\n")[0]
+        if first.is_for_operator:
+            about = f"{first.tool} needs an operator's permission ({cause})"
+        elif first.reason == "unknown":
             about = f"{first.tool} may have taken effect ({cause})"
         return (
             f"the run {self.run} waits for a person: {about}. Answer in the dashboard or with 'holdfast agent approve "

@@ -14,12 +14,14 @@ class Question:
     run: str
     tool: str
     arguments: Any
-    reason: Literal["permission", "unknown", "operator"]
-    """Whether the call needs permission, has begun and may have taken effect, or was stopped by a switch or a cap. A
-    customer may answer only the first kind."""
+    reason: Literal["permission", "unknown"]
+    """Whether the call needs permission, or your staff must decide: usually because it has begun and may have taken
+    effect. A customer may answer only the first kind."""
     message: str
     asked: int
     """Microseconds since 1970. An answer counts for this question only, and for no later one about the same call."""
+    is_for_operator: bool = False
+    """Whether a switch or a cap has stopped the call. Its `reason` is then "unknown", and `message` says more."""
 
     @classmethod
     def _read(cls, fields: dict[str, Any]) -> Question:

@@ -65,7 +65,7 @@ class QuestionEvent(StreamEvent):
     id: str
     name: str
     arguments: Any
-    reason: Literal["permission", "unknown", "operator"]
+    reason: Literal["permission", "unknown"]
     expires: float | None
     """Seconds since 1970. No decision follows a question that has expired."""
 

@@ -38,7 +38,7 @@ def test_an_approval_covers_no_more_rows_than_it_has_shown(controls, client, sho
     add_items(shop, 2)
     question = until_asked(name, code)
     assert "would have 3: 2 deleted in public.items; 1 deleted in public.orders." in question.message
-    assert (question.reason, controls.list(agent=name).effects) == ("operator", [])
+    assert (question.is_for_operator, controls.list(agent=name).effects) == (True, [])
     add_items(shop, 500)
     client.approve(question)
     question = until_asked(name, code)

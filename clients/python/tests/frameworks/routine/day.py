@@ -134,7 +134,7 @@ class Day:
 
     def _attend(self):
         for question in self._client.questions():
-            if question.reason == "operator":
+            if question.is_for_operator:
                 with suppress(hf.WrongState):
                     self._client.approve(question)
             elif question.reason != "permission":
