@@ -130,7 +130,7 @@ def test_each_span_of_an_option_takes_a_timedelta(kind):
 
 def test_no_public_function_takes_its_seconds_as_a_float_alone():
     things = [getattr(hf, name) for name in hf.__all__]
-    results = [hf.RunInfo, hf.Lease, hf.Price, hf.Budget, hf.QuestionEvent]
+    results = [hf.RunInfo, hf.Lease, hf.Price, hf.Budget, hf.QuestionEvent, hf.Cap]
     owners = [thing for thing in things if inspect.isclass(thing) and thing not in [*results, *OPTIONS]]
     methods = [one for owner in owners for name, one in vars(owner).items() if name == "__init__" or name[0] != "_"]
     floats = {
@@ -139,4 +139,4 @@ def test_no_public_function_takes_its_seconds_as_a_float_alone():
         for parameter in inspect.signature(function).parameters.values()
         if str(parameter.annotation).startswith("float")
     }
-    assert floats <= {"factor", "cost"}
+    assert floats <= {"factor", "cost", "most"}

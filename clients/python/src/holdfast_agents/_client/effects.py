@@ -56,7 +56,8 @@ class AsyncEffects:
             context: Values of the runs' context, such as the customer.
             reason: A note for other operators.
         """
-        return await self._change("effects.switch", setting=setting, reason=reason, **_scope(tool, agent, context))
+        scope: dict[str, Any] = _scope(tool, agent, context)
+        return _change(await self._requests._call("effects.switch", setting=setting, reason=reason, **scope))
 
     async def cap(
         self,
@@ -85,7 +86,7 @@ class AsyncEffects:
             context: Values of the runs' context.
         """
         bound: dict[str, Any] = {"name": name, "most": most, "within": within, "sum": sum, "each": each, "rows": rows}
-        return await self._change("effects.cap", **bound, **_scope(tool, agent, context))
+        return _change(await self._requests._call("effects.cap", **bound, **_scope(tool, agent, context)))
 
     async def uncap(self, name: str) -> bool:
         """Remove a cap. Its open questions stay. Returns False if there was none.
@@ -170,12 +171,6 @@ class AsyncEffects:
         id: str = await self._requests._call("effects.undo", plan=plan.id, **plan._selection)
         return AsyncRunHandle._of(id, self._requests, lambda info: info.result)
 
-    async def _change(self, op: str, **fields: Any) -> ControlChange:
-        change: dict[str, Any] = await self._requests._call(op, **fields)
-        for warning in change["warnings"]:
-            _log.warning("%s", warning)
-        return ControlChange([_read(RecordedEffect, one) for one in change["in_flight"]], change["warnings"])
-
 
 class Effects:
     """Bounds, stops, lists and undoes the effects of all runs. Get it as `client.effects`."""
@@ -193,6 +188,12 @@ class Effects:
     def undo(self, plan: UndoPlan) -> RunHandle[Any]:
         """Like `AsyncEffects.undo`."""
         return finish(self._twin.undo(plan))._as(RunHandle, blocks=True)
+
+
+def _change(reply: Mapping[str, Any]) -> ControlChange:
+    for warning in reply["warnings"]:
+        _log.warning("%s", warning)
+    return ControlChange([_read(RecordedEffect, one) for one in reply["in_flight"]], reply["warnings"])
 
 
 def _scope(tool: str | None, agent: str | None, context: Mapping[str, str] | None) -> dict[str, Any]:
