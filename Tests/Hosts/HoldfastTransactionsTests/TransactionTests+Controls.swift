@@ -43,7 +43,7 @@ extension TransactionTests {
         #expect(try await site.number("SELECT cents FROM account") == 2)
     }
 
-    @Test func anOperatorUndoesAWriteAndAHoldReachesTheRunThatItHasStarted() async throws {
+    @Test func anOperatorUndoesAWriteAndASwitchReachesTheRunThatItHasStarted() async throws {
         let site = try await Site()
         try await TestCluster.with { cluster in
             let database = try Database(url: site.url, runs: cluster.runs)
@@ -61,7 +61,7 @@ extension TransactionTests {
             _ = try await runs.start("clerk", "0", id: "clerk")
             #expect(try await runs.resume("clerk", clerk).status == .completed)
             try await OutboxRelay(database.connections).sendBatch()
-            try await runs.effects.set(.hold, for: EffectScope(agent: "clerk"))
+            try await runs.effects.set(.ask, for: EffectScope(agent: "clerk"))
             #expect(try await runs.resume("payout", payout).status == .waiting)
             #expect(try await site.number("SELECT cents FROM account") == 5)
 
