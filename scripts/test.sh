@@ -136,7 +136,8 @@ case "$battery" in
             "$folder"/frameworks/suite/test_kept_state.py >"$output/frameworks" 2>&1
         start scripts/python-tests.sh --slow "$folder"/races/test_race_{clients,guide,limits,mistakes}.py \
             "$folder"/frameworks/test_{strict_*,anomalies,shared_state_guide,outbox,database_conditions}.py \
-            "$folder"/frameworks/test_{transactions,transaction_restores,support_example}.py >"$output/python" 2>&1
+            "$folder"/frameworks/test_{transactions,transaction_restores,support_example,effect_transactions}.py \
+            >"$output/python" 2>&1
         ;;
     chosen) lane 0 "$@" || status=$? ;;
 esac
