@@ -38,7 +38,9 @@ def test_a_hold_stops_only_its_scope_and_needs_no_worker(controls, name, pay, pa
     other = hf.Workflow(lambda run: run.step(paid.append, "other", name="other"), name=f"{name}-other")
     with worker(payer, other):
         payer.start("before", context={"customer": name}).result(PATIENCE)
-        assert controls.switch("hold", **scope) == hf.ControlChange([], [])
+        change = controls.switch("hold", **scope)
+        # Other tests leave calls with an unknown outcome in this store.
+        assert (change.warnings, [effect for effect in change.in_flight if effect.agent == name]) == ([], [])
         until_held(held := payer.start("held", context={"customer": name}))
         if scope:
             other.start().result(PATIENCE)
