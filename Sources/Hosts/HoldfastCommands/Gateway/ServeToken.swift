@@ -1,6 +1,6 @@
-public import ArgumentParser
+import ArgumentParser
 import Foundation
-public import HoldfastGateway
+import HoldfastGateway
 import HoldfastRuntime
 
 /// `holdfast serve token`
@@ -116,8 +116,6 @@ extension ScopeArgument: ExpressibleByArgument {
 
     var defaultValueDescription: String { name }
 }
-
-extension AccessScope: ExpressibleByArgument {}
 
 extension GatewayError: ExplainedFailure {
     var exitCode: ExitCode { .usage }
