@@ -19,6 +19,8 @@ WORKS: tuple[str, ...] = ("a run", "a step", "a step under a lock")
 BUDGETS: dict[tuple[str, str], tuple[int, ...]] = {
     ("redis", "instructions"): (1_900_000, 450_000, 1_100_000),
     ("python", "instructions"): (1_200_000, 680_000, 820_000),
+    ("engine", "instructions"): (2_050_000, 1_350_000, 2_300_000),
+    ("engine", "allocations"): (560, 320, 580),
 }
 REPEATS: int = 300
 HERE: Path = Path(__file__).resolve().parent
@@ -85,10 +87,9 @@ def main(built: str, parts: list[str]) -> int:
             start = totals(part, WORKS[0], 0, tools)
             for index, work in enumerate(WORKS):
                 for what, total in totals(part, work, REPEATS, tools).items():
-                    count, verdict = (total - start[what]) / REPEATS, ""
-                    if budgets := BUDGETS.get((part, what)):
-                        is_over |= count > budgets[index]
-                        verdict = f"{'OVER' if count > budgets[index] else 'within'} {budgets[index]:,}"
+                    count, budget = (total - start[what]) / REPEATS, BUDGETS[part, what][index]
+                    is_over |= count > budget
+                    verdict = f"{'OVER' if count > budget else 'within'} {budget:,}"
                     print(f"{work:20} {part:7} {what:13} {count:>11,.0f}  {verdict}", flush=True)
     return int(is_over)
 
