@@ -23,7 +23,7 @@ BUDGETS: dict[tuple[str, str], tuple[int, ...]] = {
     ("engine", "allocations"): (560, 320, 580),
 }
 REPEATS: int = 300
-HERE: Path = Path(__file__).resolve().parent
+HERE = Path(__file__).resolve().parent
 PACKAGE: Path = HERE.parents[1] / "clients/python/src"
 
 

@@ -22,7 +22,7 @@ package enum LockChoice: Sendable, Hashable {
         -> LockChoice?
     {
         let key: RedisArgument = LockKeys(prefix: store.configuration.key(prefix)).choice
-        let command: RedisCommand = RedisCommand("HMGET", key, "nodes", "servers").idempotent
+        let command = RedisCommand("HMGET", key, "nodes", "servers").idempotent
         var fields: [RedisReply] = try await store.send(command.splitTolerant).array ?? []
         // Idle clients read this too, and only a choice that seems absent may be on another shard.
         if fields.first?.text == nil, store.configuration.partition != nil {

@@ -78,7 +78,7 @@ extension RedisClient {
     /// - Returns: nil if the partition answers.
     func probe(within limit: Duration? = nil) async -> MissingShard? {
         guard let key = configuration.partition?.guardKey else { return nil }
-        let command: RedisCommand = RedisCommand("EXISTS", key)
+        let command = RedisCommand("EXISTS", key)
         // A health check has no time for a new survey, which a shard that hangs would delay.
         guard let error = await sendOnce(limit == nil ? command : command.splitTolerant, within: limit) else {
             return nil

@@ -74,7 +74,7 @@ class AsyncClient(_RecordRequests, _ScheduleRequests, _JobRequests):
 
     def __init__(self, child: _Child, blocks: bool) -> None:
         super().__init__(child.connection, blocks)
-        self.effects: AsyncEffects = AsyncEffects(self._twin_that(blocks=blocks))
+        self.effects = AsyncEffects(self._twin_that(blocks=blocks))
 
     async def start(
         self,
@@ -324,7 +324,7 @@ class Client:
         self._child = _Child(program, settings, _retention_options(keep_for, keep_runs))
         self._twin = AsyncClient(self._child, blocks=True)
         self.aio = AsyncClient(self._child, blocks=False)
-        self.effects: Effects = Effects(self._twin.effects)
+        self.effects = Effects(self._twin.effects)
 
     def start(
         self,

@@ -1,4 +1,4 @@
-"""What an operator sees of effects, and of their switches and caps."""
+"""These records show an operator the effects, and their switches and caps."""
 
 from __future__ import annotations
 
@@ -91,7 +91,7 @@ class ControlStatus:
 
 @dataclass(frozen=True)
 class ControlChange:
-    """What an operator must know after setting a switch or a cap."""
+    """Tells an operator where a new switch or cap does not hold yet."""
 
     in_flight: list[RecordedEffect]
     """The effects that match a switch, had begun before it, and have not ended."""

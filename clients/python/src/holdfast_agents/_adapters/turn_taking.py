@@ -20,7 +20,7 @@ _PAUSE: float = 1.0
 
 
 def notice(questions: Iterable[hf.Question]) -> str:
-    """What a page's user reads while these questions wait for an operator."""
+    """Returns the text that a page shows while these questions wait for an operator."""
     return _HELD_NOTICE if all(each.is_for_operator or each.reason == "permission" for each in questions) else NOTICE
 
 

@@ -60,7 +60,7 @@ class Branches:
         self._root: _Branch = _Branch(self, None, "")
         self._counts: Counter[str] = Counter()
         # The garbage collector can run a finalizer under this lock, and those of HTTP clients start a task.
-        self._lock: threading.RLock = threading.RLock()
+        self._lock = threading.RLock()
         self._is_followed: bool = False
 
     def enter(self) -> None:
