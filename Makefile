@@ -272,7 +272,7 @@ bench-agents: setup-tools ## a step of a durable agent and of a graph beside Lan
 
 .PHONY: bench-report
 bench-report: SECONDS_EACH = 1
-bench-report: setup-tools ## measure everything in docs/benchmarks.md, and rewrite it (documents need CRANFIELD=folder)
+bench-report: setup-tools ## measure and rewrite docs/evidence/benchmarks.md (documents need CRANFIELD=folder)
 	$(SWIFT) build -c release --product holdfast
 	$(SWIFT) build -c release --product holdfast-bench
 	@Benchmarks/report.sh "$$($(SWIFT) build -c release --show-bin-path)" --seconds $(SECONDS_EACH) --rounds $(ROUNDS) \

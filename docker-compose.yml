@@ -8,7 +8,8 @@
 #
 #   docker compose --profile chat up --build --detach
 #
-# With the profile `failover` the store has two replicas and three Sentinels, and starts empty (docs/store.md):
+# With the profile `failover` the store has two replicas and three Sentinels, and starts empty
+# (docs/operate/store-and-failover.md):
 #
 #   export STORE_URL='redis+sentinel://sentinel-1,sentinel-2,sentinel-3/holdfast?replicas=1'
 #   docker compose --profile failover up --build --detach

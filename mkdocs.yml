@@ -22,7 +22,7 @@ extra:
   # offline_search.py writes it. With this name, the theme does not load its own from a CDN.
   polyfills: [assets/no-iframe-worker.js]
 
-hooks: [scripts/site/repository_links.py, scripts/site/offline_search.py]
+hooks: [scripts/site/repository_links.py, scripts/site/offline_search.py, scripts/site/redirects.py]
 markdown_extensions:
   - toc: {permalink: true}
   - pymdownx.highlight
@@ -62,78 +62,78 @@ nav:
       - Changes and upgrades: repository/CHANGELOG.md
   - Python:
       - From a crash to production:
-          - python.md
+          - tutorial/1-first-run.md
           - concepts.md
-          - Your framework's agent: python-frameworks.md
-          - workflows.md
-          - shared-state.md
-          - chat.md
-          - web.md
-          - testing.md
-          - production.md
-          - effects.md
+          - Your framework's agent: python/frameworks.md
+          - python/workflows.md
+          - python/shared-state.md
+          - python/chat.md
+          - python/front-ends.md
+          - tutorial/6-tests.md
+          - tutorial/7-production.md
+          - tutorial/8-bad-day.md
       - When you need it:
-          - from-dbos-or-temporal.md
-          - other-frameworks.md
-          - limits.md
-          - streams.md
-          - requests.md
-          - postgresql.md
+          - python/from-dbos-or-temporal.md
+          - python/other-frameworks.md
+          - python/limits-and-schedules.md
+          - python/streams-and-events.md
+          - python/state-and-requests.md
+          - python/postgresql.md
           - Rules of transaction steps: reference/transactions.md
-          - look-ups.md
-          - customers.md
+          - python/look-ups.md
+          - python/many-customers.md
   - Agent files:
-      - tutorial.md
-      - agent-files.md
-      - services.md
-      - mcp.md
-      - celery.md
-      - documents.md
-      - memory.md
+      - agent-files/first-agent.md
+      - agent-files/writing-a-file.md
+      - agent-files/outside-services.md
+      - agent-files/mcp.md
+      - agent-files/celery.md
+      - agent-files/documents.md
+      - agent-files/memory.md
   - Swift:
-      - swift.md
-      - agents.md
-      - swift-workflows.md
-      - swift-transactions.md
-      - swift-jobs.md
-      - swift-locks-alone.md
+      - swift/first-service.md
+      - swift/agents.md
+      - swift/workflows.md
+      - swift/transactions.md
+      - swift/jobs.md
+      - swift/locks-alone.md
   - Jobs:
-      - jobs.md
-      - moving-from-rq.md
-      - Rules and commands: reference/job-commands.md
+      - jobs/queues-and-workers.md
+      - jobs/moving-from-rq.md
+      - Rules and commands: reference/jobs.md
   - Locks:
-      - locks.md
-      - resources.md
+      - locks/locks-and-tokens.md
+      - locks/fenced-resources.md
       - Rules of locks: reference/locks.md
       - Why they are safe:
-          - lock-protocol.md
+          - locks/protocol.md
           - Its model: model/README.md
   - Operate:
-      - dashboard.md
-      - retention.md
-      - archive.md
-      - encryption.md
-      - backup.md
+      - operate/dashboard.md
+      - operate/retention.md
+      - operate/archive.md
+      - operate/encryption.md
+      - operate/backup-and-restore.md
       - Servers:
-          - store.md
-          - cluster.md
-          - redis-cluster.md
+          - operate/store-and-failover.md
+          - operate/lock-nodes.md
+          - operate/redis-cluster.md
       - Gateway:
-          - gateway.md
-          - gateway-operations.md
+          - gateway/http-api.md
+          - gateway/operations.md
   - Verify:
       - Your system:
-          - races.md
-          - verify-agent.md
-          - verify-races.md
-          - chaos-application.md
-          - other-locks.md
-          - ci.md
+          - verify/application-races.md
+          - verify/agent-crashes.md
+          - verify/agent-races.md
+          - verify/application-chaos.md
+          - verify/lock-libraries.md
+          - verify/ci.md
       - Holdfast itself:
-          - other-agents.md
-          - benchmarks.md
-          - chaos.md
-          - histories.md
+          - evidence/systems-compared.md
+          - evidence/benchmarks.md
+          - evidence/chaos-tests.md
+          - evidence/histories.md
   - Reference:
       - Python:
           - api/workflows.md
@@ -161,7 +161,7 @@ nav:
       - Tests and development:
           - reference/crash-files.md
           - reference/races.md
-          - reference/verify.md
+          - reference/lock-checker.md
           - Chaos scenarios: reference/chaos.md
           - Benchmarks: reference/benchmarks.md
           - reference/bridge.md

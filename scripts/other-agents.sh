@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Tests small agents on other frameworks and on Holdfast, with `holdfast verify agent`. Prints three tables;
-# docs/other-agents.md explains them. It needs PostgreSQL, and Temporal's command line or micromamba to install it.
+# docs/evidence/systems-compared.md explains them. It needs PostgreSQL, and Temporal's command line or
+# micromamba to install it.
 #
 #   scripts/other-agents.sh [crashes|races] [SYSTEM …]
 set -euo pipefail

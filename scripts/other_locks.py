@@ -34,7 +34,7 @@ class Release:
         return self.packages.split()[0].replace("==", " ")
 
 
-# Each sound release follows those that it repairs or replaces. docs/other-locks.md describes the bugs.
+# Each sound release follows those that it repairs or replaces. docs/verify/lock-libraries.md describes the bugs.
 RELEASES = [
     Release("redis_py_2", "redis==2.9.1", ("former-holder/release",)),
     Release("redis_py_2", "redis==2.10.6", ("former-holder/release", "stuck-lock/acquire")),

@@ -59,7 +59,7 @@ has redis-server || has valkey-server || [[ -n "${HOLDFAST_REDIS_SERVER:-}" ]] |
 if [[ "$level" != program ]]; then
     # Other projects' programs run in environments of their own, see scripts/python-packages.sh.
     if ! python3 -c 'import ensurepip, venv' 2>/dev/null; then missing+=(python3 python3-venv python3-pip); fi
-    # They read documents, see docs/documents.md.
+    # They read documents, see docs/agent-files/documents.md.
     has pdftotext || missing+=(poppler-utils)
     has uchardet || missing+=(uchardet)
     # Chaos runs cut the network with them where they may.

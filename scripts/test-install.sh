@@ -17,7 +17,8 @@ umask 022
 # The systems have no network, so they get all that they install as files.
 given="$work/given"
 mkdir -p "$given/wheels"
-cp dist/holdfast*"$version"* README.md docs/agent-files.md docs/other-locks.md Tests/Project/Install/*.py "$given"
+cp dist/holdfast*"$version"* README.md docs/agent-files/writing-a-file.md docs/verify/lock-libraries.md \
+    Tests/Project/Install/*.py "$given"
 python3 -m pip --quiet --disable-pip-version-check download --dest "$given/wheels" pytest hatchling \
     redis psycopg async-timeout typing-extensions
 git init --quiet "$given/repository"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the program of docs/swift-locks-alone.md as a user would: in a folder of its own, and against the last commit
+# Builds the program of docs/swift/locks-alone.md as a user would: in a folder of its own, and against the last commit
 # by its git URL. It must link no C library of ours but hiredis, and its update must take effect once.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -10,9 +10,9 @@ trap '[[ -z "$server" ]] || { kill "$server" && wait; }; rm -rf "$work"' EXIT
 git init --quiet --bare "$work/holdfast.git"
 git push --quiet "$work/holdfast.git" HEAD:refs/heads/main
 mkdir -p "$work/chairs/Sources/Chairs"
-sed -n '/^\/\/ swift-tools-version/,/^)$/p' docs/swift-locks-alone.md |
+sed -n '/^\/\/ swift-tools-version/,/^)$/p' docs/swift/locks-alone.md |
     sed "s|https://git.example.com/|file://$work/|" >"$work/chairs/Package.swift"
-sed -n '/^import HoldfastFencing/,/^await store.close/p' docs/swift-locks-alone.md \
+sed -n '/^import HoldfastFencing/,/^await store.close/p' docs/swift/locks-alone.md \
     >"$work/chairs/Sources/Chairs/main.swift"
 "${SWIFT:-swift}" build --package-path "$work/chairs" --product Chairs
 built="$work/chairs/.build/debug"

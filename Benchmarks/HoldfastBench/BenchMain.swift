@@ -51,7 +51,7 @@ struct RunCommand: AsyncParsableCommand {
     @Option(help: "When lock nodes sync their files. The disk would hide what the code costs.")
     var fsync = NodeFsync.never
 
-    @Flag(help: "Run only the contestants of locks and jobs that docs/benchmarks.md shows.")
+    @Flag(help: "Run only the contestants of locks and jobs that docs/evidence/benchmarks.md shows.")
     var brief: Bool = false
 
     @Option(help: ArgumentHelp("Also write the tables of locks and jobs to this file.", valueName: "file"))

@@ -1,4 +1,4 @@
-"""Tests the same agents on each system, with faults and with a race, and prints the tables of docs/other-agents.md.
+"""Tests the same agents on each system, with faults and with a race, for docs/evidence/systems-compared.md.
 
     compare.py HOLDFAST REPORTS [crashes|races] [SYSTEM ...]
 

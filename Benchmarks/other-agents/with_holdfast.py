@@ -1,4 +1,4 @@
-"""Holdfast under a Python framework, with the changed lines of docs/python-frameworks.md.
+"""Holdfast under a Python framework, with the changed lines of docs/python/frameworks.md.
 
 Each framework is imported only if it is used, because that takes seconds.
 """

@@ -1,4 +1,4 @@
-"""Turns the medians of a run into the charts and tables between the markers of docs/benchmarks.md."""
+"""Turns the medians of a run into the charts and tables between the markers of docs/evidence/benchmarks.md."""
 
 import re
 from collections.abc import Callable, Sequence
@@ -140,7 +140,7 @@ def python(rows: list[Row]) -> Section:
 
 
 def replace(docs: Path, name: str, text: str) -> None:
-    page = docs / "benchmarks.md"
+    page = docs / "evidence/benchmarks.md"
     markers = re.compile(rf"(<!-- measured: {name} -->\n).*?(<!-- end -->)", re.DOTALL)
     new, found = markers.subn(lambda match: f"{match[1]}\n{text}\n\n{match[2]}", page.read_text())
     if found != 1:
@@ -154,5 +154,5 @@ def write(docs: Path, name: str, section: Section, method: str) -> None:
     if chart := section.chart:
         image = f"images/bench-{name}.svg"
         (docs / image).write_text(bar_chart.draw(chart.title, chart.note, chart.bars, chart.text))
-        text = f"![{chart.title}]({image})\n\n{text}"
+        text = f"![{chart.title}](../{image})\n\n{text}"
     replace(docs, name, text)

@@ -1,4 +1,4 @@
-"""Measures each subject beside its peers, and rewrites its chart and table in docs/benchmarks.md.
+"""Measures each subject beside its peers, and rewrites its chart and table in docs/evidence/benchmarks.md.
 
 A subject that fails keeps its old figures, and the others are still measured. The medians stay in .build/bench-report.
 """

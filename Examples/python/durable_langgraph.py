@@ -1,6 +1,6 @@
 """An agent of LangGraph that survives crashes. Repeat the command to continue it.
 
-Install holdfast-agents as docs/python.md says, and then:
+Install holdfast-agents as docs/tutorial/1-first-run.md says, and then:
 
     pip install langchain langchain-openai
     BANK_URL=https://bank.example python durable_langgraph.py ticket-17 "Refund 5 euros for order 7."

@@ -1,6 +1,6 @@
 """An agent of LlamaIndex, with a query engine as a tool, that survives crashes. Repeat the command to continue it.
 
-Install holdfast-agents as docs/python.md says, and then:
+Install holdfast-agents as docs/tutorial/1-first-run.md says, and then:
 
     pip install llama-index-core llama-index-llms-openai
     python durable_llama_index.py ticket-17 "Refund order 7, if the policy allows it."

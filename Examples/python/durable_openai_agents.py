@@ -1,6 +1,6 @@
 """An agent of the OpenAI Agents SDK that survives crashes. Repeat the command to continue it.
 
-Install holdfast-agents as docs/python.md says, and then:
+Install holdfast-agents as docs/tutorial/1-first-run.md says, and then:
 
     pip install openai-agents
     BANK_URL=https://bank.example python durable_openai_agents.py ticket-17 "Refund 5 euros for order 7."

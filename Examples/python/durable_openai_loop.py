@@ -1,6 +1,6 @@
 """A loop on the `openai` package that survives crashes. Repeat the command to continue it.
 
-Install holdfast-agents as docs/python.md says, and then:
+Install holdfast-agents as docs/tutorial/1-first-run.md says, and then:
 
     pip install openai
     python durable_openai_loop.py ticket-17 "Refund 5 euros for order 7."

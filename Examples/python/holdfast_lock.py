@@ -1,6 +1,6 @@
 """Runs Python functions under locks of Holdfast. This file stays only for programs that use it already.
 
-In new code, write `with hf.lock(name) as lease:` with the package holdfast_agents; see docs/locks.md.
+In new code, write `with hf.lock(name) as lease:` with the package holdfast_agents; see docs/locks/locks-and-tokens.md.
 
 It needs Python 3.11 and the program `holdfast`, which finds its servers as always: HOLDFAST_NODES or HOLDFAST_DIR.
 """

@@ -1,4 +1,7 @@
-"""A shop's service in which customers ask for refunds, and can have their data erased. See docs/customers.md."""
+"""A shop's service in which customers ask for refunds, and can have their data erased.
+
+See docs/python/many-customers.md.
+"""
 
 import base64
 import json

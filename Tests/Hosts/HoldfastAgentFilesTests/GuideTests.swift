@@ -4,11 +4,11 @@ import HoldfastAgentFiles
 import HoldfastAgents
 import Testing
 
-/// The example of docs/agent-files.md is a correct agent, and its program works.
+/// The example of docs/agent-files/writing-a-file.md is a correct agent, and its program works.
 @Suite(.timeLimit(.minutes(2))) struct GuideTests {
     private func block(_ language: String) throws -> String {
         let root = Checkout.root
-        let guide = try String(contentsOf: root.appending(path: "docs/agent-files.md"), encoding: .utf8)
+        let guide = try String(contentsOf: root.appending(path: "docs/agent-files/writing-a-file.md"), encoding: .utf8)
         let start = try #require(guide.range(of: "```\(language)\n"))
         let end = try #require(guide.range(of: "```", range: start.upperBound..<guide.endIndex))
         return String(guide[start.upperBound..<end.lowerBound])

@@ -10,10 +10,10 @@ import Testing
 @testable import HoldfastRunCore
 
 @Suite("Agent files with look-ups", .timeLimit(.minutes(3))) struct LookUpFileTests {
-    /// The tool of the first recipe in docs/look-ups.md, with a shorter wait.
+    /// The tool of the first recipe in docs/python/look-ups.md, with a shorter wait.
     private static func recipe() throws -> String {
         let root = Checkout.root
-        let guide = try String(contentsOf: root.appending(path: "docs/look-ups.md"), encoding: .utf8)
+        let guide = try String(contentsOf: root.appending(path: "docs/python/look-ups.md"), encoding: .utf8)
         let yaml = try #require(guide.firstMatch(of: /(?s)```yaml\ntools:\n(.*?)```/)).output.1
         return String(yaml.replacing(/lands_within: \w+/, with: "lands_within: 50ms"))
     }

@@ -11,7 +11,7 @@ import TestTags
 import TestWorld
 import Testing
 
-/// Moves an installation with the commands of docs/backup.md and docs/redis-cluster.md.
+/// Moves an installation with the commands of docs/operate/backup-and-restore.md and docs/operate/redis-cluster.md.
 @Suite(.tags(.slowPeers), .serialized, .timeLimit(.minutes(4))) struct ClusterBackupTests {
     private func manage(_ arguments: String...) async throws {
         let done = try await Invocation.run(["--cluster"] + arguments, program: "redis-cli")

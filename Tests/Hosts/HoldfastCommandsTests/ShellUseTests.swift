@@ -172,7 +172,8 @@ import Testing
                 """
                 set -e; url='\(cluster.storeURLs[0])'; cd '\(Verified.repository)/docs'; unset HOLDFAST_DIR
                 redis-cli() { command redis-cli -u "$url" "$@"; }
-                eval "$(sed -n '/^redis-cli ACL SETUSER/,/^```/{/^```/!p}' reference/servers.md cluster.md)"
+                pages='reference/servers.md operate/lock-nodes.md'
+                eval "$(sed -n '/^redis-cli ACL SETUSER/,/^```/{/^```/!p}' $pages)"
                 export HOLDFAST_STORE="redis://jobs:PASSWORD@${url#*//}"
                 export HOLDFAST_NODES="redis://locks:PASSWORD@${url#*//}"
                 "$HF" cluster init >&2; "$HF" lock a -- echo locked

@@ -52,7 +52,7 @@ import Testing
 
     /// The adapter is slow to start, and uses one of three nodes. Each fault must meet it all the same.
     @Test func theLockOfTheManualPassesOnMoreNodesThanItUses() async throws {
-        let manual = try String(contentsOfFile: Verified.repository + "/docs/other-locks.md", encoding: .utf8)
+        let manual = try String(contentsOfFile: Verified.repository + "/docs/verify/lock-libraries.md", encoding: .utf8)
         let code = try #require(manual.firstMatch(of: /```python\n([^`]*)```/)).1
             .replacing("from holdfast_agents.testing import adapter", with: "import protocol as adapter")
         try await withTemporaryCluster(nodes: 3, stores: 0) { cluster in

@@ -7,7 +7,8 @@ import HoldfastRedis
 import TestWorld
 import Testing
 
-/// The code of docs/documents.md and docs/memory.md, compiled and run. `theGuideShowsThisCode` compares the two.
+/// The code of docs/agent-files/documents.md and docs/agent-files/memory.md, compiled and run.
+/// `theGuideShowsThisCode` compares the two.
 @Suite("The guide to documents", .timeLimit(.minutes(1))) struct GuideTests {
     @Test func documentsAreAddedAndAsked() async throws {
         try await withTemporaryDirectory { directory in
@@ -38,7 +39,7 @@ import Testing
 
     @Test func theGuideShowsThisCode() throws {
         let source = Self.squeezed(try String(contentsOf: URL(filePath: #filePath), encoding: .utf8))
-        let docs = Checkout.root.appending(path: "docs").standardized
+        let docs = Checkout.root.appending(path: "docs/agent-files").standardized
         let pieces = try ["documents.md", "memory.md"].flatMap {
             try String(contentsOf: docs.appending(path: $0), encoding: .utf8).components(separatedBy: "```")
         }

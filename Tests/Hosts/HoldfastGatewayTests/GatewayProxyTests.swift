@@ -15,7 +15,7 @@ import Testing
         let directory = try TemporaryDirectory()
         defer { directory.remove() }
         let (folder, port) = (directory.path, try Installed.freePort())
-        let guide = try String(contentsOfFile: Installed.repository + "/docs/gateway-operations.md", encoding: .utf8)
+        let guide = try String(contentsOfFile: Installed.repository + "/docs/gateway/operations.md", encoding: .utf8)
         let locations = String(try #require(guide.firstMatch(of: /(?s)```nginx(.*?)```/)).output.1)
             .replacing("PROXY_TOKEN", with: secret).replacing("http://127.0.0.1:7700", with: gateway.url)
             .replacing("/etc/nginx", with: folder)

@@ -8,7 +8,7 @@ import HoldfastWorkflows
 import TestWorld
 import Testing
 
-/// The code of docs/swift-transactions.md.
+/// The code of docs/swift/transactions.md.
 extension TransactionTests {
     @Test func theGuideRuns() async throws {
         let site = try await Site()
@@ -78,7 +78,7 @@ extension TransactionTests {
     }
 
     @Test func everyBlockStandsInTheGuide() throws {
-        let guide = try String(contentsOf: Checkout.root.appending(path: "docs/swift-transactions.md"), encoding: .utf8)
+        let guide = try String(contentsOf: Checkout.root.appending(path: "docs/swift/transactions.md"), encoding: .utf8)
         let source = try String(contentsOf: URL(filePath: #filePath), encoding: .utf8)
         let blocks = source.components(separatedBy: "        // GUIDE\n").dropFirst().dropLast()
         #expect(blocks.count == 4)

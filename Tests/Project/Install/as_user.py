@@ -123,8 +123,8 @@ with step("from pip install to the first result"):
     python_example()
     assert SOURCE != "wheel" or time.monotonic() - start < 20
 with step("an agent file"):
-    output = run("bash", "-c", block("sh", "agent-files.md"))
-    assert all(line in output for line in block("text", "agent-files.md").splitlines()), output
+    output = run("bash", "-c", block("sh", "writing-a-file.md"))
+    assert all(line in output for line in block("text", "writing-a-file.md").splitlines()), output
 https()
 with step("a time zone"):
     run("holdfast", "cluster", "up")

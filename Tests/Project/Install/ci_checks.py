@@ -1,4 +1,4 @@
-"""Tries the checks of docs/ci.md with nothing of Holdfast but its wheel, in the environment that runs this file."""
+"""Tries the checks of docs/verify/ci.md with nothing of Holdfast but its wheel, in the current environment."""
 
 import contextlib
 import os
@@ -39,7 +39,7 @@ def scenarios():
 
 
 def plain_del():
-    right = re.search(r"```python\n(.*?)```", (GIVEN / "other-locks.md").read_text(), re.DOTALL)[1]
+    right = re.search(r"```python\n(.*?)```", (GIVEN / "lock-libraries.md").read_text(), re.DOTALL)[1]
     wrong = right.replace("self.node.eval(RELEASE, 1, lock, lease)", "self.node.delete(lock)")
     assert wrong != right
     for text, status in ((right, 0), (wrong, 1)):

@@ -59,7 +59,7 @@ import Testing
         }
         let source = squeezed(
             try text("Examples/StockService/Stock.swift") + text("Examples/StockService/StockService.swift"))
-        let section = try text("docs/swift.md").components(separatedBy: "\n## ")[1]
+        let section = try text("docs/swift/first-service.md").components(separatedBy: "\n## ")[1]
         let blocks = section.components(separatedBy: "```").filter { $0.hasPrefix("swift\n") }
         #expect(blocks.count == 3)
         for block in blocks { #expect(source.contains(squeezed(block.dropFirst(6))), "not in the example:\n\(block)") }

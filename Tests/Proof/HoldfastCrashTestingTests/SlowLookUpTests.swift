@@ -25,7 +25,7 @@ import Testing
         #expect(report["\(fault)@effect-1"]?.outcome == outcome, "\(report.runs)")
     }
 
-    /// The row of docs/other-agents.md. Only a worker that is paused before it sends still needs a person.
+    /// The row of docs/evidence/systems-compared.md. Only a worker that is paused before it sends still needs a person.
     @Test func anAgentFileWithALookUpNeedsNoPerson() async throws {
         let program = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
             .appending(path: "holdfast").path

@@ -11,7 +11,7 @@ import Hummingbird
 import TestWorld
 import Testing
 
-/// The Swift of docs/resources.md.
+/// The Swift of docs/locks/fenced-resources.md.
 @Suite(.timeLimit(.minutes(1))) struct GuideTests {
     private struct Payment: Decodable { var amount: Int }
 
@@ -75,7 +75,7 @@ import Testing
     /// Every line of Swift in the guide stands in this file.
     @Test func theGuideShowsWhatIsTested() throws {
         let here = try String(contentsOfFile: #filePath, encoding: .utf8)
-        let guide = try String(contentsOfFile: Checkout.root.path + "/docs/resources.md", encoding: .utf8)
+        let guide = try String(contentsOfFile: Checkout.root.path + "/docs/locks/fenced-resources.md", encoding: .utf8)
         let known = Set(here.split(separator: "\n").map { $0.trimmingPrefix(while: \.isWhitespace) })
         let blocks = guide.components(separatedBy: "```swift\n").dropFirst().map {
             $0.components(separatedBy: "```")[0]

@@ -7,7 +7,7 @@ import HoldfastRedis
 import Logging
 import Testing
 
-/// The Swift of docs/swift-jobs.md.
+/// The Swift of docs/swift/jobs.md.
 @Suite(.timeLimit(.minutes(1))) struct GuideTests {
     struct Report: Job {
         static let name = "reports.build"
@@ -103,7 +103,7 @@ import Testing
     /// Every line of Swift in the guide stands in this file.
     @Test func theGuideShowsWhatIsTested() throws {
         let here = try String(contentsOfFile: #filePath, encoding: .utf8)
-        let guide = try String(contentsOfFile: Checkout.root.path + "/docs/swift-jobs.md", encoding: .utf8)
+        let guide = try String(contentsOfFile: Checkout.root.path + "/docs/swift/jobs.md", encoding: .utf8)
         let known = Set(here.split(separator: "\n").map { $0.trimmingPrefix(while: \.isWhitespace) })
         let blocks = guide.components(separatedBy: "```swift\n").dropFirst().map {
             $0.components(separatedBy: "```")[0]

@@ -4,7 +4,7 @@ import HoldfastAgents
 import HoldfastJobs
 import Testing
 
-/// The code of docs/agents.md, compiled and run. `theGuideShowsThisCode` compares the two.
+/// The code of docs/swift/agents.md, compiled and run. `theGuideShowsThisCode` compares the two.
 actor Bank {
     private var balances: [String: Int64] = [:]
     private var answers: [String: Int64] = [:]
@@ -116,7 +116,7 @@ struct Deposit: Tool {
     }
 
     private static func blocks(_ language: String) throws -> [String] {
-        let guide = Checkout.root.appending(path: "docs/agents.md")
+        let guide = Checkout.root.appending(path: "docs/swift/agents.md")
         let pieces = try String(contentsOf: guide.standardized, encoding: .utf8).components(separatedBy: "```")
         return pieces.filter { $0.hasPrefix(language + "\n") }.map { String($0.dropFirst(language.count + 1)) }
     }

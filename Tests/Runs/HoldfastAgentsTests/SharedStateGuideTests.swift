@@ -22,7 +22,7 @@ private actor Stock {
     func set(_ item: String, to count: Int) { counts[item] = count }
 }
 
-/// The code of docs/shared-state.md, compiled and run.
+/// The code of docs/python/shared-state.md, compiled and run.
 @Suite(.timeLimit(.minutes(2))) struct SharedStateGuideTests {
     @Test func onlyOneRunGetsTheLastItem() async throws {
         let stock = Stock()
@@ -62,7 +62,7 @@ private actor Stock {
             text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         }
         let source = URL(filePath: #filePath)
-        let guide = Checkout.root.appending(path: "docs/shared-state.md").standardized
+        let guide = Checkout.root.appending(path: "docs/python/shared-state.md").standardized
         let blocks = try String(contentsOf: guide, encoding: .utf8).components(separatedBy: "```")
             .filter { $0.hasPrefix("swift\n") }
         let code = words(try String(contentsOf: source, encoding: .utf8))

@@ -9,13 +9,14 @@ import Testing
     @Test func everyBlockStandsInTheGuide() throws {
         let here = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         let source = try String(contentsOf: here.appendingPathComponent("LockGuideExample.swift"), encoding: .utf8)
-        let guide = try String(contentsOf: Checkout.root.appending(path: "docs/locks.md"), encoding: .utf8)
+        let page = Checkout.root.appending(path: "docs/locks/locks-and-tokens.md")
+        let guide = try String(contentsOf: page, encoding: .utf8)
         let blocks = source.components(separatedBy: "    // GUIDE ").dropFirst().filter { !$0.hasPrefix("end") }
         #expect(blocks.count == 8)
         for block in blocks {
             let lines = block.split(separator: "\n", omittingEmptySubsequences: false).dropFirst().dropLast()
             let code = lines.map { $0.hasPrefix("    ") ? $0.dropFirst(4) : $0 }.joined(separator: "\n")
-            #expect(guide.contains("```swift\n\(code)\n```"), "copy this into docs/locks.md:\n\(code)")
+            #expect(guide.contains("```swift\n\(code)\n```"), "copy this into docs/locks/locks-and-tokens.md:\n\(code)")
         }
         // Nothing in the guide that does not run.
         #expect(guide.components(separatedBy: "```swift").count - 1 == blocks.count)

@@ -1,7 +1,7 @@
 import Holdfast
 import Testing
 
-// The blocks between the marks stand in docs/locks.md, and run here.
+// The blocks between the marks stand in docs/locks/locks-and-tokens.md, and run here.
 
 func guideExample(_ holdfast: HoldfastClient, resource: some FencedResource) async throws {
     // GUIDE connect

@@ -28,7 +28,7 @@ private let refund = Workflow("refund") { (run, cents: Int) in
     return try await run.step("pay back", .idempotent) { _ in cents }
 }
 
-/// The examples of docs/swift.md, and what the kit says when a test goes wrong.
+/// The examples of docs/swift/first-service.md, and what the kit says when a test goes wrong.
 @Suite(.timeLimit(.minutes(2))) struct TestingGuideTests {
     // GUIDE job
     @Test func aReportIsBuilt() async throws {
@@ -100,12 +100,12 @@ private let refund = Workflow("refund") { (run, cents: Int) in
         let here = URL(fileURLWithPath: #filePath)
         let source = try String(contentsOf: here, encoding: .utf8)
         let guide = try String(
-            contentsOf: Checkout.root.appending(path: "docs/swift.md"), encoding: .utf8)
+            contentsOf: Checkout.root.appending(path: "docs/swift/first-service.md"), encoding: .utf8)
         let blocks = source.components(separatedBy: "\n    // GUIDE ").dropFirst().filter { !$0.hasPrefix("end") }
         #expect(blocks.count == 5)
         for block in blocks {
             let code = block.split(separator: "\n").dropFirst().map { $0.dropFirst(4) }.joined(separator: "\n")
-            #expect(guide.contains("```swift\n\(code)\n```"), "copy this into docs/swift.md:\n\(code)")
+            #expect(guide.contains("```swift\n\(code)\n```"), "copy this into docs/swift/first-service.md:\n\(code)")
         }
     }
 }

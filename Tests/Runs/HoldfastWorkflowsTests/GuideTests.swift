@@ -7,7 +7,7 @@ import HoldfastWorkflows
 import TestWorld
 import Testing
 
-/// The code of docs/swift-workflows.md, compiled and run. `theGuideShowsThisCode` compares the two.
+/// The code of docs/swift/workflows.md, compiled and run. `theGuideShowsThisCode` compares the two.
 private actor Bank {
     private(set) var paid: [String: Int] = [:]
 
@@ -179,7 +179,7 @@ struct Claim: GraphState {
 
     @Test func theGuideShowsThisCode() throws {
         let source = Self.squeezed(try String(contentsOf: URL(filePath: #filePath), encoding: .utf8))
-        let guide = Checkout.root.appending(path: "docs/swift-workflows.md")
+        let guide = Checkout.root.appending(path: "docs/swift/workflows.md")
         let pieces = try String(contentsOf: guide.standardized, encoding: .utf8).components(separatedBy: "```")
         let blocks = pieces.filter { $0.hasPrefix("swift\n") }.map { Self.squeezed(String($0.dropFirst(6))) }
         #expect(blocks.count == 11)

@@ -13,23 +13,23 @@ def code(page, heading):
 
 
 def test_the_lock(client):
-    exec(code("locks.md", "In Python"), {})
+    exec(code("locks/locks-and-tokens.md", "In Python"), {})
     assert client.read("stock/chairs") == 9
 
 
 def test_the_workflow(client, capsys):
-    exec(code("workflows.md", "Steps"), {})
+    exec(code("python/workflows.md", "Steps"), {})
     assert capsys.readouterr().out == "reserved\ncharged with the key order-7:3:0\nreceipt\n"
 
 
 def test_the_stream(client, capsys):
     names = {}
-    exec(code("streams.md", "Streams and events"), names)
+    exec(code("python/streams-and-events.md", "Streams and events"), names)
     asyncio.run(names["main"]())
     assert "waiting for payment" in capsys.readouterr().out and client.info("lamp-7").result == 1200
 
 
 def test_the_tool():
     names = {}
-    exec(code("agent-files.md", "Python functions"), names)
+    exec(code("agent-files/writing-a-file.md", "Python functions"), names)
     assert [parameter["name"] for parameter in names["refund"]._describe()["parameters"]] == ["order", "cents"]

@@ -1,11 +1,11 @@
-"""The Python code of docs/limits.md."""
+"""The Python code of docs/python/limits-and-schedules.md."""
 
 import re
 from pathlib import Path
 
 from holdfast_agents.testing.plugin import holdfast  # noqa: F401
 
-GUIDE = (Path(__file__).parents[3] / "docs/limits.md").read_text()
+GUIDE = (Path(__file__).parents[3] / "docs/python/limits-and-schedules.md").read_text()
 
 
 def test_a_limited_workflow_runs_and_gets_a_schedule(holdfast):  # noqa: F811

@@ -1,4 +1,4 @@
-"""Steps whose unknown outcome is looked up, and the mail recipe of docs/look-ups.md."""
+"""Steps whose unknown outcome is looked up, and the mail recipe of docs/python/look-ups.md."""
 
 import dataclasses
 import functools
@@ -18,7 +18,7 @@ from support import PATIENCE, eventually, execute, state, until_asked
 
 import holdfast_agents as hf
 
-GUIDE = (Path(__file__).parents[3] / "docs/look-ups.md").read_text()
+GUIDE = (Path(__file__).parents[3] / "docs/python/look-ups.md").read_text()
 
 
 @dataclasses.dataclass

@@ -43,7 +43,7 @@ struct AgentNew: AsyncParsableCommand {
                 ? Character(scalar) : "-"
         }
         return """
-            # Check this file with 'holdfast agent check'. docs/agent-files.md lists all fields.
+            # Check this file with 'holdfast agent check'. docs/agent-files/writing-a-file.md lists all fields.
             name: \(letters.isEmpty ? "agent" : String(letters.prefix(64)))
             # It needs the variable OPENAI_API_KEY. Others: anthropic:NAME, or a model of your own server,
             # {name: llama3, base_url: "http://localhost:11434/v1"}
@@ -59,7 +59,7 @@ struct AgentNew: AsyncParsableCommand {
               # read_value and write_value, for values whose names begin with notes/. If another run changes a value
               # after this one has read it, the write is refused, and the model reads again.
               - values: notes/
-              # Your own tools get that protection with 'reads' and 'writes'; see docs/shared-state.md.
+              # Your own tools get that protection with 'reads' and 'writes'; see docs/python/shared-state.md.
               # - name: get_order
               #   description: Shows an order.
               #   command: ./order.py

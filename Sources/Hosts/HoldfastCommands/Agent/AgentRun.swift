@@ -16,8 +16,8 @@ struct AgentRun: AsyncParsableCommand {
             """,
         discussion: """
             An agent file describes a model, its instructions and its tools: see 'holdfast agent new' and \
-            docs/agent-files.md. --model then replaces the file's model. With --model and without a file, the agent \
-            can read a ledger's accounts and move credits between them.
+            docs/agent-files/writing-a-file.md. --model then replaces the file's model. With --model and without a \
+            file, the agent can read a ledger's accounts and move credits between them.
 
             The run is recorded in the store, step by step. The same request with the same --run-id continues the run \
             after an interruption, or shows its record if it has ended; nothing happens twice. If no servers are \

@@ -7,8 +7,8 @@ struct ChaosAdapterCommand: AsyncParsableCommand {
         commandName: "adapter", abstract: "Serve Holdfast's own locks to 'holdfast verify --adapter'.",
         discussion: """
             Reads requests from standard input, one JSON object per line, and writes the answers to standard output, \
-            until standard input ends. This is the reference adapter with fencing tokens; docs/reference/verify.md \
-            describes the protocol.
+            until standard input ends. This is the reference adapter with fencing tokens; \
+            docs/reference/lock-checker.md describes the protocol.
 
             Examples:
               holdfast verify --adapter 'holdfast chaos adapter'

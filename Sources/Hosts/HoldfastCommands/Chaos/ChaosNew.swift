@@ -10,7 +10,7 @@ struct ChaosNew: AsyncParsableCommand {
         discussion: """
             The scenario names the command of your worker, one that makes load, and one that judges your data. A run \
             starts the servers and your workers, and strikes both. It also checks that each accepted run ends or asks, \
-            and that no unprotected call begins twice. See docs/chaos-application.md.
+            and that no unprotected call begins twice. See docs/verify/application-chaos.md.
 
             Examples:
               holdfast chaos new

@@ -7,7 +7,7 @@ struct ChaosPoint: ParsableCommand {
         discussion: """
             Run this command from a worker in any language, and wait for its end. A scenario with 'points: [app.NAME]' \
             then kills or pauses the worker there. Outside a chaos run the command does nothing. Python has \
-            hf.chaos_point(NAME) for the same purpose. See docs/chaos-application.md.
+            hf.chaos_point(NAME) for the same purpose. See docs/verify/application-chaos.md.
 
             Example:
               holdfast chaos point seat-read

@@ -21,7 +21,7 @@ extension StoreDiagnosis {
             let remedy: String =
                 failure.isPassing
                 ? "bring PostgreSQL back; until then, archived runs and new ids and threads are refused"
-                : "follow the steps of docs/backup.md"
+                : "follow the steps of docs/operate/backup-and-restore.md"
             add(error: "\(failure)", remedy)
         } else if status.isReplica {
             add(error: "the archive \(status.url) is a replica, so nothing moves to it", "give the URL of its primary")

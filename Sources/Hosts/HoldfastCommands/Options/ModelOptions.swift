@@ -8,7 +8,7 @@ struct ModelOptions: ParsableArguments {
         name: .customLong("model"),
         help: ArgumentHelp(
             "openai:NAME for a model with OpenAI's chat completions, which most servers have, openai-responses:NAME "
-                + "for its Responses API, anthropic:NAME, or scripted:FILE for a script (see docs/agents.md).",
+                + "for its Responses API, anthropic:NAME, or scripted:FILE for a script (see docs/swift/agents.md).",
             valueName: "kind:name"),
         transform: ModelChoice.init(written:))
     var choice: ModelChoice?

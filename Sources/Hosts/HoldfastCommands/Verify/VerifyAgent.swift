@@ -20,11 +20,11 @@ struct VerifyAgent: AsyncParsableCommand {
 
             A file with 'race' names two tasks on the same data instead. The test runs them one after the other, and \
             then in every interleaving of their steps. Each result must be that of a serial order; see \
-            docs/verify-races.md.
+            docs/verify/agent-races.md.
 
             The program needs no Holdfast and no API key. It only takes the addresses of its model and its services \
-            from variables. A crash file names its commands and effects; see docs/verify-agent.md. An agent file \
-            needs no crash file: stand-ins replace its programs, requests, jobs and tasks.
+            from variables. A crash file names its commands and effects; see docs/verify/agent-crashes.md. An agent \
+            file needs no crash file: stand-ins replace its programs, requests, jobs and tasks.
 
             Requests that a crash file forwards to a real service have real effects, in every run.
 
@@ -145,7 +145,7 @@ struct VerifyAgent: AsyncParsableCommand {
         guard let script else {
             throw CommandFailure(
                 "the test asks no real model: write the calls of a typical run into a script, and give --model "
-                    + "scripted:FILE. docs/verify-agent.md has an example", code: .usage)
+                    + "scripted:FILE. docs/verify/agent-crashes.md has an example", code: .usage)
         }
         return try await testOnOwnServers(
             try CrashFile(agent: agent, script: script, program: try OwnProgram.path()), script)

@@ -16,8 +16,8 @@ struct VerifyCommand: AsyncParsableCommand {
             library's own commands. Servers that you name are checked first, and are not harmed.
 
             --adapter tests any lock library, on new servers or on yours: Redis without other data, PostgreSQL, or \
-            servers with http:// URLs, such as etcd's. docs/other-locks.md has adapters for four languages. Without \
-            it, Holdfast's locks are tested on your nodes.
+            servers with http:// URLs, such as etcd's. docs/verify/lock-libraries.md has adapters for four languages. \
+            Without it, Holdfast's locks are tested on your nodes.
 
             All lock names begin with holdfast-verify/. The counters are kept on a store that the run starts, or on \
             --store, and are deleted at the end.

@@ -12,7 +12,8 @@ struct VerifyRace: AsyncParsableCommand {
             the held one expire. Each run must end in the state of a serial order.
 
             The programs can be in any language, and need no Holdfast. They must take their servers from REDIS_URL and \
-            DATABASE_URL. Those servers are started for the test, unless you name test servers. See docs/races.md.
+            DATABASE_URL. Those servers are started for the test, unless you name test servers. See \
+            docs/verify/application-races.md.
 
             Exit status: 0 no race was found, 1 a run has ended in a wrong state, 2 there is no verdict, or the \
             command line is wrong.

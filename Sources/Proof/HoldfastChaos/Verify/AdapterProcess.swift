@@ -79,7 +79,7 @@ package struct AdapterProcess {
                 context.codingPath.last
             default: nil
             }
-        return field.map { "\"\($0.stringValue)\" is missing or wrong; see docs/reference/verify.md" }
+        return field.map { "\"\($0.stringValue)\" is missing or wrong; see docs/reference/lock-checker.md" }
             ?? "an answer is one line of JSON with whole numbers; write anything else to standard error"
     }
 

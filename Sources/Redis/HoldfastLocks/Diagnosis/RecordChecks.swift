@@ -185,7 +185,7 @@ struct RecordChecks {
                 .error, .scripts, "refuses writes (\(failure.message))", why: "it can grant no lock",
                 remedy: needsReplicas
                     ? "Lock nodes have no replicas, so let it write without them."
-                    : "Remove the cause that the server names. docs/cluster.md lists the rights of a lock user.",
+                    : "Remove the cause that the server names. docs/operate/lock-nodes.md lists a lock user's rights.",
                 command: needsReplicas ? facts.shell("CONFIG SET min-replicas-to-write 0") : nil)
         } else if facts.denied.isEmpty, facts.interruption == nil {
             findings.ok(.scripts, "runs the lock scripts")

@@ -76,7 +76,7 @@ import Testing
         return configuration
     }
 
-    /// `docs/cluster.md` states these rights.
+    /// `docs/operate/lock-nodes.md` states these rights.
     @Test func theDocumentedRightsAreEnough() async throws {
         let rights: [RedisArgument] = [
             "~holdfast:*", "resetchannels", "&holdfast:*", "+@all", "-@dangerous", "+info", "+config|get",

@@ -42,7 +42,7 @@ import Testing
         return try await runs.info("r")?.status
     }
 
-    /// Backup and restore are made as docs/backup.md says.
+    /// Backup and restore are made as docs/operate/backup-and-restore.md says.
     @Test(arguments: [(true, false), (false, false), (true, true)])
     func aRunThatWentOnAfterTheBackup(hasWitness: Bool, looksUp: Bool) async throws {
         try await TestCluster.with { servers in

@@ -1,4 +1,7 @@
-"""A Redis and a PostgreSQL that a test backs up, restores, copies and fails over, as docs/backup.md says."""
+"""A Redis and a PostgreSQL that a test backs up, restores, copies and fails over.
+
+It follows docs/operate/backup-and-restore.md.
+"""
 
 import contextlib
 import json

@@ -185,7 +185,7 @@ def test_the_guide(scripted, client, name, effects):
 
     model = scripted([{"calls": [{"tool": "pay"}]}, {"say": REPORT}])
     names = {"pay": pay, "model": ChatOpenAI(model="scripted", base_url=model.url)}
-    guide = (EXAMPLE.parents[1] / "docs/chat.md").read_text()
+    guide = (EXAMPLE.parents[1] / "docs/python/chat.md").read_text()
     exec("".join(re.findall(r"```python\n(.*?)```", guide, re.DOTALL)[:4]), names)
     with TestClient(names["app"]) as browser:
         for _ in range(2):

@@ -44,7 +44,7 @@ class Bank:
 @pytest.fixture
 def guide():
     """The guide's blocks of code, and the names after its first one."""
-    code, names = blocks("python-frameworks.md") + blocks("testing.md"), {"bank": Bank(), "orders": {}}
+    code, names = blocks("python/frameworks.md") + blocks("tutorial/6-tests.md"), {"bank": Bank(), "orders": {}}
     assert len(code) == 7, "a block of the guide has no test"
     exec(code[0], names)
     return code, names
@@ -80,7 +80,7 @@ def test_the_guide_skips_time(holdfast, guide):  # noqa: F811
 
 
 def test_the_first_crash_of_the_python_guide(holdfast, tmp_path):  # noqa: F811
-    section = (ROOT / "docs/python.md").read_text().partition("## Make your agent survive a crash")[2]
+    section = (ROOT / "docs/tutorial/1-first-run.md").read_text().partition("## Make your agent survive a crash")[2]
     (tmp_path / "shop.py").write_text(re.search(r"```python\n(.*?)```", section, re.DOTALL)[1])
     first = subprocess.run([sys.executable, tmp_path / "shop.py"], capture_output=True, text=True)
     assert (first.returncode, first.stdout) == (1, "The e-mail is sent.\n"), first.stderr
@@ -134,7 +134,7 @@ def test_the_guide_to_postgresql(cluster, postgresql, monkeypatch):
         connection.execute("GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA holdfast, public TO shop")
         monkeypatch.setitem(os.environ, "DATABASE_URL", url.replace("postgres@", "shop@"))
         names = {}
-        exec("".join(blocks("postgresql.md") * 2), names)
+        exec("".join(blocks("python/postgresql.md") * 2), names)
         names["engine"].dispose()
-        connection.execute(*blocks("postgresql.md", "sql"))
+        connection.execute(*blocks("python/postgresql.md", "sql"))
         assert dict(connection.execute("SELECT * FROM accounts").fetchall()) == {"ann": 400, "bob": 500}

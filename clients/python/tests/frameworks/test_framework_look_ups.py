@@ -1,4 +1,4 @@
-"""Look-ups under the three frameworks, and the recipe for PostgreSQL of docs/look-ups.md."""
+"""Look-ups under the three frameworks, and the recipe for PostgreSQL of docs/python/look-ups.md."""
 
 import re
 from pathlib import Path
@@ -10,7 +10,7 @@ from support import execute
 
 import holdfast_agents as hf
 
-GUIDE = (Path(__file__).parents[4] / "docs/look-ups.md").read_text()
+GUIDE = (Path(__file__).parents[4] / "docs/python/look-ups.md").read_text()
 
 
 @pytest.mark.parametrize("is_paid", [True, False])

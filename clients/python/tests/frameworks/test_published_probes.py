@@ -1,4 +1,4 @@
-"""The properties of two published studies, for LangGraph under Holdfast. docs/other-agents.md has the results.
+"""The properties of two published studies, for LangGraph under Holdfast. See docs/evidence/systems-compared.md.
 
 grid/stopping.py has the cells about one answer of a model, for all kinds of runs.
 """

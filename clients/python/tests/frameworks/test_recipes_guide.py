@@ -1,4 +1,4 @@
-"""The recipes of docs/from-dbos-or-temporal.md, with mocks in place of the reader's own services."""
+"""The recipes of docs/python/from-dbos-or-temporal.md, with mocks in place of the reader's own services."""
 
 import re
 import threading
@@ -14,7 +14,7 @@ from holdfast_agents import postgres
 from holdfast_agents.testing import crash_at
 from holdfast_agents.testing.plugin import holdfast  # noqa: F401
 
-GUIDE = Path(__file__).parents[4] / "docs/from-dbos-or-temporal.md"
+GUIDE = Path(__file__).parents[4] / "docs/python/from-dbos-or-temporal.md"
 
 
 def recipe(heading, **services):

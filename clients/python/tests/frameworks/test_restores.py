@@ -1,4 +1,4 @@
-"""The steps of docs/backup.md, and what Holdfast refuses until an operator has taken them."""
+"""The steps of docs/operate/backup-and-restore.md, and what Holdfast refuses until an operator has taken them."""
 
 import contextlib
 import os

@@ -1,4 +1,4 @@
-"""The Python examples of docs/shared-state.md, on real tables and files."""
+"""The Python examples of docs/python/shared-state.md, on real tables and files."""
 
 import re
 from concurrent.futures import ThreadPoolExecutor
@@ -15,7 +15,7 @@ import holdfast_agents as hf
 from holdfast_agents import postgres
 from holdfast_agents.testing import crash_at
 
-GUIDE = Path(__file__).parents[4] / "docs/shared-state.md"
+GUIDE = Path(__file__).parents[4] / "docs/python/shared-state.md"
 
 
 class Base(orm.DeclarativeBase):

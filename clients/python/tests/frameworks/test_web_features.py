@@ -208,7 +208,8 @@ def test_the_routes_of_the_guide_answer_both_protocols(site, effects):
         return user
 
     names = {"agent": site.known["pydantic_ai"][0], "current_user": current_user}
-    blocks = re.findall(r"```python\n(.*?)```", (Path(__file__).parents[4] / "docs/web.md").read_text(), re.DOTALL)
+    guide = (Path(__file__).parents[4] / "docs/python/front-ends.md").read_text()
+    blocks = re.findall(r"```python\n(.*?)```", guide, re.DOTALL)
     exec("".join(blocks), names)
     with listening(names["app"]) as address:
         for page in (PAGES["ag_ui"](f"{address}/ag-ui"), PAGES["vercel_ai"](f"{address}/api/chat")):

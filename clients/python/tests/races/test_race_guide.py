@@ -1,4 +1,4 @@
-"""The examples of docs/races.md and a Django project, each in a process of its own, as a user runs them."""
+"""The examples of docs/verify/application-races.md and a Django project, each in a process of its own."""
 
 import json
 import os
@@ -12,7 +12,7 @@ import redis
 
 from holdfast_agents._program import find_program
 
-GUIDE = (Path(__file__).parents[4] / "docs/races.md").read_text()
+GUIDE = (Path(__file__).parents[4] / "docs/verify/application-races.md").read_text()
 DJANGO = """
 import os, django, psycopg, pytest
 from django.conf import settings
