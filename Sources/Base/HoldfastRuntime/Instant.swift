@@ -3,7 +3,7 @@
 /// Leases are measured with this clock: if a machine is suspended while it holds a lease, it must find the lease
 /// expired when it wakes up.
 public struct Instant: InstantProtocol, Sendable, Hashable {
-    /// Nanoseconds since an origin that stays fixed until the machine reboots, or for the length of a simulation.
+    /// Nanoseconds since an origin that stays fixed until the machine reboots.
     public var nanoseconds: Int64
 
     public init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }

@@ -1,5 +1,5 @@
 /// Access to time and random numbers. No other part of Holdfast reads a clock, sleeps or draws a random number, so the
-/// same code runs in production, in tests and in a seeded simulation.
+/// same code runs in production and in tests that replace the clock or the random numbers.
 public protocol Runtime: Sendable {
     /// The current time on a clock that also counts suspension.
     var now: Instant { get }
@@ -14,7 +14,7 @@ public protocol Runtime: Sendable {
     func randomBits() -> UInt64
 
     /// Marks a named point between two steps of the program where a crash or a pause could do harm. In production the
-    /// call does nothing; chaos tests and simulations stop, kill or delay the process there.
+    /// call does nothing; chaos tests stop, kill or delay the process there.
     func reach(_ point: String) async
 
     /// Works like ``reach(_:)``, for points where the program cannot wait. The process can be stopped or killed there,

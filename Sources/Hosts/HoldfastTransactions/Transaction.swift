@@ -7,7 +7,7 @@ import Synchronization
 /// numbers and JSON arrive as such, and all other types as PostgreSQL's text. Cast a `numeric` to `text` to keep more
 /// digits than a `Double` has.
 public final class Transaction: Sendable {
-    /// What the function's statements have shown.
+    /// The locks, errors and mistakes that were seen in the function's statements.
     struct Findings {
         var takesLocks: Bool = false
         /// Also those that the function has caught.

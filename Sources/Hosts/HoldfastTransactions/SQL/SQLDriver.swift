@@ -1,4 +1,4 @@
-/// What transaction steps need of a client library for PostgreSQL. ``Database/init(url:runs:setup:)`` uses libpq.
+/// A client library for PostgreSQL, as transaction steps use it. ``Database/init(url:runs:setup:)`` uses libpq.
 public protocol SQLDriver: Sendable {
     /// Lends a connection that is in no transaction, and that nobody else uses meanwhile. A step borrows two at a time.
     ///

@@ -13,7 +13,7 @@ public struct SQLError: Error, Sendable, Hashable, CustomStringConvertible {
 }
 
 extension SQLError {
-    /// What an error means for another attempt.
+    /// The kind of an error, which decides whether another attempt is made.
     enum Meaning: String {
         /// The call itself is wrong, or its data forbid it.
         case refusal

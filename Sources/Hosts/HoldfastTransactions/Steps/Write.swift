@@ -174,7 +174,7 @@ final class Write {
         try await origin.end(link, result: result)
     }
 
-    /// What the attempt that has committed has stored.
+    /// Decodes the result that the committed attempt has stored.
     private func result(of stored: JSONValue) throws -> Committed {
         guard origin.owns(stored) else { throw WriteOrigin.OtherCall() }
         guard let text = stored["returned"]?.string else { throw WriteOrigin.superseded }

@@ -24,7 +24,7 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     public var directory: String?
     /// Only `holdfast verify` searches a lock.
     public var search: SearchReport?
-    /// What the faults of an application's test could not show; nil if nothing is known to be missing.
+    /// The cases that the faults of an application's test did not reach; nil if nothing is known to be missing.
     public var untested: [String]?
 
     /// The sentences that qualify the verdict.

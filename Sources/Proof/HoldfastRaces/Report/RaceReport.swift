@@ -15,7 +15,7 @@ public struct RaceReport: Sendable, Encodable, CustomStringConvertible {
     public let switches: Int
     /// How many commands the callers "a" and "b" send when they run alone.
     public let commands: [String: Int]
-    /// What was searched and what was not.
+    /// Sentences about the extent of the search and its gaps.
     public let notes: [String]
     public let seconds: Double
     let spelling: OptionSpelling

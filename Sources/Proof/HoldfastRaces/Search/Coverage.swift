@@ -34,7 +34,7 @@ struct Coverage: Sendable {
                 + "'holdfast verify race'")
     }
 
-    /// What was searched and what was not, in sentences.
+    /// Describes the extent of the search and its gaps, in sentences.
     func notes(_ baseline: Baseline) -> [String] {
         let servers = Set(baseline.runs.values.flatMap(\.events).compactMap(\.server))
         let states = Set(baseline.runs.values.map(\.state))

@@ -40,7 +40,7 @@ struct CodePlace: Sendable, Hashable {
     let signature: String?
 }
 
-/// What has happened in one run.
+/// The schedule, the events and the outcome of one run.
 struct RunRecord: Sendable {
     var schedule: Schedule
     var events: [RunEvent] = []

@@ -39,7 +39,7 @@ struct PostgresStatements: Sendable {
         }
     }
 
-    /// What was executed since the last call; nil if no other client can notice it.
+    /// The statements that were executed since the last call; nil if no other client can notice them.
     mutating func takeCommand() -> WireCommand? {
         let all: [Execution] = exchange(&executed, with: [])
         guard let first = all.first else { return nil }

@@ -7,7 +7,7 @@
 ///
 /// All times come from the server's `TIME`, so the clocks of workers do not matter.
 package enum Lua {
-    /// What every script starts with.
+    /// The definitions with which every script starts.
     package static let prelude = basics + jobBasics
 
     /// - `P`: the prefix of all keys.

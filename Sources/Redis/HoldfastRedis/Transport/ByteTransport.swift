@@ -1,6 +1,6 @@
 public import NIOCore
 
-/// The transport of bytes: sockets in production, queues in a simulation. All protocol logic is above it.
+/// The transport of bytes. All protocol logic is above it, so tests can wrap the sockets to watch or change traffic.
 public protocol ByteTransport: Sendable {
     /// Creates a serial context for one client's connections and timers.
     func makeStrand() -> any Strand

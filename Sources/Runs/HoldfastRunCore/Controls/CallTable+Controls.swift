@@ -1,4 +1,4 @@
-/// What a call has got from the switches and caps so far.
+/// The approvals and the reservation that a call has got from the switches and caps so far.
 package struct ControlFacts: Sendable, Hashable {
     /// The ``ControlQuestion/waives`` of the questions that a person has approved.
     var waived: Set<String> = []

@@ -2,7 +2,7 @@
 public struct ControlStatus: Sendable, Hashable {
     public let switches: [EffectSwitch]
     public let caps: [EffectCap]
-    /// What has been used of each cap that has one total, by the cap's name.
+    /// The amount used of each cap that has one total, by the cap's name.
     public let totals: [String: Double]
     /// How many runs wait because of a switch.
     public let heldRuns: Int
@@ -20,7 +20,7 @@ public struct ControlStatus: Sendable, Hashable {
     }
 }
 
-/// What an operator must know after setting a switch or a cap.
+/// The report that an operator gets after setting a switch or a cap.
 public struct ControlChange: Sendable, Hashable {
     /// The effects of a switch's scope that had begun before it, and have not ended.
     public var inFlight: [RecordedEffect] = []

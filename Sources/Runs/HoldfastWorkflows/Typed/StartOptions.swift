@@ -2,7 +2,7 @@ public import HoldfastAgents
 
 /// How a run of a workflow is started.
 public struct StartOptions: Sendable {
-    /// What the models of a run and of the runs below it may use. Nil sets no limit.
+    /// Limits for the model calls of a run and of the runs below it. Nil sets no limit.
     public struct Budget: Sendable, Hashable {
         public var tokens: Int?
         /// In the currency of the models' prices.
@@ -18,7 +18,7 @@ public struct StartOptions: Sendable {
     public var id: String?
     /// A name. Only one run of a thread is active at a time.
     public var thread: String?
-    /// What happens if the thread has an active run.
+    /// The policy for a start in a conversation that has an active run.
     public var policy: AgentRuns.ThreadPolicy
     /// The run begins so long after its start.
     public var delay: Duration?

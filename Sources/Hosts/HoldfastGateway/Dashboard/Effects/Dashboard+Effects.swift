@@ -3,7 +3,7 @@ import HoldfastAgents
 import HoldfastRuntime
 import Hummingbird
 
-/// What have the agents done, and how do I stop it or take it back?
+/// The page on which an operator lists, stops and undoes the effects of agents.
 extension Dashboard {
     var effectEndpoints: [Endpoint] {
         let changing: [Endpoint] = [
