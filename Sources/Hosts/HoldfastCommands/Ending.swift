@@ -23,7 +23,7 @@ struct Ending: Equatable {
     private static func parsing(_ error: any Error) -> Ending {
         let parserCode = HoldfastCommand.exitCode(for: error)
         if parserCode == .success {
-            return Ending(code: .ok, output: HoldfastCommand.fullMessage(for: error))
+            return Ending(code: .ok, output: HelpOrder.commandsFirst(in: HoldfastCommand.fullMessage(for: error)))
         }
         if parserCode == .validationFailure {
             let full = HoldfastCommand.fullMessage(for: error).split(separator: "\n", omittingEmptySubsequences: false)

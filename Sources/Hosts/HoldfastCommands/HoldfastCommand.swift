@@ -4,8 +4,14 @@ public import ArgumentParser
 public struct HoldfastCommand: AsyncParsableCommand {
     public static let configuration = CommandConfiguration(
         commandName: "holdfast",
-        abstract: "Quorum locks with fencing tokens, fenced resources, a job queue and durable agents, on Redis.",
+        abstract: "Durable agents, workflows and jobs, and locks with fencing tokens, on Redis.",
         discussion: """
+            Examples:
+              holdfast demo
+              holdfast cluster up
+              holdfast lock deploy -- make deploy
+              holdfast cluster down
+
             Exit status:
               0    Success.
               1    An operation failed or a guarantee was violated.
@@ -40,21 +46,25 @@ public struct HoldfastCommand: AsyncParsableCommand {
               NO_COLOR        Switches off colours.
               OTEL_EXPORTER_OTLP_ENDPOINT
                               Sends traces to this OpenTelemetry collector.
-
-            Examples:
-              holdfast demo
-              holdfast cluster up
-              holdfast lock deploy -- make deploy
-              holdfast cluster down
             """,
         version: Version.text,
-        subcommands: [
-            DemoCommand.self, ChaosCommand.self, VerifyCommand.self, AgentCommand.self, EffectsCommand.self,
-            DocumentsCommand.self, ClusterCommand.self, WorkerCommand.self, PoolCommand.self, EnqueueCommand.self,
-            InfoCommand.self,
-            JobCommand.self, QueueCommand.self, FailedCommand.self, LimitsCommand.self, WorkersCommand.self,
-            CronCommand.self, LockCommand.self, LocksCommand.self, MCPCommand.self, ServeCommand.self,
-            BridgeCommand.self, BenchCommand.self,
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Agent and workflow",
+                subcommands: [AgentCommand.self, EffectsCommand.self, DocumentsCommand.self]),
+            CommandGroup(
+                name: "Job",
+                subcommands: [
+                    EnqueueCommand.self, WorkerCommand.self, PoolCommand.self, CronCommand.self, InfoCommand.self,
+                    JobCommand.self, QueueCommand.self, FailedCommand.self, LimitsCommand.self, WorkersCommand.self,
+                ]),
+            CommandGroup(name: "Lock", subcommands: [LockCommand.self, LocksCommand.self]),
+            CommandGroup(
+                name: "Server",
+                subcommands: [ClusterCommand.self, ServeCommand.self, MCPCommand.self, BridgeCommand.self]),
+            CommandGroup(
+                name: "Test",
+                subcommands: [DemoCommand.self, VerifyCommand.self, ChaosCommand.self, BenchCommand.self]),
         ])
 
     public init() {}

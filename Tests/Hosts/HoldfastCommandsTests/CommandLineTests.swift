@@ -32,6 +32,16 @@ struct CommandLineTests {
         }
     }
 
+    @Test(arguments: ["--help", "help"])
+    func theHelpBeginsWithTheCommandsInGroups(_ word: String) async throws {
+        let help: String = try await holdfast(word).output
+        let lines: [String] = help.components(separatedBy: "\n")
+        let groups: [String] = ["AGENT AND WORKFLOW", "JOB", "LOCK", "SERVER", "TEST"].map { "\($0) SUBCOMMANDS:" }
+        let headings: [String] = groups + ["Examples:", "Exit status:", "Environment:"]
+        let shown: [String] = lines.filter { headings.contains($0) }
+        #expect(shown == headings)
+    }
+
     @Test func shellsCompleteWhatTheyCan() async throws {
         /// A part of ArgumentParser's description of the command line.
         struct Part: Decodable {

@@ -3,7 +3,7 @@ import ArgumentParser
 /// `holdfast agent`
 struct AgentCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "agent", abstract: "Run agents, watch them, and answer their questions.",
+        commandName: "agent", abstract: "Run agents and workflows, watch them, and answer their questions.",
         discussion: """
             A run is recorded in the store, step by step. After an interruption it continues where it stopped.
 

@@ -8,7 +8,7 @@ import HoldfastRedis
 
 struct VerifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verify", abstract: "Test a lock library, your own lock nodes, or your store in a failover.",
+        commandName: "verify", abstract: "Test an agent, an application, a lock library or your servers.",
         discussion: """
             First learns which commands each operation of the lock sends. Then it holds each command back, loses it, \
             or kills its client, while a rival asks for the lock. Then clients increment counters under locks, and \
