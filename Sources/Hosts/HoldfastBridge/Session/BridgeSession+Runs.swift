@@ -117,6 +117,16 @@ extension BridgeSession {
         return .bool(try await servers.runs().cancel(try fields.text("run"), reason: reason, by: person))
     }
 
+    func makeWay(_ fields: Fields) async throws -> JSONValue {
+        let handover = ThreadHandover(try await servers.runs(), for: try fields.text("name"), by: person)
+        return switch try await handover.makeWay(past: try fields.text("run")) {
+        case .execute?: "execute"
+        case .blockedByQuestion?: "question"
+        case .blockedByMissingWorker?: "unserved"
+        case .wait?, .cancel?, nil: "free"
+        }
+    }
+
     func reopenRun(_ fields: Fields) async throws -> JSONValue {
         try await servers.runs().reopen(try fields.text("run"), by: person)
         return .null

@@ -193,6 +193,7 @@ package final class BridgeSession: Sendable {
         case "run.stream": return try await readStream(request)
         case "run.send": return try await sendEvent(fields)
         case "thread.send": return try await sendToThread(fields)
+        case "thread.make_way": return try await makeWay(fields)
         case "outbox.report": return try await reportOutbox(fields)
         case "outbox.mark": return try await markOutbox(fields)
         case "outbox.seal": return try await sealOutboxRow(fields)

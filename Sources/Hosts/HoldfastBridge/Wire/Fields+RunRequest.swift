@@ -28,6 +28,7 @@ extension Fields {
             keepsCheckpoints ? .checkpointed : .replayed, framework: try optionalText("framework"),
             module: try optionalText("module"), revision: Int(try optionalInteger("revision") ?? 0))
         kind.cleansUp = flag("cleanup")
+        kind.isOfPage = self["page"]?.bool
         if self["parameters"] != nil { kind.parameters = try texts("parameters") }
         return kind
     }

@@ -41,7 +41,10 @@ public struct RunQuestion: Sendable, Hashable {
     public var isForOperator: Bool { control != nil }
 
     /// The reason for clients. One that lets a customer give permissions must not take an operator's question for one.
-    package var reasonWord: String { reason == .permission && !isForOperator ? "permission" : "unknown" }
+    package var reasonWord: String { isForUser ? "permission" : "unknown" }
+
+    /// Whether the person whom the run works for may answer.
+    var isForUser: Bool { reason == .permission && !isForOperator }
 }
 
 /// A person's answer to a question.

@@ -20,6 +20,8 @@ package struct RunKind: Sendable, Hashable {
     package var cleansUp: Bool = false
     /// The parameters of the code that has written the run's input. Nil if its starter knew only the workflow's name.
     package var parameters: [String]?
+    /// Whether a message of a web page has started the run. Nil without a framework, and before 0.5.0.
+    package var isOfPage: Bool?
 
     package init(_ form: Form, framework: String? = nil, module: String? = nil, revision: Int = 1) {
         self.form = form
@@ -58,6 +60,7 @@ extension RunKind {
         members["module"] = module.map(JSONValue.string)
         if cleansUp { members["cleanup"] = true }
         if let parameters { members["parameters"] = .texts(parameters) }
+        members["page"] = isOfPage.map(JSONValue.bool)
         return .object(members)
     }
 
@@ -68,5 +71,6 @@ extension RunKind {
             revision: Int(json?["revision"]?.integer ?? 0))
         cleansUp = json?["cleanup"]?.bool == true
         parameters = json?["parameters"]?.array?.compactMap(\.string)
+        isOfPage = json?["page"]?.bool
     }
 }

@@ -1,4 +1,4 @@
-/// Guesses what releases before 0.3.0 did not record. No other code may guess these facts.
+/// Guesses what earlier releases did not record. No other code may guess these facts.
 enum EarlierKind {
     private static let checkpointingFramework: String = "LangGraph"
 
@@ -31,6 +31,9 @@ enum EarlierKind {
         }
         return nil
     }
+
+    /// Up to 0.4.0, only the id showed that a page had started a run.
+    static func isOfPage(_ run: String) -> Bool { run.hasPrefix("hf-page-") }
 
     static func role(of step: ToolCall) -> StepRole? {
         guard step.arguments == "{}" else { return nil }

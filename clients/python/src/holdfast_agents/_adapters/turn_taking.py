@@ -11,12 +11,10 @@ import holdfast_agents as hf
 from .._client.options import Order
 from .._values.encoding import from_text
 from . import contract
-from .pages import is_derived
 
 NOTICE: str = "It is not certain whether the last action went through. A person is checking that, so do not repeat it."
 _HELD_NOTICE: str = "This action waits for a decision of our staff, so do not repeat it."
 BLOCKED_NOTICE: str = "A person must first check an earlier request. Please send this message again later."
-_PAUSE: float = 1.0
 
 
 def notice(questions: Iterable[hf.Question]) -> str:
@@ -35,7 +33,6 @@ class TurnTaker:
         self._model: Order = model
         self._function: Callable[[hf.Run], Awaitable[Any]] = function
         self._client: hf.AsyncClient = (model.options.client or hf.default_client()).aio
-        self._stalled: str | None = None
 
     async def execute(self, order: Order, on_begin: Callable[[], None]) -> Any:
         """Returns the run's result, wherever it is executed. Raises `Blocked`, and what `hf.run_async` raises."""
@@ -63,18 +60,13 @@ class TurnTaker:
         return replace(order, input=from_text(created["input"]))
 
     async def make_way(self, id: str) -> None:
-        """Brings the thread's active run closer to its end. Call it each time that the thread is busy."""
-        info: hf.RunInfo = await self._client.wait(id, timeout=_PAUSE)
-        is_ours: bool = is_derived(id) and info.name == self._model.name
-        # The engine gets one more chance to let a run yield that has lost its process just now.
-        was_stalled, self._stalled = self._stalled == id, id if info.unserved else None
-        if info.questions:
-            if not is_ours or any(question.reason != "permission" for question in info.questions):
-                raise Blocked(f"the run {id} waits for an operator")
-            await self._client.cancel(id, reason="its user has sent another message in place of an approval")
-        elif is_ours and (info.status == "waiting" or (info.unserved and was_stalled)):
+        """Waits until the thread's active run has made way, or executes it. Call it whenever the thread is busy."""
+        answer: str = await self._client._call("thread.make_way", run=id, name=self._model.name)
+        if answer == "execute":
             await self.resume(id)
-        elif info.unserved and was_stalled:
+        elif answer == "question":
+            raise Blocked(f"the run {id} waits for an operator")
+        elif answer == "unserved":
             raise Blocked(f"the run {id} has its thread, and no process executes it")
 
     async def resume(self, id: str) -> None:

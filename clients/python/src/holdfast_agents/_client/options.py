@@ -92,6 +92,8 @@ class Order:
     """The user's connection or session, if the run begins only when that commits."""
     is_unnamed: bool = False
     """Whether this package has made up the run's id. If the run is abandoned, it then yields to its thread's next."""
+    is_of_page: bool = False
+    """Whether a message of a web page starts the run. The page's next message may then cancel or finish it."""
     identity: str | None = None
     """Stands for the input of a child, if that would get another form when its workflow gains a parameter."""
 
@@ -102,5 +104,6 @@ class Order:
         fields: dict[str, Any] = {"name": self.name, "input": to_text(self.input, "the input")}
         fields |= {"settings": self.settings, "trace": tracing.carrier(), "unnamed": self.is_unnamed}
         if (definition := self.definition) is not None:
-            fields |= {"checkpoints": definition.checkpoints, "kind": definition.kind()}
+            page: dict[str, bool] = {} if definition.framework is None else {"page": self.is_of_page}
+            fields |= {"checkpoints": definition.checkpoints, "kind": definition.kind() | page}
         return fields | self.options.fields()

@@ -175,7 +175,8 @@ class Request:
             # The engine takes a run up only for the same input and context. Earlier releases had no context.
             self._id, self.input, described, *stored = latest
             context = context or dict(*stored)
-        is_unnamed: bool = not self._id or is_derived(self._id)
+        is_of_page: bool = is_derived(self._id)
+        is_unnamed: bool = not self._id or is_of_page
         # A start in a workflow's code gets an id that is the same in every execution.
         self._id = self._id or ("" if self.call.is_started else uuid.uuid4().hex)
         self._latest = [self._id, self.input, described, context]
@@ -183,7 +184,7 @@ class Request:
         self.call.details["context"] = context
         thread: str | None = None if self._thread is None else f"{self._saver.name}/{self._thread}"
         options = replace(self._options, context=context, id=self._id or None, thread=thread, client=self._saver.client)
-        return replace(self._agent.order(self.call, described, options), is_unnamed=is_unnamed)
+        return replace(self._agent.order(self.call, described, options), is_unnamed=is_unnamed, is_of_page=is_of_page)
 
     def _mask(self, text: str) -> str:
         return masked_before_start(self._options.secrets, text)

@@ -20,7 +20,7 @@ import holdfast_agents as hf
 
 from .._adapters.pages import derived_id
 from .._adapters.tool_steps import digest
-from .._adapters.turn_taking import TurnTaker, notice
+from .._adapters.turn_taking import Blocked, TurnTaker, notice
 from .._client.options import RunOptions
 from ._descriptions import described_input
 from ._invocation import LATEST
@@ -88,7 +88,6 @@ class ServerGraph:
         if (input is None or resume is not None) and (unfinished := await self._unfinished(config)) is not None:
             await self._decide(unfinished, resume)
             id, input = unfinished.id, None
-        taker: TurnTaker | None = None
         while True:
             has_begun: bool = False
             try:
@@ -103,11 +102,13 @@ class ServerGraph:
                 if has_begun:  # A node has raised it.
                     raise
                 if isinstance(error, hf.ThreadBusy):
-                    questions: list[hf.Question] = await self._durable.checkpointer.client.aio.questions(error.run)
-                    if any(question.reason != "permission" for question in questions):
-                        break  # The page gets the notice again.
-                    taker = taker or self._taker(config, options)
-                    await taker.make_way(error.run)
+                    try:
+                        await self._taker(config, options).make_way(error.run)
+                    except Blocked:
+                        questions: list[hf.Question] = await self._durable.checkpointer.client.aio.questions(error.run)
+                        if any(question.reason != "permission" for question in questions):
+                            break  # The page gets the notice again.
+                        raise
         # The server takes the thread's values and status from the last checkpoint that it sees. A replay has none.
         state: StateSnapshot = await self.aget_state({"configurable": {"thread_id": _thread(config)}})
         last: list[tuple[str, Any]] = [("debug", _checkpoint(state))]

@@ -67,7 +67,7 @@ class Conversation:
         options: RunOptions = replace(self._route.options, id=id, thread=self._thread)
         order: Order = self._route.agent.order(self._route.masked(turn), options)
         # A run that carries out answers must not yield, or the next one could not tell what became of them.
-        return replace(order, input=beginning(text), is_unnamed=bool(turn.content))
+        return replace(order, input=beginning(text), is_unnamed=bool(turn.content), is_of_page=True)
 
     async def answer(self, first: str, chat: Chat) -> Answer:
         return await Answer(self.log, first, chat.by_run.get(first), self._route.owner_approves).read()
