@@ -107,7 +107,7 @@ public struct Effects: Sendable {
             }
             new.revision += 1
             guard try await store.first.replace(old, with: new) else { continue }
-            Audit.record(action, run: nil, by: by, facts)
+            if action != .removeCap || new.caps != old.caps { Audit.record(action, run: nil, by: by, facts) }
             _ = try await store.partitions.concurrentMap { part throws(RunError) in try await part.followControls() }
             return new
         }
