@@ -119,8 +119,8 @@ struct AgentShow: AsyncParsableCommand {
         // Earlier releases did not count the tokens of a framework's model.
         let usage: TokenUsage = info.usage == TokenUsage() ? report.turns.usage : info.usage
         let cost: String = listed.cost.map { ", which cost \($0.money)" } ?? ""
-        try Output.standard.line(
-            "\(state)\(reason); the model read \(usage.input) tokens and wrote \(usage.output)\(cost)")
+        let tokens: String = "; the model read \(usage.input) tokens and wrote \(usage.output)\(cost)"
+        try Output.standard.line("\(state)\(reason)\(usage == TokenUsage() && cost.isEmpty ? "" : tokens)")
         guard let exception else { return }
         for line in exception.failure.places.map({ "  at \($0)" }) + exception.consequences {
             try Output.standard.line(line.visible)

@@ -107,7 +107,7 @@ extension RunBatch.Action {
     fileprivate var consequence: String {
         switch self {
         case .continue: "Each goes on after its last step, and repeats no call that has ended."
-        case .cancel: "Calls that have begun finish first. What the runs have done stays done."
+        case .cancel: "Calls that have begun finish first. Workflows then undo those of their steps that have an undo."
         case .delete: "Their journals are deleted too. This cannot be undone."
         }
     }
