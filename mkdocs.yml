@@ -58,30 +58,37 @@ nav:
   - Overview:
       - README.md
       - install.md
+      - concepts.md
       - Examples: repository/Examples/README.md
       - Changes and upgrades: repository/CHANGELOG.md
+  - Tutorial:
+      - tutorial/1-first-run.md
+      - tutorial/2-database.md
+      - tutorial/3-workflow.md
+      - tutorial/4-agent.md
+      - tutorial/5-serve.md
+      - tutorial/6-tests.md
+      - tutorial/7-production.md
+      - tutorial/8-bad-day.md
   - Python:
-      - From a crash to production:
-          - tutorial/1-first-run.md
-          - concepts.md
+      - Agents:
           - Your framework's agent: python/frameworks.md
-          - python/workflows.md
-          - python/shared-state.md
+          - python/other-frameworks.md
           - python/chat.md
           - python/front-ends.md
-          - tutorial/6-tests.md
-          - tutorial/7-production.md
-          - tutorial/8-bad-day.md
-      - When you need it:
-          - python/from-dbos-or-temporal.md
-          - python/other-frameworks.md
-          - python/limits-and-schedules.md
+      - Workflows:
+          - python/workflows.md
           - python/streams-and-events.md
           - python/state-and-requests.md
+          - python/from-dbos-or-temporal.md
+      - Data and effects:
+          - python/shared-state.md
           - python/postgresql.md
-          - Rules of transaction steps: reference/transactions.md
           - python/look-ups.md
+      - Every application:
+          - python/limits-and-schedules.md
           - python/many-customers.md
+          - python/testing.md
   - Agent files:
       - agent-files/first-agent.md
       - agent-files/writing-a-file.md
@@ -100,11 +107,9 @@ nav:
   - Jobs:
       - jobs/queues-and-workers.md
       - jobs/moving-from-rq.md
-      - Rules and commands: reference/jobs.md
   - Locks:
       - locks/locks-and-tokens.md
       - locks/fenced-resources.md
-      - Rules of locks: reference/locks.md
       - Why they are safe:
           - locks/protocol.md
           - Its model: model/README.md
@@ -118,22 +123,21 @@ nav:
           - operate/store-and-failover.md
           - operate/lock-nodes.md
           - operate/redis-cluster.md
-      - Gateway:
-          - gateway/http-api.md
-          - gateway/operations.md
+  - Gateway:
+      - gateway/http-api.md
+      - gateway/operations.md
   - Verify:
-      - Your system:
-          - verify/application-races.md
-          - verify/agent-crashes.md
-          - verify/agent-races.md
-          - verify/application-chaos.md
-          - verify/lock-libraries.md
-          - verify/ci.md
-      - Holdfast itself:
-          - evidence/systems-compared.md
-          - evidence/benchmarks.md
-          - evidence/chaos-tests.md
-          - evidence/histories.md
+      - verify/application-races.md
+      - verify/agent-crashes.md
+      - verify/agent-races.md
+      - verify/application-chaos.md
+      - verify/lock-libraries.md
+      - verify/ci.md
+  - Evidence:
+      - evidence/systems-compared.md
+      - evidence/benchmarks.md
+      - evidence/chaos-tests.md
+      - evidence/histories.md
   - Reference:
       - Python:
           - api/workflows.md
@@ -152,6 +156,10 @@ nav:
           - Agent files: reference/agent-files.md
           - Models: reference/models.md
           - Documents: reference/documents.md
+          - Transaction steps: reference/transactions.md
+      - Jobs and locks:
+          - Jobs: reference/jobs.md
+          - Locks: reference/locks.md
       - Operation:
           - Redis servers: reference/servers.md
           - One server: reference/one-server.md

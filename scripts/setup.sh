@@ -83,6 +83,8 @@ fi
 
 if [[ "$level" == peers || "$level" == tests ]]; then
     compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || has initdb || missing+=(postgresql)
+    # The commands of the tutorial need it.
+    has curl || missing+=(curl)
     has etcd || missing+=(etcd-server)
 fi
 

@@ -44,7 +44,7 @@ class Bank:
 @pytest.fixture
 def guide():
     """The guide's blocks of code, and the names after its first one."""
-    code, names = blocks("python/frameworks.md") + blocks("tutorial/6-tests.md"), {"bank": Bank(), "orders": {}}
+    code, names = blocks("python/frameworks.md") + blocks("python/testing.md"), {"bank": Bank(), "orders": {}}
     assert len(code) == 7, "a block of the guide has no test"
     exec(code[0], names)
     return code, names
@@ -81,11 +81,11 @@ def test_the_guide_skips_time(holdfast, guide):  # noqa: F811
 
 def test_the_first_crash_of_the_python_guide(holdfast, tmp_path):  # noqa: F811
     section = (ROOT / "docs/tutorial/1-first-run.md").read_text().partition("## Make your agent survive a crash")[2]
-    (tmp_path / "shop.py").write_text(re.search(r"```python\n(.*?)```", section, re.DOTALL)[1])
-    first = subprocess.run([sys.executable, tmp_path / "shop.py"], capture_output=True, text=True)
+    (tmp_path / "mail.py").write_text(re.search(r"```python\n(.*?)```", section, re.DOTALL)[1])
+    first = subprocess.run([sys.executable, tmp_path / "mail.py"], capture_output=True, text=True)
     assert (first.returncode, first.stdout) == (1, "The e-mail is sent.\n"), first.stderr
     # Another call of the tool would end this process, so the later steps get a tool that only fails.
-    code = (tmp_path / "shop.py").read_text().replace("os._exit(1)", "raise SystemExit('sent twice')")
+    code = (tmp_path / "mail.py").read_text().replace("os._exit(1)", "raise SystemExit('sent twice')")
     with pytest.raises(hf.RunWaiting):
         exec(code, {})
     approve = shlex.split(re.search(r"`holdfast (agent approve .*?)`", section)[1])
