@@ -156,6 +156,7 @@ nav:
           - Agent files: reference/agent-files.md
           - Models: reference/models.md
           - Documents: reference/documents.md
+          - Shared state: reference/shared-state.md
           - Transaction steps: reference/transactions.md
       - Jobs and locks:
           - Jobs: reference/jobs.md
