@@ -142,6 +142,7 @@ nav:
       - Python:
           - api/workflows.md
           - api/steps.md
+          - api/transactions.md
           - api/frameworks.md
           - api/client.md
           - api/handles.md
