@@ -1,9 +1,10 @@
-# Every command a contributor needs. `make` alone lists them.
+# Every command a contributor needs. `make` alone lists the everyday ones, and `make targets` all.
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 SWIFT ?= swift
-# Of make bench-locks and make bench-jobs.
+# Of make bench.
+SUBJECT ?= swift
 SECONDS_EACH ?= 2
 ROUNDS ?= 3
 FSYNC ?= never
@@ -13,8 +14,8 @@ DESTDIR ?=
 # Of make test-release. test-install makes the packages.
 PARTS ?= test-slow test-upgrade test-pythons test-frameworks other-locks known-races test-service test-small-lock \
 	test-costs test-install test-docker
-# `make` lists these first.
-EVERYDAY := demo build check test-core test-quick test test-python format docs package
+# `make` lists these.
+EVERYDAY := demo build check test-core test-quick test test-python format docs bench package clean targets
 # Of make test-quick: the beginnings of the names of its tests.
 QUICK := TidyTests ParserTests Holdfast(Digest|History|JSON|Metrics|RunCore|Runtime|YAML)Tests HoldfastTests \
 	Holdfast(Agents|AgentFiles|Workflows)Tests\.GuideTests HoldfastAgentsTests\.RunStoreTests \
@@ -28,14 +29,14 @@ FORMATTED := Sources Tests Package.swift chaos/adapters/LockAdapter $(wildcard B
 .PHONY: search-replay
 .PHONY: bench-waiting bench-python test-python test-frameworks
 
-help: ## list the targets
-	@awk -F ':.*## ' -v everyday='$(EVERYDAY)' ' \
-		function show(name) { printf "  make %-15s %s\n", name, text[name]; delete text[name] } \
-		/^[a-z-]+:.*## / { names[++count] = $$1; text[$$1] = $$2 } \
-		END { \
-			print "Every day:"; shown = split(everyday, first, " "); for (at = 1; at <= shown; at++) show(first[at]); \
-			print "\nNow and then:"; for (at = 1; at <= count; at++) if (names[at] in text) show(names[at]) \
-		}' $(MAKEFILE_LIST)
+describe = awk -F ':.*\#\# ' '/^$(1):.*\#\# / { printf "  make %-19s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+help: ## list the everyday targets
+	@$(foreach name,$(EVERYDAY),$(call describe,$(name));)
+
+.PHONY: targets
+targets: ## list all targets, also the longer tests, the searches and those for a release
+	@$(call describe,[a-z-]+)
 
 setup: ## install all system packages that are missing, those for tests too (quick when none is)
 	@scripts/setup.sh
@@ -241,10 +242,18 @@ package: setup-package ## make a .deb, a .tar.gz and a wheel for Python in dist;
 test-install: package ## try the packages as a new user on bare Debian 12 and 13; needs root and debootstrap
 	@scripts/test-install.sh
 
-bench: setup-program ## run the benchmarks, optimised
+# Each subject is a target bench-SUBJECT below, with its description after `#:`.
+bench: ## run a benchmark, optimised: SUBJECT=locks; SUBJECT=list names them all
+	@$(MAKE) --no-print-directory $(addprefix bench-,$(SUBJECT))
+
+.PHONY: bench-list bench-swift
+bench-list:
+	@awk -F ':.*#: ' '/^bench-[a-z]+:.*#: / { printf "  SUBJECT=%-13s %s\n", substr($$1, 7), $$2 }' $(MAKEFILE_LIST)
+
+bench-swift: setup-program #: Holdfast's own loads from Swift, without other systems (the default)
 	$(SWIFT) run -c release holdfast-bench
 
-bench-locks: setup-tools ## locks and their fairness beside C, other libraries, etcd, ZooKeeper and PostgreSQL
+bench-locks: setup-tools #: locks and their fairness beside C, other libraries, etcd, ZooKeeper and PostgreSQL
 	Benchmarks/peers/run.sh setup
 	$(SWIFT) build -c release --product holdfast
 	$(SWIFT) build -c release --product holdfast-bench
@@ -260,63 +269,63 @@ test-costs: setup-tools ## count the instructions, allocations and system calls 
 	@python3 Benchmarks/costs/count.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 	@python3 Benchmarks/costs/runs.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 
-bench-jobs: setup-tools ## jobs beside the limit of the scripts and other job queues, on the same Redis in one run
+bench-jobs: setup-tools #: jobs beside the limit of the scripts and other job queues, on the same Redis in one run
 	Benchmarks/peers/jobs.sh setup
 	$(SWIFT) build -c release --product holdfast-bench
 	@"$$($(SWIFT) build -c release --show-bin-path)/holdfast-bench" --job-peers Benchmarks/peers/jobs.sh \
 		--seconds $(SECONDS_EACH) --rounds $(ROUNDS) jobs
 
-bench-agents: setup-tools ## a step of a durable agent and of a graph beside LangGraph, DBOS and Temporal
+bench-agents: setup-tools #: a step of a durable agent and of a graph beside LangGraph, DBOS and Temporal
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/peers/agents.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
 
 .PHONY: bench-report
 bench-report: SECONDS_EACH = 1
-bench-report: setup-tools ## measure and rewrite docs/evidence/benchmarks.md (documents need CRANFIELD=folder)
+bench-report: setup-tools #: measure and rewrite docs/evidence/benchmarks.md (documents need CRANFIELD=folder)
 	$(SWIFT) build -c release --product holdfast
 	$(SWIFT) build -c release --product holdfast-bench
 	@Benchmarks/report.sh "$$($(SWIFT) build -c release --show-bin-path)" --seconds $(SECONDS_EACH) --rounds $(ROUNDS) \
 		$(if $(CRANFIELD),--cranfield "$(CRANFIELD)")
 
-bench-python: setup-tools ## Python's tools, jobs and locks beside RQ and aioredlock
+bench-python: setup-tools #: Python's tools, jobs and locks beside RQ and aioredlock
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/peers/python.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
 
 .PHONY: bench-runs bench-serving bench-archive bench-transactions
-bench-runs: setup-tools ## steps and whole runs from Python beside DBOS, on one machine and with a delay of 1 ms
+bench-runs: setup-tools #: steps and whole runs from Python beside DBOS, on one machine and with a delay of 1 ms
 	@scripts/setup.sh peers
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/peers/runs.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
 	@Benchmarks/peers/runs.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS) --delay 1ms
 
-bench-transactions: setup-tools ## transaction steps beside those of DBOS, and the cost of checking reads
+bench-transactions: setup-tools #: transaction steps beside those of DBOS, and the cost of checking reads
 	@scripts/setup.sh peers
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/peers/transactions.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 
-bench-serving: setup-tools ## how long a served run takes to start, to deliver a token, and to go on after a kill
+bench-serving: setup-tools #: how long a served run takes to start, to deliver a token, and to go on after a kill
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/serving/run.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 
-bench-archive: setup-tools ## the memory that the archive saves, and how quickly it moves and finds runs
+bench-archive: setup-tools #: the memory that the archive saves, and how quickly it moves and finds runs
 	@scripts/setup.sh peers
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/archive/run.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 
-bench-waiting: setup-tools ## durable runs that wait: a thousand for a slow model, one for a job at each step
+bench-waiting: setup-tools #: durable runs that wait: a thousand for a slow model, one for a job at each step
 	$(SWIFT) build -c release --product holdfast
 	@python3 Benchmarks/peers/agents/waiting.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 
 .PHONY: bench-shards
-bench-shards: setup-tools ## a Redis Cluster with 1, 3 and 6 shards beside a single store
+bench-shards: setup-tools #: a Redis Cluster with 1, 3 and 6 shards beside a single store
 	$(SWIFT) build -c release --product holdfast
 	@python3 -B Benchmarks/peers/agents/shards.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 
-bench-documents: setup-tools ## search the Cranfield collection (CRANFIELD=folder) beside LlamaIndex and rank-bm25
+bench-documents: setup-tools #: search the Cranfield collection (CRANFIELD=folder) beside LlamaIndex and rank-bm25
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/peers/documents.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" "$(CRANFIELD)"
 
-bench-gateway: setup-tools ## the gateway beside the Swift API and a bare HTTP route, and 10,000 idle streams
+bench-gateway: setup-tools #: the gateway beside the Swift API and a bare HTTP route, and 10,000 idle streams
 	$(SWIFT) build -c release --product holdfast
 	$(SWIFT) build -c release --product holdfast-bench
 	@Benchmarks/gateway/run.sh "$$($(SWIFT) build -c release --show-bin-path)"

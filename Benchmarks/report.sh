@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures every subject of docs/evidence/benchmarks.md, and rewrites its charts and tables, for `make bench-report`.
+# Measures and rewrites the charts and tables of docs/evidence/benchmarks.md, for `make bench SUBJECT=report`.
 # PROGRAMS is the folder of the optimised holdfast. Locks, jobs and the gateway's limit also need holdfast-bench there.
 #   report.sh setup      only installs the peers
 #   report.sh PROGRAMS [--seconds S] [--rounds N] [--steps N] [--only SUBJECT …] [--cranfield FOLDER] [--docs FOLDER]

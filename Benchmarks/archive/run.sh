@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The memory that the archive saves, and the time that it costs, for `make bench-archive`:
+# The memory that the archive saves, and the time that it costs, for `make bench SUBJECT=archive`:
 #   run.sh HOLDFAST [--runs N] [--json FILE]
 set -euo pipefail
 here="$(cd "$(dirname "$0")" && pwd)"

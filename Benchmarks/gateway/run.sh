@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The gateway beside the Swift API and a bare HTTP route, for `make bench-gateway`:
+# The gateway beside the Swift API and a bare HTTP route, for `make bench SUBJECT=gateway`:
 # run.sh PROGRAMS [--seconds N] [--streams N] [--only run|job|lock|streams …]
 set -euo pipefail
 if ! command -v wrk >/dev/null; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Durable agents beside LangGraph, DBOS and Temporal's development server, for `make bench-agents`:
+# Durable agents beside LangGraph, DBOS and Temporal's development server, for `make bench SUBJECT=agents`:
 #   agents.sh setup
 #   agents.sh HOLDFAST [--steps N] [--rounds N] [--json FILE]
 set -euo pipefail

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Retrieval beside LlamaIndex and rank-bm25, for `make bench-documents`: documents.sh HOLDFAST CRANFIELD [--copies N]
+# Retrieval beside LlamaIndex and rank-bm25, for `make bench SUBJECT=documents`:
+#   documents.sh HOLDFAST CRANFIELD [--copies N]
 # CRANFIELD is a folder with cran.all.1400.gz, cran.qry.gz and cranqrel.gz.
 set -euo pipefail
 here="$(cd "$(dirname "$0")" && pwd)"

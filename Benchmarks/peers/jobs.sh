@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Other job queues for `make bench-jobs`:
+# Other job queues for `make bench SUBJECT=jobs`:
 #   jobs.sh setup      installs them: Python's into .build, sidekiq from Debian if apt-get may be used
 #   jobs.sh list       who can be run here: name, about how many jobs a second, arguments (separated by tabs)
 #   jobs.sh run ENVIRONMENT SCRIPT …

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The Python package beside RQ and aioredlock, for `make bench-python`:
+# The Python package beside RQ and aioredlock, for `make bench SUBJECT=python`:
 #   python.sh setup
 #   python.sh HOLDFAST [--seconds S] [--rounds N] [--json FILE] [WORK …]
 set -euo pipefail

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Other lock libraries on the same nodes, for `make bench-locks`. Each in the version that is pinned here, in an
+# Other lock libraries on the same nodes, for `make bench SUBJECT=locks`. Each in the version that is pinned here, in an
 # environment of its own under .build, because they want different clients.
 #
 #   run.sh setup                  make the environments; quick when they are there

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Locks beside etcd, ZooKeeper and PostgreSQL, for `make bench-locks`:
+# Locks beside etcd, ZooKeeper and PostgreSQL, for `make bench SUBJECT=locks`:
 #   services.sh setup
 #   services.sh HOLDFAST [--seconds S] [--rounds N] [--json FILE]
 set -euo pipefail

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The delays that the user of a chat sees, for `make bench-serving`:
+# The delays that the user of a chat sees, for `make bench SUBJECT=serving`:
 #   run.sh HOLDFAST [--seconds S] [--conversations N] [--only start|tokens|stop|kill …] [--json FILE]
 set -euo pipefail
 here="$(cd "$(dirname "$0")" && pwd)"
