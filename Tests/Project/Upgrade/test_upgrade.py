@@ -111,6 +111,7 @@ class Installation:
         if self.has_archive:
             dump = (self.postgres.programs / "pg_dump", "--schema", "holdfast_archive", self.url("archive"))
             assert "ended" in self.new.output(*dump)
+        assert "holdfast.keys" in self.new.output(self.postgres.programs / "pg_dump", self.url("shop"))
 
     def adapt(self):
         """The shop needs no change, and the new package must load it without a warning."""
