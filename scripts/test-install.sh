@@ -19,6 +19,7 @@ given="$work/given"
 mkdir -p "$given/wheels"
 cp dist/holdfast*"$version"* README.md docs/agent-files/writing-a-file.md docs/verify/lock-libraries.md \
     Tests/Project/Install/*.py "$given"
+cp clients/python/README.md "$given/package-readme.md"
 python3 -m pip --quiet --disable-pip-version-check download --dest "$given/wheels" pytest hatchling \
     redis psycopg async-timeout typing-extensions
 git init --quiet "$given/repository"

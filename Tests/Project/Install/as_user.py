@@ -46,7 +46,7 @@ def run(*command, status=0):
     return ended.stdout
 
 
-def block(language, page="README.md"):
+def block(language, page):
     return re.search(rf"```{language}\n(.*?)```", (GIVEN / page).read_text(), re.DOTALL)[1]
 
 
@@ -71,9 +71,9 @@ def install():
 
 
 def python_example():
-    Path("clerks.py").write_text(block("python"))
-    printed = run("python", "clerks.py")
-    assert printed.endswith("the order has changed\nrefunds: ['7']\n"), printed
+    Path("buy.py").write_text(block("python", "package-readme.md"))
+    printed = run("python", "buy.py")
+    assert printed.endswith(block("text", "package-readme.md")), printed
 
 
 def https_requests(certificate):

@@ -57,6 +57,14 @@ def shop():
     assert re.search(r"was charged \d+ times", output) and "was charged" in Path("r/junit.xml").read_text(), output
 
 
+def clerks():
+    Path("clerks.py").write_text(re.search(r"```python\n(.*?)```", (GIVEN / "README.md").read_text(), re.DOTALL)[1])
+    with postgresql() as url:
+        printed = run("python", "clerks.py", DATABASE_URL=url)
+    run("holdfast", "cluster", "down")
+    assert printed.endswith("the order has changed\nrefunds: 1\n"), printed
+
+
 def readme():
     lines = re.findall(r"^holdfast .*", (GIVEN / "README.md").read_text(), re.MULTILINE)
     assert len(lines) == 3, lines
@@ -67,7 +75,7 @@ def readme():
 
 
 run("pip", "install", "--quiet", "--no-index", "--find-links", GIVEN / "wheels", "redis", "psycopg", "pottery")
-for check in (scenarios, plain_del, shop, readme):
+for check in (scenarios, plain_del, shop, clerks, readme):
     with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
         check()
     print(f"  {check.__name__}: passed", flush=True)

@@ -1,14 +1,16 @@
-"""The Python example of the README. `make test-install` also runs it, and the commands, from the wheel."""
+"""The headline figures of the README. frameworks/test_readme_examples.py runs its code."""
 
 import re
 from pathlib import Path
 
-README = (Path(__file__).parents[3] / "README.md").read_text()
+ROOT: Path = Path(__file__).parents[3]
 
 
-def test_two_agents_refund_an_order_once(client, name, capsys):
-    section = README.partition("## Two agents on one order")[2]
-    code = re.search(r"```python\n(.*?)```", section, re.DOTALL)[1]
-    # Other tests use the same cluster.
-    exec(code.replace("order/", f"{name}/"), {})
-    assert capsys.readouterr().out == "the order has changed\nrefunds: ['7']\n"
+def test_each_figure_is_in_the_table_that_it_links_to() -> None:
+    sections = (ROOT / "docs/evidence/benchmarks.md").read_text().split("\n## ")
+    tables = {section.partition("\n")[0].lower().replace(" ", "-"): section for section in sections}
+    rows = re.findall(r"^\|.*benchmarks\.md#([\w-]+)\)(.*)", (ROOT / "README.md").read_text(), re.MULTILINE)
+    assert len(rows) == 3
+    for anchor, cells in rows:
+        for figure in re.findall(r"\*\*(.+?)\*\*", cells):
+            assert f"| {figure} " in tables[anchor], f"copy the new figures of #{anchor} into README.md"
