@@ -147,7 +147,7 @@ def alone():
     [
         pytest.param(0, None, (3, 55, 4_700, 430), id="a run"),
         pytest.param(10, None, (14, 185, 14_500, 3_400), id="a run of ten steps"),
-        pytest.param(10, "order", (44, 400, 19_000, 3_800), id="a run of ten steps under a lock"),
+        pytest.param(10, "order", (34, 330, 17_500, 3_800), id="a run of ten steps under a lock"),
     ],
 )
 def test_scripts_commands_written_bytes_and_calls_stay_within_their_budgets(alone, size, lock, budgets):

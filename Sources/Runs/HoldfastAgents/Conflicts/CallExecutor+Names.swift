@@ -18,11 +18,18 @@ extension CallExecutor {
             !names.locked.isEmpty, let cluster = order.tool.lockNodes ?? host.nodes, let request = state.request
         else { return nil }
         let call: CallTable.Call = state.calls[index]
+        let author: Author = state.calls.author(of: index)
+        let basis: ReadSet = (call.basis ?? state.calls.reads).restricted(to: names.compared.map(\.text), author)
+        // A check would find nothing to compare. Without it, the call shares a write with the end of the one before.
+        if !names.needsCheck, basis.isEmpty, request.thread == nil, request.parent == nil, order.undoneStep == nil,
+            !host.locks.hasTurn
+        {
+            return nil
+        }
         let activation: RunJournal.Activation = journal.activation
         let holder: ClaimHolder = ClaimHolder(
             prefix: store.keys.prefix, run: run, place: state.calls.place(index), queue: activation.queue,
             job: activation.job, execution: activation.execution)
-        let author: Author = state.calls.author(of: index)
         let ownWrites: [LockName: [NameRead]]? = order.undoneStep.map { step in
             let pairs: [(LockName, [NameRead])] = names.writes.intersection(names.compared).compactMap { name in
                 state.calls.writes.read(of: name.text, since: step).map { (name, [$0]) }
@@ -31,10 +38,10 @@ extension CallExecutor {
         }
         return WriteCheck(
             cluster: cluster, store: store, locks: host.locks, request: request, holder: holder, order: order,
-            names: names, basis: (call.basis ?? state.calls.reads).restricted(to: names.compared.map(\.text), author),
-            author: author, answer: state.calls.answer(of: index, order.answer), ownWrites: ownWrites,
-            earlierClaims: call.observation?.write?.claims ?? [], isConflictAccepted: call.isConflictAccepted,
-            mayBeUnderWay: state.calls.mayBeUnderWay(index, order.tool), rechecker: rechecker(for: index, order),
+            names: names, basis: basis, author: author, answer: state.calls.answer(of: index, order.answer),
+            ownWrites: ownWrites, earlierClaims: call.observation?.write?.claims ?? [],
+            isConflictAccepted: call.isConflictAccepted, mayBeUnderWay: state.calls.mayBeUnderWay(index, order.tool),
+            rechecker: rechecker(for: index, order),
             wait: min(order.tool.lockWait, runtime.now.duration(to: deadline)))
     }
 

@@ -26,6 +26,8 @@ final class RunLocks: Sendable {
 
     init(_ runtime: any Runtime) { self.runtime = runtime }
 
+    var hasTurn: Bool { state.withLock { $0.turn != nil } }
+
     func hold(_ lease: KeptLease, for place: CallPlace) { state.withLock { $0.calls[place] = Holding(lease: lease) } }
 
     /// Gives the turn's locks to a call that needs these names. If it needs others, the turn ends, because a run must
