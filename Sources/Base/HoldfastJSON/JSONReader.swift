@@ -125,6 +125,8 @@ struct JSONReader {
                 return fail(.expected("a name in double quotes"))
             }
             guard take(":"), let value = value(level: level + 1) else { return fail(.expected("':'")) }
+            // Growing member by member would hash the names of an ordinary object three times.
+            if members.count == 1 { members.reserveCapacity(level == 1 ? 12 : 3) }
             if members[name] == nil { members[name] = value }
         }
         return .object(members)
@@ -148,7 +150,7 @@ struct JSONReader {
             switch bytes[place] {
             case UInt8(ascii: "\""):
                 defer { place += 1 }
-                if text.isEmpty { return String(validating: bytes.part(start..<place), as: UTF8.self) }
+                if text.isEmpty { return Self.text(bytes.part(start..<place)) }
                 text += bytes.part(start..<place)
                 return String(validating: text, as: UTF8.self)
             case UInt8(ascii: "\\"):
@@ -164,6 +166,12 @@ struct JSONReader {
         }
         if place == bytes.count { return fail(.other("a string without an end"), at: quote) }
         return fail(.other("a line end or a tab in a string; write \\n or \\t"))
+    }
+
+    /// Most names and texts are short and in ASCII, where the general validation costs more than the copy.
+    private static func text(_ bytes: UnsafeBufferPointer<UInt8>) -> String? {
+        let isShortASCII: Bool = bytes.count <= 128 && bytes.allSatisfy { $0 < 0x80 }
+        return isShortASCII ? String(decoding: bytes, as: UTF8.self) : String(validating: bytes, as: UTF8.self)
     }
 
     private mutating func escape() -> Unicode.Scalar? {

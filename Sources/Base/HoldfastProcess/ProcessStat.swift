@@ -22,8 +22,9 @@ public struct ProcessStat: Sendable, Hashable {
     /// - Parameter text: The file's contents.
     init?(_ text: String) {
         // The second field is the program's name in brackets and may hold anything.
-        guard let bracket = text.lastIndex(of: ")") else { return nil }
-        let fields = text[text.index(after: bracket)...].split(separator: " ")
+        guard let bracket = text.utf8.lastIndex(of: UInt8(ascii: ")")) else { return nil }
+        let fields: [Substring] = text.utf8[bracket...].dropFirst().split(separator: UInt8(ascii: " "), maxSplits: 20)
+            .map(Substring.init)
         guard fields.count > 19, let state = fields[0].first, let parent = Int32(fields[1]),
             let group = Int32(fields[2]), let terminal = Int32(fields[4]), let startTicks = UInt64(fields[19])
         else { return nil }

@@ -87,6 +87,7 @@ import Testing
         ("func end(at: Instant) async", ["@discardableResult func end(at: Instant) async"]),
         ("let token: Int", ["var token: Int { get }"]), ("let token: Int", ["var token: Int"]),
         ("enum Mode: Hashable, Sendable", ["enum Mode: Codable, Hashable, Sendable"]),
+        ("enum Code: Sendable", ["indirect enum Code: Sendable"]),
         ("case busy", ["case busy", "case away"]), ("needs argument 1", ["argument 1", "argument 2"]),
         ("needs func read() async throws -> Int", ["func read() async throws -> Int", "func write()"]),
         ("--order: may be strict", ["--order: may be strict", "--order: may be weighted", "--name: takes a value"]),

@@ -166,7 +166,7 @@ final class RemoteExecution: Sendable {
                 "masks": .array(
                     driver.mask.forms.map { [.string($0.text), .string($0.mask)] }),
             ])
-        if mode.isAbortedAtStop { for listener in [channel.news, unwinding] { driver.stop.notify(listener) } }
+        if mode.isAbortedAtStop { driver.stop.notify(unwinding) }
         var isStopped: Bool { mode.isAbortedAtStop && driver.stop.isRequested }
         // The steps that the code has left behind must end before the run does.
         var isSettled: Bool = false

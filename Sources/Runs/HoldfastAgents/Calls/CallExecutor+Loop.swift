@@ -140,7 +140,8 @@ extension CallExecutor {
                             return .news
                         }
                     }
-                    if !isWatching {
+                    // A request to stop is news too, so most steps need no task for it.
+                    if !isWatching, !isListening || host.stop.isRequested {
                         isWatching = true
                         group.addTask { [stop = host.stop] in
                             await stop.wait()

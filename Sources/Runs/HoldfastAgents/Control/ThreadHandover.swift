@@ -34,7 +34,8 @@ package struct ThreadHandover: Sendable {
         var earlier: ThreadOccupant?
         while let record = try await store.record(of: run), let attendance = try await store.attendance(of: run) {
             if attendance.isUnattended, try await runs.awaitEnd(ofBlocking: run) { break }
-            let approvals: [RunApproval] = record.status == .waiting ? try await runs.approvals(of: run, limit: 1000) : []
+            let approvals: [RunApproval] =
+                record.status == .waiting ? try await runs.approvals(of: run, limit: 1000) : []
             let occupant = ThreadOccupant(
                 run, request, record.status, questions: approvals.map(\.question),
                 isUnattended: attendance.isUnattended, for: agent)

@@ -83,10 +83,12 @@ package actor StepDriver {
         send: @escaping @Sendable (CodeReply) -> Void
     ) -> StepChannel {
         guard let runner else { preconditionFailure("the code has not asked for a step yet") }
-        return StepChannel(
+        let channel = StepChannel(
             runner.executor.state, of: run, isIndependent: isIndependent, keepsCheckpoints: keepsCheckpoints,
             stallLimit: runner.isCheck ? Self.stallLimitOfCheck : Self.stallLimit, isInspected: isInspected,
             runtime: runtime, send: send)
+        stop.notify(channel.news)
+        return channel
     }
 
     /// Executes the steps that the code has asked for through its channel, until none is open.

@@ -46,7 +46,7 @@ public struct RunEntry: Sendable, Hashable {
 }
 
 /// What happened in a run. New cases may be added; switch with a default.
-public enum RunEvent: Sendable, Hashable {
+public indirect enum RunEvent: Sendable, Hashable {
     case created(RunRequest)
     /// A worker has taken the run. The first worker also records `opening`, the messages before the first answer: the
     /// instructions, what the thread remembers, and the input.

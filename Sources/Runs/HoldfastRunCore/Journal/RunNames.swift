@@ -14,11 +14,13 @@ package enum RunNames {
     /// The beginning of the ids of a run's jobs: readable, and unique to the run.
     /// - Parameter salt: Makes another name with the same readable part.
     package static func stem(of run: String, salt: String = "") -> String {
-        let readable = run.unicodeScalars.prefix(40).map { scalar in
-            let isPlain = scalar.isASCII && (scalar.properties.isAlphabetic || scalar.properties.numericType != nil)
-            return isPlain || scalar == "-" || scalar == "_" ? Character(scalar) : "-"
+        let readable: [UInt8] = run.unicodeScalars.prefix(40).map { scalar in
+            switch scalar {
+            case "a"..."z", "A"..."Z", "0"..."9", "_": UInt8(ascii: scalar)
+            default: UInt8(ascii: "-")
+            }
         }
-        return "\(stemPrefix)\(String(readable))-\(digest(run + salt).prefix(stemDigits))"
+        return "\(stemPrefix)\(String(decoding: readable, as: UTF8.self))-\(digest(run + salt).prefix(stemDigits))"
     }
 
     /// The id of the run or the job that a client starts under an idempotency key.

@@ -2,8 +2,9 @@ package import HoldfastRuntime
 
 /// The state of a run, computed from the events of its journal. A new run and a resumed run apply the same events.
 package protocol RunProjection: Sendable {
-    var request: RunRequest? { get }
-    var calls: CallTable { get }
+    // Generic code would otherwise copy these large values for each look at one of their members.
+    @_borrowed var request: RunRequest? { get }
+    @_borrowed var calls: CallTable { get }
     /// The messages and events that nothing has read, in words.
     var unread: [String] { get }
     var progress: EmitLedger.Progress { get }

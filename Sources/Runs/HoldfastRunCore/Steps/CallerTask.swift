@@ -1,4 +1,5 @@
 package import HoldfastRuntime
+import Synchronization
 
 /// Runs work with the task-local values of the task that has created it, such as its span and the locks that it holds.
 ///
@@ -17,12 +18,32 @@ package final class CallerTask: Sendable {
     }
 
     fileprivate func run<Value: Sendable>(_ work: @escaping @Sendable () async -> Value) async -> Value {
-        let started = OneShot<OwnedTask>()
+        let worker = Worker()
         let result = OneShot<Value>()
-        starts.yield { [runtime] in started.resolve(runtime.own { result.resolve(await work()) }) }
-        let task: OwnedTask = await started.value()
-        defer { withExtendedLifetime((self, task)) {} }
-        return await result.value { task.cancel() }
+        starts.yield { [runtime] in worker.adopt(runtime.own { result.resolve(await work()) }) }
+        defer { withExtendedLifetime((self, worker)) {} }
+        return await result.value { worker.cancel() }
+    }
+
+    /// The task of one piece of work. It may be cancelled before it exists.
+    private final class Worker: Sendable {
+        private let state = Mutex<(task: OwnedTask?, isCancelled: Bool)>((nil, false))
+
+        func adopt(_ task: OwnedTask) {
+            let isCancelled: Bool = state.withLock { state in
+                state.task = task
+                return state.isCancelled
+            }
+            if isCancelled { task.cancel() }
+        }
+
+        func cancel() {
+            let task: OwnedTask? = state.withLock { state in
+                state.isCancelled = true
+                return state.task
+            }
+            task?.cancel()
+        }
     }
 }
 

@@ -2,7 +2,7 @@ package import HoldfastRuntime
 
 /// The steps of a workflow's run, computed from the events of its journal.
 package struct StepState: RunProjection {
-    package private(set) var request: RunRequest?
+    private var boxedRequest = Boxed<RunRequest?>(nil)
     private var created: WallTime = WallTime(microseconds: 0)
     package private(set) var calls: CallTable = CallTable(caller: .program)
     package private(set) var history: StepHistory = StepHistory()
@@ -15,13 +15,17 @@ package struct StepState: RunProjection {
     private let framework: String?
     package private(set) var mailbox: Mailbox = Mailbox()
     package private(set) var publications: Publications = Publications()
-    /// Set from the first step on that undoes another one. The run never goes forward again.
-    package private(set) var undoing: (firstPosition: Int, end: RunEnd)?
+    private var boxedUndoing: Boxed<(firstPosition: Int, end: RunEnd)>?
 
     package init(budget: RunBudget = RunBudget(), framework: String? = nil) {
         account = BudgetAccount(limits: budget)
         self.framework = framework
     }
+
+    package var request: RunRequest? { _read { yield boxedRequest.value } }
+
+    /// Set from the first step on that undoes another one. The run never goes forward again.
+    package var undoing: (firstPosition: Int, end: RunEnd)? { boxedUndoing?.value }
 
     /// The positions that the workflow's code has asked for.
     package var forward: ArraySlice<[CallTable.Call]> { calls.steps.prefix(undoing?.firstPosition ?? .max) }
@@ -42,11 +46,13 @@ package struct StepState: RunProjection {
         calls.apply(event, at: time, details: details)
         switch event {
         case .created(let request):
-            (self.request, created, publications) = (request, time, Publications(request))
+            boxedRequest = Boxed(request)
+            created = time
+            publications = Publications(request)
             for copied in request.steps ?? [] { calls.append(copied) }
             history = request.history ?? StepHistory(positions: request.steps ?? [])
         case .planned(let wanted):
-            if undoing == nil, let end = wanted.first?.undoneFor { undoing = (calls.steps.count, end) }
+            if undoing == nil, let end = wanted.first?.undoneFor { boxedUndoing = Boxed((calls.steps.count, end)) }
             calls.append(wanted.map { CallTable.Call(wanted: $0) })
             if undoing == nil { history.asked(wanted, from: 0, seen: nil) }
         case .joined(let wanted, let seen): history.asked(wanted, from: calls.current.count - wanted.count, seen: seen)

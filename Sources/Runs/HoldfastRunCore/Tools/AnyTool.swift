@@ -6,7 +6,7 @@ public struct AnyTool: Tool {
     public let description: String
     public let parameters: JSONSchema
     public let timeLimit: Duration
-    public var rules: ToolRules
+    private var boxedRules: Boxed<ToolRules>
     /// The lock nodes for its names, if they are not left to the worker.
     package var locking: (any CallLocking)?
     /// Whether the result of the tool is the answer of the whole run.
@@ -14,6 +14,11 @@ public struct AnyTool: Tool {
     /// See ``delegating(name:description:parameters:effect:body:)``.
     package var isDelegating: Bool = false
     private let body: Body
+
+    public var rules: ToolRules {
+        _read { yield boxedRules.value }
+        set { boxedRules = Boxed(newValue) }
+    }
 
     public var effect: ToolEffect { rules.effect }
 
@@ -64,7 +69,7 @@ public struct AnyTool: Tool {
         self.name = name
         self.description = description
         self.parameters = parameters
-        rules = ToolRules(effect: effect)
+        boxedRules = Boxed(ToolRules(effect: effect))
         self.timeLimit = timeLimit
         self.body = body
     }
@@ -98,7 +103,8 @@ public struct AnyTool: Tool {
         var tool: AnyTool = AnyTool(
             name: name ?? self.name, description: description, parameters: parameters ?? self.parameters,
             effect: effect, timeLimit: timeLimit, body: body ?? self.body)
-        (tool.rules, tool.locking) = (rules ?? self.rules, locking)
+        tool.boxedRules = rules.map(Boxed.init) ?? boxedRules
+        tool.locking = locking
         (tool.endsRun, tool.isDelegating) = (endsRun, isDelegating)
         return tool
     }

@@ -7,7 +7,8 @@ struct Interface: Equatable, Sendable {
     private(set) var places: [String: Set<String>] = [:]
 
     mutating func add(_ lines: some Sequence<String>, at place: String) {
-        places[place, default: []].formUnion(lines)
+        // No user's code depends on where an enum keeps its values.
+        places[String(place.trimmingPrefix("indirect ")), default: []].formUnion(lines)
     }
 
     mutating func add(_ line: String, at place: String) { add([line], at: place) }
