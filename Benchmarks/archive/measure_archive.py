@@ -134,7 +134,7 @@ def next_message() -> list[list[str]]:
         archived.append(seconds(send))
         live.append(seconds(send))
     both = "; ".join(f"{statistics.median(times) * 1e3:.0f} ms" for times in (live, archived))
-    return [[f"the next message of a LangGraph thread of {TURNS} turns: live; archived", both]]
+    return [[f"the next message of a LangGraph thread of {TURNS} exchanges: live; archived", both]]
 
 
 async def tokens() -> None:
