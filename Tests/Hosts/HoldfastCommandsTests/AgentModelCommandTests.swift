@@ -92,7 +92,7 @@ import Testing
                 let resumed = try await Invocation.run(["agent", "resume", "r 1"] + servers)
                 #expect(resumed.error == "holdfast: the run r 1 was cancelled: wrong day\n")
                 let shown = try await Invocation.run(["agent", "show", "r 1"] + servers)
-                #expect(shown.output.contains("\ncancelled: wrong day; "), "\(shown.output)")
+                #expect(shown.output.hasSuffix("\ncancelled: wrong day\n"), "\(shown.output)")
             }
         }
     }
