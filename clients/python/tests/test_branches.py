@@ -366,3 +366,24 @@ def test_a_finalizer_may_start_a_task_at_any_moment(client, name):
         return await asyncio.gather(*tasks)
 
     assert asyncio.run(hf.run_async(name, code)) == list(range(20)) and closing
+
+
+@pytest.mark.parametrize("has_error", [False, True])
+def test_the_log_gets_errors_of_unawaited_tasks_but_no_suspensions(client, name, caplog, has_error):
+    async def code(run):
+        async def fail():
+            raise KeyError(name)
+
+        async def ask(number):
+            await run.ask(f"question {number}")
+
+        if has_error:
+            await asyncio.wait([asyncio.create_task(fail())])
+        for answer in asyncio.as_completed(map(ask, range(3))):
+            await answer
+
+    with pytest.raises(hf.RunWaiting):
+        asyncio.run(hf.run_async(name, code, id=name))
+    gc.collect()
+    logged = [record.exc_info[1] for record in caplog.records if "never retrieved" in record.message]
+    assert [type(error) for error in logged if name in str(error)] == [KeyError] * has_error

@@ -28,6 +28,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
 from .. import calls, runs
+from ..errors import Suspended
 from ..tools import Tool
 from . import branch_arguments, branches, cleanup, receptions, recording, timers
 from .execution import Execution
@@ -140,6 +141,8 @@ def _wrap_loop(loop: Any) -> None:
         task = create(work, **options) if options.get("context") else context.run(create, work, **options)
         branches.attach(branch, task)
         execution.activity.tasks.add(task)
+        # A task that receives an event would take a call of its own method for the code's interest in that event.
+        asyncio.Task.add_done_callback(task, _retrieve_suspension)
         return task
 
     def timed(plain: Callable[..., Any], is_absolute: bool) -> Callable[..., Any]:
@@ -157,6 +160,13 @@ def _wrap_loop(loop: Any) -> None:
     loop.create_task = create_task
     loop.call_at = timed(loop.call_at, is_absolute=True)
     loop.call_later = timed(loop.call_later, is_absolute=False)
+
+
+def _retrieve_suspension(task: asyncio.Task[Any]) -> None:
+    """Code that unwinds awaits only one of its tasks, and asyncio would log the others as if they had failed."""
+    # The public way to look at the exception would keep a real error out of the log too.
+    if isinstance(getattr(task, "_exception", None), Suspended):
+        task.exception()
 
 
 def _is_attempt(work: Any) -> bool:
