@@ -1,11 +1,27 @@
-"""The search of Examples/support finds the harm when a switch or a cap does not hold."""
+"""The search of Examples/support finds the harm when one of its protections is removed."""
 
 import subprocess
 
 import pytest
 from test_support_example import search
 
+# The mutants are in routine/mutants.py. Each gets an act that needs its protection, and must cause this finding.
+MUTANTS = [
+    ("conditions", "migrate", "the run has failed"),
+    ("conditions", "fail_over", "the run has failed"),
+    ("inputs", "roll_back", "the run has failed"),
+    ("origins", "restore_store", "cents more than the ledger"),
+    ("receipts", "restore_database", "shipped without a payment"),
+    ("fork", "fork", "shipped and paid back"),
+    ("branches", "hold", "does not end"),
+    ("replay_check", "deploy", "rejects a harmless change"),
+    ("switch", "hold", "against the switch"),
+    ("cap", "cap", "beyond the cap"),
+]
 
-@pytest.mark.parametrize(("mutant", "seed", "finding"), [("switch", 1, "against the switch"), ("cap", 14, "the cap")])
-def test_the_search_finds_a_missing_protection(mutant, seed, finding):
-    assert finding in search(seed, stdout=subprocess.PIPE, ROUTINE_MUTANT=mutant).stdout
+
+@pytest.mark.parametrize(("mutant", "act", "finding"), MUTANTS)
+def test_the_search_finds_a_missing_protection(mutant, act, finding):
+    """A seed does not decide the timing, so the search may need more than one."""
+    searches = (search(seed, "--acts", act, stdout=subprocess.PIPE, ROUTINE_MUTANT=mutant) for seed in range(1, 6))
+    assert any(ended.returncode == 1 and finding in ended.stdout for ended in searches)

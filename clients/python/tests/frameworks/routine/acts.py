@@ -7,16 +7,12 @@ import subprocess
 import time
 from contextlib import suppress
 
-import redis
 from archive_support import command
 from support import eventually, holdfast
 
 import holdfast_agents as hf
 
-from .site import CHANGES
-
-# "switch" or "cap" takes that protection out of the store, so that the search must find its effect.
-MUTANT = os.environ.get("ROUTINE_MUTANT")
+from .site import CHANGES, COLUMNS
 
 
 def kill(day, site):
@@ -33,18 +29,24 @@ def pause(day, site):
 
 
 def deploy(day, site):
-    changes = site.changes | set(day.random.sample(sorted(CHANGES), 2))
+    _deploy(day, site, site.changes | set(day.random.sample(sorted(CHANGES), 2)))
+
+
+def _deploy(day, site, changes):
     for run in site.check_replay(changes):
         day.object_to(run.id, f"the replay check rejects a harmless change: {run.reason}")
     _roll_out(day, site, changes)
 
 
 def roll_back(day, site):
-    """Runs that only the new code fits wait until that is back."""
-    old = site.changes
-    new = old | set(day.random.sample(sorted(CHANGES), 2))
-    for changes in (new, old, new):
-        _roll_out(day, site, changes)
+    """The API is rolled back later than the workers. Runs that only the new code fits wait until that is back."""
+    old = site.changes - {"parameter"}
+    new = old | {"parameter", day.random.choice(sorted(CHANGES))}
+    _roll_out(day, site, new)
+    _roll_out(day, site, old)
+    late = day.welcome("buys", release=new)
+    day.wait_until(lambda: (info := hf.default_client().info(late.run)) and "fits" in (info.obstacle or ""))
+    _roll_out(day, site, new)
 
 
 def _roll_out(day, site, changes):
@@ -64,6 +66,23 @@ def migrate(day, site):
         site.sql("ALTER TABLE orders RENAME status TO state")
         day.trade(2)
         site.sql("ALTER TABLE orders RENAME state TO status")
+
+
+def replace_column(day, site):
+    """The workers run during each of the three steps of a migration."""
+    (old,) = site.changes & COLUMNS.keys()
+    (new,) = COLUMNS.keys() - {old}
+    day.trade(day.random.uniform(0, 0.2))
+    site.sql(f"ALTER TABLE orders ADD {new} text")
+    _deploy(day, site, site.changes ^ {old, new})
+    day.welcome("buys")
+    day.trade(day.random.uniform(0, 0.5))
+    site.sql(f"ALTER TABLE orders DROP {old}")
+
+
+def restart_store(day, site):
+    day.trade(day.random.uniform(0, 0.5))
+    site.store.restart()
 
 
 def fail_over(day, site):
@@ -140,8 +159,6 @@ def hold(day, site):
     """Only the calls that the command has listed may reach the bank afterwards."""
     effects = hf.default_client().effects
     in_flight = effects.switch("hold").in_flight
-    if MUTANT == "switch":
-        _forget(site, "rq:hf:controls")
     before = _payments()
     late = day.welcome("buys")
     day.trade(0.5)
@@ -156,12 +173,7 @@ def cap(day, site):
     """Three orders need more than the cap allows, so the operator must be asked about one."""
     effects = hf.default_client().effects
     effects.cap("payments", 2, tool="charge", within=3600)
-    buyers = []
-    for _ in range(3):
-        buyers.append(day.welcome("buys"))
-        if MUTANT == "cap":
-            day.wait_until(lambda: _has_tried(buyers[-1]))
-            _forget(site, "rq:hf:cap:*")
+    buyers = [day.welcome("buys") for _ in range(3)]
     day.trade(0.2)
     day.wait_until(lambda: all(map(_has_tried, buyers)), attends=False)
     if all(f"payment/{one.name}" in _payments() for one in buyers):
@@ -181,10 +193,5 @@ def _has_tried(customer):
     return f"payment/{customer.name}" in _payments() or info is not None and info.status == "waiting"
 
 
-def _forget(site, pattern):
-    with redis.Redis.from_url(site.store.url) as store:
-        store.delete(*store.keys(pattern))
-
-
-ACTS = [kill, pause, deploy, roll_back, migrate, fail_over, restore_store, restore_database, replace_key]
-ACTS += [cancel, fork, erase, hold, cap]
+ACTS = [kill, pause, deploy, roll_back, migrate, replace_column, restart_store, fail_over]
+ACTS += [restore_store, restore_database, replace_key, cancel, fork, erase, hold, cap]

@@ -18,7 +18,7 @@ class Customer:
         self._api = api
         self._random = random
         self._deposits = 5
-        self._cents = random.choice([70, 500])
+        self.cents = random.choice([70, 500])
         self._order = f"/customers/{name}/orders/{name}"
         self.run = hf.default_client().handle(f"order-{name}")
         self.is_done = False
@@ -63,14 +63,14 @@ class Customer:
         return self._api.put(path, json=body)
 
     def pays(self):
-        yield lambda: self._put(self._order, cents=self._cents).is_success
+        yield lambda: self._put(self._order, cents=self.cents).is_success
         yield lambda: self.run.value("paid", timeout=1)
 
     def buys(self):
         yield from self.pays()
         if self.wish == "buys":
             yield self._linger
-        yield lambda: self._put(f"/staff/dispatches/{self.name}", parcels=["a", "b", "c"]).is_success
+        yield lambda: self._put(f"/staff/dispatches/{self.name}", parcels=list("abcdefgh")).is_success
 
     def cancels(self):
         yield from self.pays()
@@ -90,8 +90,13 @@ class Customer:
 
         yield from self.buys()
         yield lambda: say().get("status") in ("waiting", "completed")
-        yield self._linger
+        if self.wish == "complains":
+            yield self._linger
         yield is_answered
+
+    def returns(self):
+        """This customer does not linger, but the bank does with the payout."""
+        yield from self.complains()
 
     def saves(self):
         # After a restore, the lost deposits come again in another order, among new ones.
@@ -99,7 +104,7 @@ class Customer:
         for count, id in enumerate(self._random.sample(range(self._deposits), self._deposits)):
             if count == 4:
                 yield self._linger
-            yield lambda id=id: self._put(f"/customers/{self.name}/deposits/{id}", cents=self._cents).is_success
+            yield lambda id=id: self._put(f"/customers/{self.name}/deposits/{id}", cents=self.cents).is_success
 
 
 def wait_until(condition, seconds):

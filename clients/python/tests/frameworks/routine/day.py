@@ -52,11 +52,10 @@ class Day:
         self._client = hf.default_client()
         self._is_trading = False
 
-    def play(self):
+    def play(self, acts):
         spans = []
-        for act in acts_of(self.seed):
-            wave = [self.welcome(wish) for wish in ("buys", "cancels", "complains", "saves")]
-            self.wait_until(lambda wave=wave: all(one.is_lingering for one in wave))
+        for act in acts:
+            self._fill_shop()
             start = now()
             self._is_trading = False
             act(self, self._site)
@@ -66,13 +65,29 @@ class Day:
         self._send_home()
         self._judge(has_settled)
         for run in self._runs():
-            feature = FEATURES["undo" if run.status == "cancelled" else run.name]
-            end = now() if run.status in _LIVE else run.updated
-            self.meetings.update((act, feature) for act, start, stop in spans if run.created < stop and start < end)
+            feature, begin, end = self._span_of(run)
+            self.meetings.update((act, feature) for act, start, stop in spans if begin < stop and start < end)
 
-    def welcome(self, wish):
+    def _fill_shop(self):
+        wave = [self.welcome(wish) for wish in ("buys", "cancels", "complains", "saves")]
+        paid_out = self.welcome("returns")
+        self._site.slow_down(f"refund/{paid_out.name}")
+        self.wait_until(lambda: all(one.is_lingering for one in wave) and self._client.info(f"payout-{paid_out.name}"))
+
+    def _span_of(self, run):
+        """An undo begins with the cancellation, and not with its run."""
+        end = now() if run.status in _LIVE else run.updated
+        if run.status != "cancelled":
+            return FEATURES[run.name], run.created, end
+        entry = next(entry for entry in self._client.journal(run.id) if entry["kind"] == "cancelled")
+        return FEATURES["undo"], datetime.fromtimestamp(entry["at"], timezone.utc), end
+
+    def welcome(self, wish, release=None):
+        """With a `release`, the customer's first request reaches an API with these changes."""
         customer = Customer(f"s{self.seed}c{len(self._customers)}", wish, self._api, Random(self.random.random()))
         self._customers.append(customer)
+        if release:
+            self._site.place_order(release, customer)
         customer.begin()
         return customer
 
@@ -86,6 +101,7 @@ class Day:
         """Let the customers go on, for so long or until they are done."""
         if not self._is_trading:
             self._is_trading = True
+            self._site.slow_down(None)
             self.welcome("buys")
             with suppress(hf.Unavailable):
                 self._client.trigger("reconcile")
@@ -128,9 +144,16 @@ class Day:
         while not wait_until(condition, 1):
             if attends:
                 self._attend()
-            if self.findings or time.monotonic() > deadline:
+            if time.monotonic() > deadline:
+                self._give_up(condition)
+            if self.findings:
                 return False
         return True
+
+    def _give_up(self, condition):
+        self.findings.append(f"{condition.__qualname__} has never held")
+        self.findings += [f"{one.name} {one.wish} in vain" for one in self._customers if not one.is_done]
+        self.findings += [f"{run.id} does not end: {self._client.info(run.id)}" for run in self._unfinished()]
 
     def _attend(self):
         for question in self._client.questions():
@@ -161,10 +184,6 @@ class Day:
 
     def _judge(self, has_settled):
         self._attend()
-        if not has_settled and not self.findings:
-            self.findings += [f"{one.name} {one.wish} in vain" for one in self._customers if not one.is_done]
-            self.findings += [f"{run.id} does not end: {self._client.info(run.id)}" for run in self._unfinished()]
-            self.findings.append("the shop has not come to rest")
         for reference, cents in self._api.get("/staff/differences").json().items() if has_settled else ():
             self.object_to(reference, f"the bank has {cents} cents more than the ledger")
         booked = {reference for (reference,) in self._site.sql("SELECT reference FROM ledger")}

@@ -7,6 +7,7 @@ import shutil
 import signal
 import sys
 import tempfile
+import time
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
@@ -17,10 +18,14 @@ from support import PATIENCE, eventually, holdfast
 import holdfast_agents as hf
 from holdfast_agents.replay import check_replay
 
+from . import mutants
+
 EXAMPLE = Path(__file__).parents[5] / "Examples/support"
 CHANGES = {
     "parameter": [
         ("orders.py", "parcels: list[str])", "parcels: list[str], express: bool = False)"),
+        ("orders.py", "SyncRun, order: str, cents: int)", "SyncRun, order: str, cents: int, gift: bool = False)"),
+        ("app.py", "cents, id=f\"order-", "cents, gift=True, id=f\"order-"),
         ("money.py", "order: str, cents: int)", "order: str, cents: int, urgent: bool = False)"),
         ("agent.py", "found.cents, id=", "found.cents, urgent=True, id="),
     ],
@@ -31,15 +36,21 @@ CHANGES = {
     ],
     "prompt": [("agent.py", "You help the", "Be brief. You help the")],
 }
+# Each release of the workers uses one of these columns.
+COLUMNS = {
+    name: [("tables.py", "    customer: Mapped[str]\n", f"    customer: Mapped[str]\n    {name}: Mapped[str | None]\n")]
+    for name in ("note", "remark")
+}
 # Importing the libraries takes longer than a seed, so workers are forked from a process that has them.
 PROCESSES = multiprocessing.get_context("forkserver")
 PROCESSES.set_forkserver_preload(
     [__name__, "holdfast_agents.pydantic_ai", "pydantic_ai.models.function", "sqlalchemy.orm"]
-    + ["sqlalchemy.dialects.postgresql"]
+    + ["sqlalchemy.dialects.postgresql", "fastapi"]
 )
 
 
 def served_by(release):
+    mutants.apply()
     sys.path.insert(0, str(release))
     from worker import SERVED
 
@@ -49,9 +60,32 @@ def served_by(release):
 def work(release, started):
     os.setsid()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    with suppress(KeyboardInterrupt), hf.serving(*served_by(release), concurrency=8, lease=2, keep_in_memory=0):
+    served = served_by(release)
+    _let_bank_wait(release.parent)
+    with suppress(KeyboardInterrupt), hf.serving(*served, concurrency=8, lease=2, keep_in_memory=0):
         started.send(True)
         multiprocessing.parent_process().join()
+
+
+def _let_bank_wait(folder):
+    """A payout is too short to meet an act by chance, so the bank takes its time with the one that `slow` names."""
+    import bank
+
+    transfer = bank.transfer
+
+    def transfer_slowly(reference, cents):
+        while (folder / "slow").read_text() == reference:
+            time.sleep(0.05)
+        transfer(reference, cents)
+
+    bank.transfer = transfer_slowly
+
+
+def place_order(release, done, name, cents):
+    served_by(release)
+    import app
+
+    done.send(app.place_order(name, name, cents))
 
 
 def check(release, results):
@@ -59,10 +93,10 @@ def check(release, results):
     results.send(check_replay(*workflows, allow_empty=True))
 
 
-def forked(function, release):
+def forked(function, release, *arguments):
     """Returns the process and its first message."""
     reading, writing = PROCESSES.Pipe(duplex=False)
-    process = PROCESSES.Process(target=function, args=(release, writing))
+    process = PROCESSES.Process(target=function, args=(release, writing, *arguments))
     process.start()
     writing.close()
     assert reading.poll(PATIENCE), f"{function.__name__} says nothing"
@@ -92,6 +126,7 @@ class Site(ExitStack):
             SHOP_BANK=str(self.folder / "bank.sqlite"),
         )
         sys.path.insert(0, str(EXAMPLE))
+        self.slow_down(None)
         self.workers = []
         self.callback(self.stop_workers, signal.SIGKILL)
 
@@ -109,7 +144,8 @@ class Site(ExitStack):
         self._shorten_lock_timeout()
         holdfast("agent", "archive")
         hf.default_client().schedule("reconcile", "0 0 1 1 *", "reconcile")
-        self.changes = frozenset()
+        self.sql("ALTER TABLE orders ADD note text")
+        self.changes = frozenset({"note"})
         self.start_workers()
 
     def _shorten_lock_timeout(self):
@@ -149,7 +185,7 @@ class Site(ExitStack):
         folder = self.folder / "-".join(["release", *sorted(changes)])
         if not folder.exists():
             shutil.copytree(EXAMPLE, folder, ignore=shutil.ignore_patterns("__pycache__"))
-            for file, old, new in (edit for change in changes for edit in CHANGES[change]):
+            for file, old, new in (edit for change in changes for edit in (CHANGES | COLUMNS)[change]):
                 text = (folder / file).read_text()
                 assert text.count(old) == 1, f"{file} has changed near {old!r}"
                 (folder / file).write_text(text.replace(old, new))
@@ -158,6 +194,12 @@ class Site(ExitStack):
     def check_replay(self, changes):
         return forked(check, self.release(changes))[1]
 
+    def place_order(self, changes, customer):
+        forked(place_order, self.release(changes), customer.name, customer.cents)[0].join()
+
+    def slow_down(self, reference):
+        (self.folder / "slow").write_text(reference or "")
+
     def start_workers(self):
         while len(self.workers) < 2:
             self.workers.append(forked(work, self.release(self.changes))[0])
@@ -165,6 +207,7 @@ class Site(ExitStack):
     def stop_worker(self, number=signal.SIGTERM):
         worker = self.workers[0]
         (os.killpg if number == signal.SIGKILL else os.kill)(worker.pid, number)
+        self.slow_down(None)
         worker.join(PATIENCE)
         assert not worker.is_alive(), "a worker does not stop"
         self.workers.remove(worker)

@@ -1,0 +1,117 @@
+"""Each mutant removes one protection from outside the product. Neither the acts nor the judge know of them.
+
+ROUTINE_MUTANT names one, and each process of the search applies it to itself.
+"""
+
+import os
+from dataclasses import replace
+
+import redis
+
+import holdfast_agents as hf
+from holdfast_agents import replay, workflows
+from holdfast_agents._client.effects import Effects
+from holdfast_agents._execution import branch_arguments
+from holdfast_agents._values.encoding import Mismatch
+from holdfast_agents.postgres._errors import Progress
+from holdfast_agents.postgres._origins import Origin
+
+
+def conditions():
+    """Rule 1: a lock timeout, a missing column and a standby refuse a transaction step."""
+    Progress.must_wait = lambda self, error: False
+
+
+def inputs():
+    """Rule 1: an input that does not fit the code fails its run."""
+    read = workflows.arguments_of
+
+    def read_or_fail(*arguments):
+        try:
+            return read(*arguments)
+        except Mismatch as error:
+            raise TypeError(error) from None
+
+    workflows.arguments_of = read_or_fail
+
+
+def origins():
+    """Rule 2: a stored result answers whichever call has its position."""
+    _change_origins(request=None, digests={})
+
+
+def receipts():
+    """Rule 2: a write does not prove that its run's previous write is still there."""
+    _change_origins(receipts={})
+
+
+def fork():
+    """Rule 3: a fork does not see what became of the steps. The engine reads a journal that ends before their undos."""
+    copy = hf.Client.fork
+
+    def copy_blindly(client, run, **options):
+        with _store() as store:
+            journal = f"rq:hf:journal:{run}"
+            whole, entries = store.dump(journal), store.xrange(journal)
+            end = next(at for at, (_, fields) in enumerate(entries) if b"cancelled" in fields.values())
+            store.xdel(journal, *(id for id, _ in entries[end:]))
+            try:
+                return copy(client, run, **options)
+            finally:
+                store.restore(journal, 0, whole, replace=True)
+
+    hf.Client.fork = copy_blindly
+
+
+def branches():
+    """Rule 4: a replay hands recorded ids out in the order in which its branches begin."""
+    branch_arguments.enter = lambda work: None
+
+
+def replay_check():
+    """Rule 4: the code does not learn that it is only being checked, so it writes to its conversation."""
+    execution = replay.Execution
+    replay.Execution = lambda request, event, **options: execution(request, event | {"is_check": False}, **options)
+
+
+def switch():
+    _forget_after("switch")
+
+
+def cap():
+    _forget_after("cap")
+
+
+def _change_origins(**changes):
+    of = Origin.of
+
+    async def changed(*arguments):
+        origin = await of(*arguments)
+        return origin and replace(origin, **changes)
+
+    Origin.of = changed
+
+
+def _forget_after(command):
+    """The store confirms the command, and then loses its switches and caps."""
+    send = getattr(Effects, command)
+
+    def send_in_vain(*arguments, **options):
+        reply = send(*arguments, **options)
+        with _store() as store:
+            store.delete("rq:hf:controls")
+        return reply
+
+    setattr(Effects, command, send_in_vain)
+
+
+def _store():
+    return redis.Redis.from_url(os.environ["HOLDFAST_STORE"])
+
+
+MUTANTS = [conditions, inputs, origins, receipts, fork, branches, replay_check, switch, cap]
+
+
+def apply():
+    if name := os.environ.get("ROUTINE_MUTANT"):
+        {mutant.__name__: mutant for mutant in MUTANTS}[name]()
