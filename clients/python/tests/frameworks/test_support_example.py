@@ -37,14 +37,18 @@ def test_one_command_starts_it():
     assert demo.returncode == 0
 
 
-def search(*seeds, stdout=None, **variables):
+def search(*arguments, stdout=None, **variables):
     paths = os.pathsep.join([str(HERE.parent), str(HERE.parents[1] / "src")])
-    command = [sys.executable, "-m", "routine", *map(str, seeds)]
+    command = [sys.executable, "-m", "routine", *map(str, arguments)]
     environment = os.environ | {"PYTHONPATH": paths} | variables
     return subprocess.run(command, cwd=HERE, env=environment, stdout=stdout, text=True, check=False)
 
 
 def test_routine_work_harms_no_run():
-    """The first two seeds have a switch, a kill and a migration. Seven have all sequences of docs/production.md."""
-    count = int(os.environ.get("HOLDFAST_SEEDS", "2"))
-    assert search(*[1, 2, 0, *range(3, count)][:count]).returncode == 0
+    """Eight seeds have each act once."""
+    assert search(*range(int(os.environ.get("HOLDFAST_SEEDS", "2")))).returncode == 0
+
+
+def test_the_sequences_of_the_production_guide():
+    """The migration has the deployment as its second step."""
+    assert search(0, "--acts", "replace_column", "restore_store", "restore_database").returncode == 0
