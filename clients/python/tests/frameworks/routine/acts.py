@@ -1,4 +1,4 @@
-"""What operators do. The migration, the deployment and the restores follow docs/production.md."""
+"""What operators do. The migration, the deployment and the restores follow docs/tutorial/7-production.md."""
 
 import os
 import shutil
