@@ -1,5 +1,6 @@
 """The servers, releases and workers of the support shop."""
 
+import faulthandler
 import multiprocessing
 import os
 import secrets
@@ -59,12 +60,15 @@ def served_by(release):
 
 def work(release, started):
     os.setsid()
+    faulthandler.register(signal.SIGUSR1, chain=True)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     served = served_by(release)
     _let_bank_wait(release.parent)
     with suppress(KeyboardInterrupt), hf.serving(*served, concurrency=8, lease=2, keep_in_memory=0):
         started.send(True)
-        multiprocessing.parent_process().join()
+        # Another thread may get the signal, and Python handles it only when the main thread wakes up.
+        while multiprocessing.parent_process().is_alive():
+            time.sleep(0.1)
 
 
 def _let_bank_wait(folder):
@@ -209,7 +213,10 @@ class Site(ExitStack):
         (os.killpg if number == signal.SIGKILL else os.kill)(worker.pid, number)
         self.slow_down(None)
         worker.join(PATIENCE)
-        assert not worker.is_alive(), "a worker does not stop"
+        if worker.is_alive():
+            os.kill(worker.pid, signal.SIGUSR1)
+            worker.join(PATIENCE)
+            raise AssertionError("a worker does not stop; it has printed the stacks of its threads")
         self.workers.remove(worker)
 
     def stop_workers(self, number=signal.SIGTERM):
