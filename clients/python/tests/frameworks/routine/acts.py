@@ -162,7 +162,8 @@ def hold(day, site):
     before = _payments()
     late = day.welcome("buys")
     day.trade(0.5)
-    day.wait_until(lambda: _has_tried(late))
+    # A shipment is replayed in the middle of its branches only if the switch has stopped it there.
+    day.wait_until(lambda: _has_tried(late) and hf.default_client().runs(name="ship", status="waiting"))
     for reference in _payments().keys() - before.keys():
         if not any(day.owner_of(reference) in effect.run for effect in in_flight):
             day.object_to(reference, "the bank has got a payment against the switch")
