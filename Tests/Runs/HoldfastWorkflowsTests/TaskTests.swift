@@ -1,3 +1,4 @@
+import Dispatch
 import HoldfastAgents
 import HoldfastTesting
 import HoldfastWorkflows
@@ -86,6 +87,22 @@ import Testing
         }
         let output = try await TestCluster.with { cluster in try await cluster.run(workflow, "go") }
         #expect(output == "ann")
+    }
+
+    @Test func aStepThatBlocksItsThreadHoldsUpNoOtherStep() async throws {
+        let (begun, released) = (DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
+        @Sendable func block() -> Bool {
+            begun.signal()
+            return released.wait(timeout: .now() + 30) == .success
+        }
+        @Sendable func hasBegun() -> Bool { begun.wait(timeout: .now()) == .success }
+        let workflow = Workflow("test") { (run, _: String) in
+            async let isReleased = run.step("block", .pure) { block() }
+            while try await !run.step("look", .idempotent, { hasBegun() }) {}
+            _ = try await run.step("release", .idempotent) { released.signal() }
+            return try await isReleased
+        }
+        #expect(try await TestCluster.with { cluster in try await cluster.run(workflow, "go") })
     }
 
     @Test func anUnstructuredTaskCanMakeSteps() async throws {
