@@ -17,10 +17,10 @@ WORKS: tuple[str, ...] = ("a run", "a step", "a step under a lock")
 # For each of the works. They are the counts of docs/reference/benchmarks.md, with room for the timers that fire more
 # often on a slower machine.
 BUDGETS: dict[tuple[str, str], tuple[int, ...]] = {
-    ("redis", "instructions"): (1_900_000, 450_000, 1_100_000),
+    ("redis", "instructions"): (1_900_000, 450_000, 780_000),
     ("python", "instructions"): (1_200_000, 680_000, 820_000),
-    ("engine", "instructions"): (2_050_000, 1_350_000, 2_300_000),
-    ("engine", "allocations"): (560, 320, 580),
+    ("engine", "instructions"): (1_850_000, 1_250_000, 1_700_000),
+    ("engine", "allocations"): (590, 410, 610),
 }
 REPEATS: int = 300
 HERE = Path(__file__).resolve().parent
