@@ -133,7 +133,7 @@ case "$battery" in
         start lane searches --filter '\.(CallSearch|StepCrash)Tests/'
         start scripts/python-tests.sh --slow "$folder"/frameworks/test_{released_*,docstrings,framework_versions}.py \
             "$folder"/frameworks/test_{whole_answers,framework_conflicts,web_{branches,endings,graphs,search}}.py \
-            "$folder"/frameworks/test_{readme_examples,tutorial}.py \
+            "$folder"/frameworks/test_{readme_examples,tutorial,web}.py \
             "$folder"/frameworks/suite/test_kept_state.py >"$output/frameworks" 2>&1
         start scripts/python-tests.sh --slow "$folder"/races/test_race_{clients,guide,limits,mistakes}.py \
             "$folder"/frameworks/test_{strict_*,anomalies,shared_state_guide,outbox,database_conditions}.py \

@@ -44,7 +44,7 @@ def test_a_repeated_step_sends_to_a_thread_once(client, name):
 
 def test_each_request_says_how_it_repeats():
     sources = "".join(path.read_text() for path in Path(hf.__file__).parent.rglob("*.py"))
-    assert set(re.findall(r'\._call\(\s*"([a-z.]+)"', sources)) == REQUESTS.keys()
+    assert set(re.findall(r'\._call\(\s*"([a-z]+\.[a-z_]+)"', sources)) == REQUESTS.keys()
 
 
 @pytest.mark.parametrize(

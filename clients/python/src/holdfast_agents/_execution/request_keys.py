@@ -37,6 +37,7 @@ REQUESTS: dict[str, Repetition] = {
     ),
     **dict.fromkeys(("run.start", "schedule.trigger"), Repetition("idempotent", "run")),
     "run.request": Repetition("idempotent", "key", keyword="key", waits=True),
+    "thread.make_way": Repetition("idempotent", waits=True),
     "run.fork": Repetition("idempotent", "copy"),
     "job.enqueue": Repetition("idempotent", "job"),
     **dict.fromkeys(("run.send", "thread.send"), Repetition("idempotent", "key", keyword="key")),
