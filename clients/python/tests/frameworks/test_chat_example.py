@@ -167,7 +167,7 @@ def test_a_customer_answers_approvals_only_and_finds_the_history(scripted, clien
     with TestClient(runpy.run_path(str(EXAMPLE / "app.py"))["app"]) as browser:
         browser.put(path, json={"text": "Pay."}).raise_for_status()
         for reason, status in (("permission", 200), ("unknown", 403)):
-            (question,) = eventually(lambda: [each for each in client.questions(run) if each.reason == reason])  # noqa: B023
+            (question,) = eventually(lambda why=reason: [each for each in client.questions(run) if each.reason == why])
             assert (
                 browser.put(f"{path}/decision", json={"question": question.id, "approved": True}).status_code == status
             )
