@@ -39,6 +39,12 @@ def test_a_turn_is_recorded_once_before_its_calls_with_tokens_and_cost(cluster, 
     assert (first["calls"][0]["arguments"], last["text"], last["cost"]) == ('{"cents":5}', "Paid.", 4.5)
     assert name in holdfast("agent", "list", "order=7")
     assert {key: shown(name)[key] for key in ("turns", "cost")} == {"turns": 2, "cost": 9}
+    assert f"Run {name}: 2 turns, 1 tool call." in holdfast("agent", "show", name)
+
+
+def test_a_run_without_a_model_has_steps_and_no_turns(cluster, name):
+    hf.run_sync(name, lambda run: [run.step(str, number) for number in range(3)], id=name)
+    assert f"Run {name}: 3 steps." in holdfast("agent", "show", name)
 
 
 @pytest.mark.parametrize("budget", [hf.Budget(tokens=2_500_000), hf.Budget(cost=12)])

@@ -16,6 +16,7 @@ struct AgentReport: Sendable {
     private(set) var turns: FrameworkTurns = FrameworkTurns()
     /// The last text of a framework's model, which need not be printed again as the answer.
     private var lastSaid: String?
+    private var hasSteps: Bool = false
 
     init(_ form: Form, run: String) {
         self.form = form
@@ -27,6 +28,7 @@ struct AgentReport: Sendable {
         guard entry.number > last else { return [] }
         last = entry.number
         turns.apply(entry)
+        if case .planned = entry.event { hasSteps = true }
         let events = replay.events(entry.event)
         if case .finished(let end) = entry.event { self.end = end }
         switch form {
@@ -169,10 +171,15 @@ struct AgentReport: Sendable {
         context.attempt == 1 ? "" : " (try \(context.attempt), same key)"
     }
 
-    private func summary(_ end: RunEnd) -> String {
+    private var work: String {
+        if hasSteps, turns.count == 0 { return replay.calls.counted("step") }
         // The positions and steps of a framework's run are not its turns and calls.
         let (turnCount, calls): (Int, Int) = turns.count > 0 ? (turns.count, turns.calls) : (replay.turns, replay.calls)
-        let counts = "Run \(replay.run): \(turnCount.counted("turn")), \(calls.counted("tool call"))."
+        return "\(turnCount.counted("turn")), \(calls.counted("tool call"))"
+    }
+
+    private func summary(_ end: RunEnd) -> String {
+        let counts: String = "Run \(replay.run): \(work)."
         let answer: String? = end.text.flatMap(FrameworkValues.answer).map { $0.string ?? $0.text } ?? end.text
         let isTold: Bool = lastSaid != nil && answer == lastSaid
         // Why a run stopped short is the command's complaint.
