@@ -4,8 +4,9 @@ import time
 
 import bank
 import holdfast_agents as hf
-from agent import support
+from agent import agent, support
 from fastapi.testclient import TestClient
+from holdfast_agents.pydantic_ai import run_sync
 from holdfast_agents.replay import check_replay
 
 ORDER = "/customers/ann/orders/17"
@@ -40,6 +41,7 @@ def test_the_agent_refunds_only_for_the_owner_and_after_an_approval(api: TestCli
     place_order(api)
     assert len(api.put("/staff/dispatches/17", json={"parcels": ["lamp", "shade"]}).json()) == 2
     wish = {"text": "Refund order 17."}
+    assert "no order 17" in run_sync(agent, wish["text"], id="mail", run_context={"customer": "cem"}).output
     assert "no order 17" in api.put("/customers/bob/messages/1", json=wish).json()["answer"]
     assert api.put("/customers/ann/messages/1", json=wish).json()["status"] == "waiting"
     assert check_replay(support) == []
