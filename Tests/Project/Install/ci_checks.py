@@ -11,6 +11,7 @@ from pathlib import Path
 
 GIVEN = Path(__file__).parent
 SCENARIOS = Path(sys.prefix) / "share/holdfast/chaos"
+CLERKS, RACE = re.findall(r"```python\n(.*?)```", (GIVEN / "README.md").read_text(), re.DOTALL)
 
 
 def run(*command, status=0, **variables):
@@ -58,11 +59,17 @@ def shop():
 
 
 def clerks():
-    Path("clerks.py").write_text(re.search(r"```python\n(.*?)```", (GIVEN / "README.md").read_text(), re.DOTALL)[1])
+    Path("clerks.py").write_text(CLERKS)
     with postgresql() as url:
         printed = run("python", "clerks.py", DATABASE_URL=url)
     run("holdfast", "cluster", "down")
     assert printed.endswith("the order has changed\nrefunds: 1\n"), printed
+
+
+def race():
+    Path("test_bank.py").write_text(RACE)
+    output = run("pytest", status=1)
+    assert "RaceFound: Expired lease" in output, output
 
 
 def readme():
@@ -75,7 +82,7 @@ def readme():
 
 
 run("pip", "install", "--quiet", "--no-index", "--find-links", GIVEN / "wheels", "redis", "psycopg", "pottery")
-for check in (scenarios, plain_del, shop, clerks, readme):
+for check in (scenarios, plain_del, shop, clerks, race, readme):
     with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
         check()
     print(f"  {check.__name__}: passed", flush=True)

@@ -1,4 +1,4 @@
-"""The Python examples of the README. `make test-install` also runs the first one, and the commands, from the wheel."""
+"""The Python examples of the README. `make test-install` also runs them, and the commands, from the wheel."""
 
 import os
 import re
