@@ -27,8 +27,8 @@ declare -A drivers=([langgraph]=langgraph [openai-agents]=openai [pydantic-ai-sl
 frameworks="($(IFS='|' && echo "${!drivers[*]}"))"
 
 # Unlike pip, uv can look for the oldest versions.
-scripts/python-packages.sh "$directory/uv" 'uv>=0.5'
-uv() { "$directory/uv/bin/uv" --quiet --native-tls "$@"; }
+scripts/python-packages.sh "$directory/uv" uv==0.14.0
+uv() { "$directory/uv/bin/uv" --quiet --system-certs "$@"; }
 
 # Prints NAME==VERSION for each framework.
 versions() {
