@@ -34,7 +34,7 @@ def test_a_rule_holds_or_is_refused(row, way, world, job_worker, name, tmp_path)
 
 def test_each_rule_has_its_row_and_its_keyword_everywhere():
     assert all(callable(getattr(rules, row, None)) for row in ROWS)
-    assert set(inspect.signature(hf.Tool).parameters) == {"function", "name", *ROWS}
+    assert set(inspect.signature(hf.Tool).parameters) == {"function", "name", "undo", *ROWS}
     own = {"self", "name", "key", "arguments", "undo", "returns"}
     assert set(inspect.signature(hf.Step.options).parameters) == {*own, *ROWS}
     assert set(ToolOptions.__annotations__) == {
