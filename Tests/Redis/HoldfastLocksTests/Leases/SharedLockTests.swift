@@ -120,7 +120,7 @@ import Testing
 
     @Test(.timeLimit(.minutes(1))) func aReadersLeaseIsRenewedAlsoWhileAWriterWaits() async throws {
         try await withLockCluster { _, locks in
-            let writer = try await locks.withSharedLock(name, ttl: .milliseconds(300)) { lease in
+            let writer = try await locks.withSharedLock(name, ttl: .milliseconds(1500)) { lease in
                 let writer = Task { try await locks.acquire(name, ttl: .seconds(20), wait: .forever) }
                 try await eventually { lease.renewals >= 8 }
                 #expect(lease.isValid)

@@ -189,8 +189,8 @@ async def test_the_next_message_learns_of_a_cancelled_payment(kind, scripted, cl
 async def test_limits_and_a_delay_reach_the_engine(kind, scripted, name):
     model, chat = scripted(PAYMENT[1:]), kind(name, limits=hf.Limits(deadline=0.5))
     async with hf.serving(chat.thing):
-        late = await chat.call("start", "Later.", f"{name}-late", delay=3600, limits=hf.Limits())
-        await (await chat.call("start", "Now.", f"{name}-now", limits=hf.Limits(runs=1))).result()
+        late = await chat.call("start", "Later.", f"{name}-late", delay=3600, limits=hf.Limits(deadline=7200))
+        await (await chat.call("start", "Now.", f"{name}-now", limits=hf.Limits(runs=1, deadline=7200))).result()
         assert list(map(said, model.requests)) == [["Now."]] and await late.cancel()
     scripted(PAYMENT)
     chat = kind(name, APPROVAL, limits=hf.Limits(deadline=0.5))
