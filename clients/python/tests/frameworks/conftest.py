@@ -61,7 +61,7 @@ def pair(postgres_server, monkeypatch, tmp_path):
 
 
 @pytest.fixture(scope="session")
-def shop_database(postgres_server):
+def shop_tables(postgres_server):
     from shops import TABLES
 
     from holdfast_agents import postgres
@@ -71,6 +71,12 @@ def shop_database(postgres_server):
     with postgres_server.connect("shop") as connection:
         postgres.install(connection)
         connection.execute(TABLES)
+
+
+@pytest.fixture
+def shop_database(postgres_server, shop_tables):
+    """Each test gets a new connection, because some tests restart the server."""
+    with postgres_server.connect("shop") as connection:
         yield connection
 
 
