@@ -37,7 +37,8 @@ struct VerifyConnectionTests {
                 try await RedisServer.with(secret) { second in
                     try await RedisServer.with(secret) { third in
                         let urls = [
-                            "rediss://:open,%20sesame@localhost:\(first.port)",
+                            // Without optimisation, a handshake can take more than a second on a busy machine.
+                            "rediss://:open,%20sesame@localhost:\(first.port)?socket_connect_timeout=5",
                             "unix://:open,%20sesame@\(second.socketPath)",
                             "redis://:open,%20sesame@127.0.0.1:\(third.port)",
                         ]

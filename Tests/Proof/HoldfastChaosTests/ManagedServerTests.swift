@@ -13,6 +13,14 @@ import Testing
         #expect(plain.neverEvicts && plain.neverFailsOver)
     }
 
+    @Test(arguments: ["", "?socket_connect_timeout=5.0&socket_timeout=0.25"])
+    func aTunnelKeepsTheTimeoutsOfItsURLAndAddsNone(_ query: String) async throws {
+        let tunnels = Tunnels(tls: nil)
+        let url = try await tunnels.url(for: "unix:///a" + query)
+        await tunnels.close()
+        #expect(url.hasSuffix("/0" + query))
+    }
+
     @Test func serversWithoutINFOAreAccepted() async throws {
         try await withTemporaryCluster(nodes: 0, stores: 2) { cluster in
             let servers = try cluster.storeURLs.map { try RedisConfiguration(url: $0) }

@@ -34,11 +34,26 @@ final class Tunnels: Sendable {
         parts.host = "127.0.0.1"
         parts.port = port
         parts.path = "/\(configuration.database)"
-        let promises = [("eviction", configuration.neverEvicts), ("failover", configuration.neverFailsOver)]
-            .filter(\.1).map { URLQueryItem(name: $0.0, value: "never") }
-        parts.queryItems = promises.isEmpty ? nil : promises
+        let options: [URLQueryItem] = Self.options(of: configuration)
+        parts.queryItems = options.isEmpty ? nil : options
         guard let plain = parts.string else { throw ChaosError("the URL of \(configuration) cannot be written") }
         return plain
+    }
+
+    /// The promises and timeouts that the user has given. Defaults are left out, because each library has its own.
+    private static func options(of configuration: RedisConfiguration) -> [URLQueryItem] {
+        func seconds(_ span: Duration) -> String { "\(span / Duration.seconds(1))" }
+        let defaults = RedisConfiguration(address: configuration.address)
+        let options: [(name: String, value: String, isGiven: Bool)] = [
+            ("eviction", "never", configuration.neverEvicts),
+            ("failover", "never", configuration.neverFailsOver),
+            ("socket_connect_timeout", seconds(configuration.connectTimeout), configuration.isConnectTimeoutSet),
+            (
+                "socket_timeout", seconds(configuration.commandTimeout),
+                configuration.commandTimeout != defaults.commandTimeout
+            ),
+        ]
+        return options.filter(\.isGiven).map { URLQueryItem(name: $0.name, value: $0.value) }
     }
 
     private func listen(for configuration: RedisConfiguration) async throws -> Int {
