@@ -18,6 +18,7 @@ struct Verified: Decodable {
 
         var guarantee: String
         var verdict: String
+        var doubt: String?
         var figures: [Figure]
     }
 
