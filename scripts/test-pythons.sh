@@ -14,6 +14,8 @@ export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=''
 oldest="$(sed -n 's/^requires-python = ">=\(.*\)"/\1/p' clients/python/pyproject.toml)"
 # The pinned versions need not exist for each Python.
 mapfile -t packages < <(sed -E '/^#/d; s/==.*//' clients/python/tests/requirements.txt)
+# Their tests are all slow, and import packages that these environments lack.
+subfolders=("$PWD"/clients/python/tests/*/)
 
 status=0
 for version in ${PYTHONS:-$oldest 3}; do
@@ -24,7 +26,6 @@ for version in ${PYTHONS:-$oldest 3}; do
     python="$environment/bin/python"
     "$python" --version
     "$python" -m pip --quiet install --no-compile --root-user-action ignore "${packages[@]}"
-    (cd clients/python && "$python" -m pytest --quiet -m 'not slow' --ignore tests/frameworks --ignore tests/search \
-        "$@") || status=1
+    (cd clients/python && "$python" -m pytest --quiet -m 'not slow' "${subfolders[@]/#/--ignore=}" "$@") || status=1
 done
 exit "$status"
