@@ -18,7 +18,7 @@ from pydantic_ai.models.openai import OpenAIChatModel
 
 import holdfast_agents as hf
 from holdfast_agents import pydantic_ai as durable_pydantic_ai
-from holdfast_agents.langgraph import durable
+from holdfast_agents.langgraph import _tasks, durable
 from holdfast_agents.openai_agents import DurableRunner
 
 TABLE = {"pay": {"approve": True}}
@@ -153,6 +153,30 @@ def test_a_middleware_may_hold_a_question_behind_a_call_that_no_denial_stops(cli
         client.approve(*waiting.value.questions)
     ask()
     assert effects == [1, "pay"]
+
+
+def test_calls_reach_a_middleware_in_their_order_although_the_engine_replies_in_another(
+    client, scripted, name, monkeypatch
+):
+    class Recorder(AgentMiddleware):
+        async def awrap_tool_call(self, request, handler):
+            seen.append(request.tool_call["args"])
+            return await handler(request)
+
+    async def check_with_late_first_reply(run):
+        open_checks.append(run)
+        await asyncio.sleep(0.3 if len(open_checks) == 1 else 0)
+        await check(run)
+        open_checks.pop()
+
+    seen = []
+    open_checks = []
+    check = _tasks.run_is_live
+    monkeypatch.setattr(_tasks, "run_is_live", check_with_late_first_reply)
+    scripted(answer(mail(1), mail(2), mail(3)))
+    graph = durable(create_agent(model(), tools_for([]), middleware=[Recorder()]), TABLE)
+    asyncio.run(graph.ainvoke(*arguments(name), id=name))
+    assert seen == [mail(number)["arguments"] for number in (1, 2, 3)]
 
 
 def test_a_node_that_makes_one_call_at_a_time_does_not_wait_for_a_later_question(client, scripted, name):

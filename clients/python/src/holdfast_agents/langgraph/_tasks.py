@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import copy
+import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import asynccontextmanager, contextmanager
 from dataclasses import replace
 from typing import Any
 
@@ -47,6 +48,9 @@ from ._private import (
 from ._saver import HoldfastSaver
 from ._table import interrupts_first, node_rules
 
+# For each graph, the event that its latest task sets when it is ready to begin.
+_latest_ready: weakref.WeakKeyDictionary[PregelLoop, asyncio.Event] = weakref.WeakKeyDictionary()
+
 
 def run_task(
     original: Callable[..., Any], task: PregelExecutableTask, retry_policy: Any, configurable: Any = None
@@ -73,15 +77,32 @@ async def arun_task(
 ) -> Any:
     if (invocation := _recording_invocation(task)) is None:
         return await original(task, retry_policy, stream, configurable)
-    await run_is_live(invocation.run)
-    running = _RunningTask(invocation, task, configurable)
-    if running.checkpoint_write is not None:
-        await asyncio.shield(running.checkpoint_write)
+    async with _in_order(loop_of(configurable[CONFIG_KEY_CALL])):
+        await run_is_live(invocation.run)
+        running = _RunningTask(invocation, task, configurable)
+        if running.checkpoint_write is not None:
+            await asyncio.shield(running.checkpoint_write)
     with running.entered() as (guarded, configurable):
         result = await original(guarded, retry_policy, stream, configurable)
     if running.is_recorded and is_functional(task):
         await asyncio.to_thread(running.store_result)
     return result
+
+
+@asynccontextmanager
+async def _in_order(loop: PregelLoop) -> AsyncIterator[None]:
+    """The tasks of a graph leave this block in the order in which LangGraph has started them.
+
+    Our waits end in any order. Behind a middleware's lock, a replay would then ask for another step first, and fail.
+    """
+    earlier: asyncio.Event | None = _latest_ready.get(loop)
+    ready = _latest_ready[loop] = asyncio.Event()
+    try:
+        yield
+        if earlier is not None:
+            await earlier.wait()
+    finally:
+        ready.set()
 
 
 def loop_of(call: Any) -> PregelLoop:
