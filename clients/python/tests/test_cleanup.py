@@ -4,6 +4,7 @@ import ast
 import asyncio
 import dis
 import subprocess
+import sys
 import threading
 import time
 import types
@@ -41,11 +42,11 @@ SPELLINGS = {
     "wait_for": lambda run, step: asyncio.wait_for(run.step(step), PATIENCE),
     "shield": lambda run, step: asyncio.shield(run.step(step)),
     "to_thread": lambda run, step: asyncio.to_thread(run.sync.step, step),
-    "group": in_group,
-    "inner task": in_inner_task,
     "pool": in_pool,
     "bare thread": in_bare_thread,
 }
+if sys.version_info >= (3, 11):
+    SPELLINGS |= {"group": in_group, "inner task": in_inner_task}
 
 
 def cancelled(code, name, **options):

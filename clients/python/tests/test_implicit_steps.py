@@ -310,7 +310,7 @@ def test_children_run_side_by_side_and_a_time_limit_cancels_one(client, name):
 
     async def code(run):
         await asyncio.gather(child.run_async("a"), child.run_async("b"))
-        with contextlib.suppress(TimeoutError):
+        with contextlib.suppress(asyncio.TimeoutError):
             await asyncio.wait_for(hf.run_async(f"{name}-nap", nap), 0.5)
 
     execute(name, code)

@@ -69,6 +69,7 @@ def test_code_that_would_hold_a_loop_or_a_pooled_thread_unwinds(client, name, sp
         assert handle.result(PATIENCE) == "refunded"
 
 
+@pytest.mark.skipif(sys.version_info < (3, 11), reason="needs asyncio.TaskGroup")
 def test_a_blocking_call_that_waits_lets_the_steps_of_other_branches_end(client, name):
     calls = []
 

@@ -1,6 +1,7 @@
 """A replay that gets no further has changed only if its code shows that."""
 
 import asyncio
+import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -37,7 +38,7 @@ async def waited(steps):
     await asyncio.wait(list(map(asyncio.ensure_future, steps)))
 
 
-@pytest.mark.parametrize("join", [gathered, grouped, waited])
+@pytest.mark.parametrize("join", [gathered, waited] + ([grouped] if sys.version_info >= (3, 11) else []))
 def test_a_branch_that_is_gone_shows_when_all_others_wait_for_steps(client, name, join):
     def code_with(numbers):
         async def code(run):
