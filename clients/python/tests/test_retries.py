@@ -1,5 +1,7 @@
 """Which exceptions are tried again. Tests/Support/Cases/tool-rules.json has the rules that all front ends share."""
 
+import asyncio
+import concurrent.futures
 import socket
 import urllib.request
 
@@ -43,6 +45,8 @@ QUICK = {"first_pause": 0.001}
     [
         (bug, {"effect": "pure"}, (3, hf.StepFailed)),
         (outage, {"effect": "pure"}, (5, None)),
+        (lambda: asyncio.run(asyncio.wait_for(asyncio.sleep(60), 0.01)), {"effect": "pure"}, (5, None)),
+        (lambda: concurrent.futures.Future().result(0), {"effect": "pure"}, (5, None)),
         (outage, {"effect": "pure", "attempts": 3}, (3, hf.StepFailed)),
         (outage, {"effect": "unprotected-repeat"}, (3, hf.RunWaiting)),
         (bug, {"effect": "pure", "retry": hf.Retry(**QUICK)}, (5, None)),

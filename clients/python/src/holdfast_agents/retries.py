@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import concurrent.futures
 import errno
 import socket
 from dataclasses import dataclass
@@ -13,6 +15,8 @@ from .errors import Invalid, NotStorable, Refused, RequestRefused, Unavailable, 
 Exceptions = type[Exception] | tuple[type[Exception], ...]
 
 _NO_ROUTE: tuple[int, ...] = (errno.EHOSTUNREACH, errno.ENETUNREACH)
+# These are one class only since Python 3.11.
+_TIMEOUTS: tuple[type[Exception], ...] = (TimeoutError, asyncio.TimeoutError, concurrent.futures.TimeoutError)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -101,7 +105,7 @@ def is_outage(error: BaseException) -> bool:
     while left:
         if (one := left.pop()) is None or id(one) in seen:
             continue
-        if isinstance(one, (ConnectionError, TimeoutError, socket.gaierror, Unavailable)):
+        if isinstance(one, (ConnectionError, *_TIMEOUTS, socket.gaierror, Unavailable)):
             return True
         if isinstance(one, OSError) and one.errno in _NO_ROUTE:
             return True
