@@ -355,9 +355,11 @@ def test_a_finalizer_may_start_a_task_at_any_moment(client, name):
 
     async def code(run):
         thresholds = gc.get_threshold()
+        # A collection during its construction would move it to a generation that is never collected.
+        gc.collect()
+        Connection()
         gc.set_threshold(1, 10**9, 10**9)
         try:
-            Connection()
             tasks = [asyncio.create_task(echo(number)) for number in range(20)]
         finally:
             gc.set_threshold(*thresholds)

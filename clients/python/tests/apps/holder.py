@@ -4,9 +4,12 @@ import os
 import signal
 import sys
 import time
+import warnings
 
 import holdfast_agents as hf
 
+# The tests read this program's first line, and newer Pythons warn of the fork that it makes on purpose.
+warnings.filterwarnings("ignore", ".*use of fork", DeprecationWarning)
 name, ttl, action = sys.argv[1:]
 try:
     with hf.lock(name, ttl=float(ttl)) as lease:
