@@ -12,8 +12,9 @@ final class SceneRunner: Sendable {
     /// Scenes mostly wait for leases. But each has three processes, and their start takes processor time.
     private static let widths: ClosedRange<Int> = 3...12
     private static let scenesPerCast: Int = 5
-    /// A library may choose its nodes by the name of the lock.
     private static let mostMisses: Int = 4
+    /// A library may choose a majority by the name of the lock, so almost half of all names avoid a given node.
+    private static let mostOtherNames: Int = 16
     private static let mostRelaxations: Int = 3
 
     private let servers: SearchServers
@@ -101,6 +102,7 @@ final class SceneRunner: Sendable {
     private func decide(_ scene: Scene, _ setting: ScenePlay.Setting, _ cast: Cast) async throws -> ScenePlay.Outcome? {
         var setting: ScenePlay.Setting = setting
         var misses: Int = 0
+        var otherNames: Int = 0
         var relaxations: Int = 0
         var isSuspected: Bool = false
         while !progress.isOver {
@@ -109,6 +111,9 @@ final class SceneRunner: Sendable {
             let outcome: ScenePlay.Outcome = try await play.play()
             switch outcome.ending {
             case .passed, .unsupported: return outcome
+            case .unreached where otherNames < Self.mostOtherNames && Self.usedOnlyOtherNodes(outcome):
+                otherNames += 1
+                continue
             case .unreached:
                 misses += 1
                 if misses == Self.mostMisses || scene.loss != nil { return outcome }
@@ -128,6 +133,11 @@ final class SceneRunner: Sendable {
             setting.timing = setting.timing.relaxed
         }
         return nil
+    }
+
+    private static func usedOnlyOtherNodes(_ outcome: ScenePlay.Outcome) -> Bool {
+        guard let node = outcome.scene.strike?.point.node, outcome.scene.disturbances == 1 else { return false }
+        return !outcome.commands.isEmpty && outcome.commands.allSatisfy { $0.node != node }
     }
 
     private func nextLock() -> String {
