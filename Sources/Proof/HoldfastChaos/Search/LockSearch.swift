@@ -4,6 +4,9 @@ import HoldfastRuntime
 /// Searches a lock library as a model checker searches a model. It first learns which commands each operation sends.
 /// Then each command meets each disturbance, and ``LockRule`` judges what follows.
 struct LockSearch: Sendable {
+    /// A command that a scene has missed four times by chance is hardly ever in all of so many controls.
+    private static let controlsPerSituation: Int = 8
+
     var servers: SearchServers
     var library: LockLibrary
     /// The beginning of the names of all locks.
@@ -64,6 +67,10 @@ struct LockSearch: Sendable {
         async let restarted: [ScenePlay.Outcome] = playOnNewServers(restarts, setting, progress)
         record.outcomes += try await runner.play(plan.required, optional: plan.optional, setting)
         record.outcomes += try await restarted
+        let doubted: Set<Situation> = Set(record.unplayed.map(\.situation))
+        let controls: [Scene] = situations.filter(doubted.contains)
+            .flatMap { repeatElement(Scene($0), count: Self.controlsPerSituation) }
+        record.controls = try await runner.play(controls, setting)
         return record
     }
 

@@ -66,6 +66,13 @@ import Testing
         #expect(record.report.untested.contains("nodes 2,3, which the library never used"))
     }
 
+    @Test func eachSceneReachesANodeThatTheNameOfTheLockChooses() async throws {
+        let record = try await Self.search("lease_mistakes.py node-by-name", faults: [.pause, .kill, .lateRequests])
+        #expect(record.nodes == [0, 1])
+        #expect(record.outcomes.count { $0.scene.strike != nil } > 20)
+        #expect(record.outcomes.filter { !$0.wasReached }.map(\.scene) == [])
+    }
+
     @Test func leasesOwnersAndCrashesGetTheirVerdicts() async throws {
         let variants: [(String, LockRule?)] = [
             ("fixed-lease", nil), ("del-by-clock", .formerHolder), ("del-by-clock-briefly", nil),
@@ -73,9 +80,11 @@ import Testing
         ]
         let records = try await variants.concurrentMap { variant, rule in
             var record = try await Self.search("lease_mistakes.py \(variant)", faults: [.pause], expecting: rule)
-            let outcomes = record.outcomes
+            let (outcomes, controls) = (record.outcomes, record.controls)
             record = SearchRecord(library: record.library, accepted: [FindingName("no-tokens")].compactMap(\.self))
             record.outcomes = outcomes
+            record.controls = controls
+            if variant == "del-by-clock-briefly" { #expect(controls.contains { $0.hasPassed }) }
             return record.judgements.filter { $0.verdict != .valid }
         }
         #expect(records[0].isEmpty)

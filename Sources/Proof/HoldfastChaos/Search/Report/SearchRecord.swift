@@ -5,6 +5,8 @@ struct SearchRecord: Sendable {
     let library: LockLibrary
     let accepted: [FindingName]
     var outcomes: [ScenePlay.Outcome] = []
+    /// Repetitions of undisturbed scenes. They tell a usual command from one that the library sends only at times.
+    var controls: [ScenePlay.Outcome] = []
     /// The nodes that the library uses.
     var nodes: [Int] = []
     /// The number of scenes for which there was no time.
@@ -29,7 +31,8 @@ struct SearchRecord: Sendable {
     /// Each finding once, with the story that has the fewest disturbances and then the fewest lines.
     private var findings: [(name: FindingName, outcome: ScenePlay.Outcome)] {
         var seen: Set<FindingName> = []
-        return outcomes.sorted { ($0.scene.disturbances, $0.story.count) < ($1.scene.disturbances, $1.story.count) }
+        return (outcomes + controls)
+            .sorted { ($0.scene.disturbances, $0.story.count) < ($1.scene.disturbances, $1.story.count) }
             .compactMap { outcome in
                 guard case .breach(let breach) = outcome.ending else { return nil }
                 let name: FindingName = FindingName(breach.rule, in: outcome.scene.situation)
@@ -67,7 +70,7 @@ struct SearchRecord: Sendable {
 
     /// The scenes that no node has played, although other scenes show that the operation usually sends their command.
     /// A waiter is left out, because the number of its commands depends on time.
-    private var unplayed: [Scene] {
+    var unplayed: [Scene] {
         let single: [ScenePlay.Outcome] = outcomes.filter { $0.scene.strike != nil && $0.scene.disturbances == 1 }
         let played: [Scene] = single.filter(\.wasReached).map(\.scene)
         return single.filter { !$0.wasReached && $0.scene.situation.operation != .wait }.map(\.scene).filter { scene in
@@ -75,6 +78,14 @@ struct SearchRecord: Sendable {
                 $0.situation == scene.situation && $0.strike?.point.ordinal == scene.strike?.point.ordinal
             }
             return !alike.isEmpty && !alike.contains { $0.rule == scene.rule && $0.isLossless == scene.isLossless }
+                && !isOccasional(commandOf: scene)
+        }
+    }
+
+    private func isOccasional(commandOf scene: Scene) -> Bool {
+        controls.contains { control in
+            control.hasPassed && control.scene.situation == scene.situation
+                && !control.commands.contains { $0.ordinal == scene.strike?.point.ordinal }
         }
     }
 
