@@ -44,10 +44,17 @@ struct ClusterState: Codable, Equatable {
     /// Nil when there is none.
     static func load(from directory: String) throws(ClusterError) -> ClusterState? {
         let path = path(in: directory)
+        // Only this call can tell that the file is missing, because another process may be about to write it.
+        let file: Int32 = open(path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else {
+            let code: Int32 = errno
+            if code == ENOENT || code == ENOTDIR { return nil }
+            throw .unreadableState(path: path, reason: ClusterError.text(code))
+        }
+        defer { close(file) }
         let data: Data
-        do { data = try Data(contentsOf: URL(filePath: path)) } catch {
-            if access(path, F_OK) != 0, errno == ENOENT || errno == ENOTDIR { return nil }
-            throw .unreadableState(path: path, reason: "it cannot be opened")
+        do { data = try FileHandle(fileDescriptor: file).readToEnd() ?? Data() } catch {
+            throw .unreadableState(path: path, reason: "it is not a readable file")
         }
         var state: ClusterState
         do { state = try JSONDecoder().decode(ClusterState.self, from: data) } catch {

@@ -24,9 +24,9 @@ package struct EmbeddedCluster: Sendable {
     /// Whether a directory is missing or empty, or another process is just creating an embedded cluster in it.
     package static func mayBeCreated(in directory: String) -> Bool {
         let path: String = LocalCluster.absolute(directory)
-        guard let names = try? FileManager.default.contentsOfDirectory(atPath: path) else {
-            return !directory.isEmpty && !FileManager.default.fileExists(atPath: path)
-        }
+        // In the other order, a directory that appears between the two calls would seem to be unreadable.
+        guard FileManager.default.fileExists(atPath: path) else { return !directory.isEmpty }
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: path) else { return false }
         return names.isEmpty || names.contains("keeper.lock") && (try? isIn(directory)) != false
     }
 
