@@ -10,6 +10,7 @@ import pytest
 from support import eventually
 
 import holdfast_agents as hf
+from holdfast_agents._execution.turns import Turns
 
 HOUR = 3600
 
@@ -368,6 +369,34 @@ def test_a_finalizer_may_start_a_task_at_any_moment(client, name):
         return await asyncio.gather(*tasks)
 
     assert asyncio.run(hf.run_async(name, code)) == list(range(20)) and closing
+
+
+def test_code_comes_to_rest_if_its_loop_gets_work_during_a_garbage_collection():
+    """A finalizer can add such work, and so can any thread to which Python switches in a finalizer."""
+
+    async def main():
+        turns, thresholds, kept = Turns(None, 1, None), gc.get_threshold(), []
+        turns.loop = asyncio.get_running_loop()
+
+        def add_work(phase, _):
+            if phase == "stop" and len(kept) < 1000:
+                turns.loop.call_soon_threadsafe(int)
+                kept.extend([set(), set()])  # So the very next allocation starts a collection.
+
+        # Python reuses short tuples, and starts no collection for them.
+        for _ in range(40):
+            turns.loop.call_soon(int)
+        gc.callbacks.append(add_work)
+        gc.set_threshold(1, 10**9, 10**9)
+        try:
+            gc.collect(0)
+            await turns.rest()
+        finally:
+            gc.set_threshold(*thresholds)
+            gc.callbacks.remove(add_work)
+        assert kept and turns.is_at_rest
+
+    asyncio.run(main())
 
 
 @pytest.mark.parametrize("has_error", [False, True])

@@ -214,4 +214,5 @@ class Turns:
         ready = getattr(self.loop, "_ready", None)
         if ready is None:
             return rounds < _BLIND_ROUNDS
-        return rounds < _MOST_ROUNDS and any(handle._context.get(current) is self for handle in tuple(ready))
+        # Other threads append to it. `tuple(ready)` is not atomic, because it can start the garbage collector midway.
+        return rounds < _MOST_ROUNDS and any(handle._context.get(current) is self for handle in ready.copy())
