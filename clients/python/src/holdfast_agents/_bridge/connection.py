@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import contextvars
 import itertools
 import json
 import os
@@ -195,7 +196,8 @@ class Connection:
         self.reader = Reader(input, self._receive, lambda: self._close_output("a message from holdfast was lost"))
         _connections.add(self)
         self._thread = threading.Thread(target=self._read, name="holdfast", daemon=True)
-        self._thread.start()
+        # If a run's code is the first to use a client, the thread must not count as one of that run.
+        contextvars.Context().run(self._thread.start)
         self._greet(program)
 
     @property

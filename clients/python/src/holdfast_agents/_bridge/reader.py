@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import contextvars
 import os
 import select
 import threading
@@ -99,7 +100,8 @@ class Reader:
         with self._reading:
             if not self._has_ended:
                 self._loops.add(loop)
-                loop.add_reader(self._input, self._read_in, loop)
+                # The loop keeps the context of this call for good, and with it the objects of the caller's run.
+                contextvars.Context().run(loop.add_reader, self._input, self._read_in, loop)
 
     def disown(self) -> None:
         """Leave the pipe to the parent, after a fork."""
