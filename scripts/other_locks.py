@@ -15,7 +15,7 @@ import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -79,6 +79,17 @@ def install(release: Release) -> Path:
 
 
 def judge(holdfast: str, release: Release, seed: int, options: list[str]) -> Run:
+    """A search ends soon after its first finding. Accepting the known bugs that it has found lets it reach the rest."""
+    run = verify(holdfast, release, seed, options)
+    missing = tuple(finding for finding in release.findings if finding not in run.findings)
+    if run.status != 1 or len(missing) in (0, len(release.findings)):
+        return run
+    accepted = ["--accept", ",".join(sorted(run.findings))]
+    rest = judge(holdfast, replace(release, findings=missing), seed, options + accepted)
+    return Run(rest.status, run.findings | rest.findings, run.seconds + rest.seconds, run.output + rest.output)
+
+
+def verify(holdfast: str, release: Release, seed: int, options: list[str]) -> Run:
     # -S keeps the machine's own packages out.
     adapter = shlex.join([sys.executable, "-S", str(ROOT / f"chaos/adapters/{release.adapter}.py")])
     environment = {name: value for name, value in os.environ.items() if name not in ("HOLDFAST_NODES", "HOLDFAST_DIR")}
