@@ -86,6 +86,8 @@ package struct RunJournal: Sendable {
         package var execution: String
         /// When the lease ends if it is not renewed.
         package var leaseEnd: @Sendable () -> Instant
+        /// Gets true before the write that lets the run wait or end, and false if the store does not confirm it.
+        var setLeaving: @Sendable (Bool) -> Void = { _ in }
 
         package init(queue: String, job: String, execution: String, leaseEnd: @escaping @Sendable () -> Instant) {
             self.queue = queue
@@ -164,7 +166,7 @@ package struct RunJournal: Sendable {
         _ event: RunEvent, until due: WallTime?, after known: Int? = nil, summary: RunSummary
     ) async throws(RunError) -> Answer {
         let change = Change(status: .waiting, due: [due, deadline].compactMap(\.self).min(), mostWakes: known ?? wakes)
-        return try await write(adding: [(JournalEvent(event), keeper ?? "")], change, summary)
+        return try await leave(adding: [(JournalEvent(event), keeper ?? "")], change, summary)
     }
 
     /// Writes the end of the run, together with the collected events.
@@ -175,7 +177,7 @@ package struct RunJournal: Sendable {
     ) async throws(RunError) -> Answer {
         // A message or a cancellation either reaches the run, or its sender gets an error.
         let change: Change = Change(status: status, memory: memory, mostWakes: wakes, successor: successor)
-        let answer: Answer = try await write(adding: last.map { (JournalEvent($0.event), $0.mark) }, change, summary)
+        let answer: Answer = try await leave(adding: last.map { (JournalEvent($0.event), $0.mark) }, change, summary)
         if case .written = answer, case .finished(let end)? = last.last?.event { ended(end) }
         return answer
     }
@@ -208,6 +210,18 @@ package struct RunJournal: Sendable {
         seen = entries.last?.number ?? seen
         newest = seen
         return entries.filter { !$0.event.isOfWorker }
+    }
+
+    /// Makes the last write of an activation.
+    private mutating func leave(
+        adding more: [(event: JournalEvent, mark: String)], _ change: Change, _ summary: RunSummary
+    ) async throws(RunError) -> Answer {
+        var hasLeft: Bool = false
+        activation.setLeaving(true)
+        defer { if !hasLeft { activation.setLeaving(false) } }
+        let answer: Answer = try await write(adding: more, change, summary)
+        hasLeft = answer == .written
+        return answer
     }
 
     private mutating func write(

@@ -27,6 +27,8 @@ package final class Attachment: Sendable {
     private let job: String
     private let execution: String
     private let leaseEnd: Mutex<Instant>
+    /// The write that lets the run wait or end also deletes its job. That is no loss, and the code must still unwind.
+    private let isLeaving: Mutex<Bool> = Mutex(false)
 
     /// - Parameters:
     ///   - reply: The reply `taken` of a script.
@@ -45,7 +47,11 @@ package final class Attachment: Sendable {
     }
 
     package var activation: RunJournal.Activation {
-        RunJournal.Activation(queue: queue, job: job, execution: execution) { self.leaseEnd.withLock { $0 } }
+        var activation = RunJournal.Activation(queue: queue, job: job, execution: execution) {
+            self.leaseEnd.withLock { $0 }
+        }
+        activation.setLeaving = { value in self.isLeaving.withLock { $0 = value } }
+        return activation
     }
 
     /// Renews the lease while `body` runs, and cancels that when the lease is lost.
@@ -76,19 +82,21 @@ package final class Attachment: Sendable {
     private func renewLease() async {
         let (runtime, lease): (any Runtime, Duration) = (store.client.runtime, AgentRuns.attachedLease)
         let taken: WallTime = runtime.wallTime
-        var due: Instant = leaseEnd.withLock { $0 }.advanced(by: lease / 3 - lease)
+        var answered: Instant = leaseEnd.withLock { $0 }.advanced(by: .zero - lease)
+        var due: Instant = answered.advanced(by: lease / 3)
         while (try? await runtime.sleep(until: due)) != nil {
             let sent: Instant = runtime.now
             // A failover may outlast the lease. The journal refuses this process if another one has the run by then.
-            let last: Instant = leaseEnd.withLock { $0 }.advanced(by: store.client.failoverTimeout)
+            let last: Instant = answered.advanced(by: lease + store.client.failoverTimeout)
             guard sent < last else { return }
             switch await runtime.race(until: last, { await self.renewal(taken) }).value {
-            case 0: return
-            case 1:
-                leaseEnd.withLock { $0 = sent.advanced(by: lease) }
-                due = sent.advanced(by: lease / 3)
-            default: due = min(last, runtime.now.advanced(by: lease / 10))
+            case 0: guard isLeaving.withLock({ $0 }) else { return }
+            case 1: leaseEnd.withLock { $0 = sent.advanced(by: lease) }
+            default:
+                due = min(last, runtime.now.advanced(by: lease / 10))
+                continue
             }
+            (answered, due) = (sent, sent.advanced(by: lease / 3))
         }
     }
 
