@@ -18,7 +18,7 @@ import Testing
                     let silent = FailureStage.nodes(of: mask)
                     for node in silent { #expect(await stage.cluster.nodes[node].pause()) }
                     if silent.count <= 2 {
-                        try await cycleWithoutWaiting(stage, silent)
+                        try await RecurringLimit.with(stage.locks) { try await cycleWithoutWaiting(stage, silent) }
                     } else {
                         try await fail(hasty, stage.name, silent)
                     }

@@ -66,7 +66,7 @@ import Testing
         }
         #expect(stage.locks.localQueue.names == 0, "step \(step): somebody still stands in line")
         let limits = stage.locks.rounds.deadlines.count
-        #expect(limits == 0, "step \(step): a round is left")
+        #expect(limits == 1, "step \(step): a round is left beside the recurring limit")
         // A task that has ended is let go of a moment later, and a listener goes with its reader.
         try await eventually { !traces.hasTasks }
         // The cluster's timer for limits may have been set for a limit that was struck out.
@@ -85,7 +85,7 @@ import Testing
             configure: {
                 $0.asks = asks
                 $0.shortestHedgeDelay = .seconds(25)
-            }, body)
+            }, { stage in try await RecurringLimit.with(stage.locks) { try await body(stage) } })
     }
 
     @Test(.timeLimit(.minutes(1)), arguments: [false, true], Asking.allCases)
