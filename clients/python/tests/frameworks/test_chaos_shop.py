@@ -57,10 +57,14 @@ def test_the_wrong_shop_is_found_and_reported(chaos, tmp_path):
         assert part in page
 
 
-@pytest.mark.parametrize(("lock", "seed"), [*product(["block", "tool"], [1, 2, 3, 4])][: None if IS_LONG else 1])
-def test_the_template_finds_an_unfenced_update(chaos, tmp_path, lock, seed):
+@pytest.mark.parametrize(("lock", "first"), [*product(["block", "tool"], [1, 4, 7, 10])][: None if IS_LONG else 1])
+def test_the_template_finds_an_unfenced_update(chaos, tmp_path, lock, first):
     shutil.copy(Path(__file__).parents[1] / "apps/unfenced_stock.py", tmp_path / "shop/shop.py")
-    ended = chaos("run", "shop/chaos.yml", "--seed", str(seed), "--report", "report", LOCK=lock)
+    # A run has three pauses under the lock. A stale write leaves no trace if the next holder has read just before it.
+    for seed in range(first, first + 3):
+        ended = chaos("run", "shop/chaos.yml", "--seed", str(seed), "--report", "report", LOCK=lock)
+        if ended.returncode != 0:
+            break
     assert ended.returncode == 1 and "the stock has counted" in ended.stdout, ended.stdout + ended.stderr
     page = (tmp_path / f"report/chaos-{seed}/report.html").read_text()
     assert "SIGSTOP at shop.py:" in page and " held stock" in page
