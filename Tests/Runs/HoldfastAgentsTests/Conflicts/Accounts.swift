@@ -3,6 +3,7 @@ import HoldfastCluster
 import HoldfastJobs
 import HoldfastLocks
 import HoldfastRedis
+import HoldfastRuntime
 import RedisFixture
 import Synchronization
 import TestWorld
@@ -25,14 +26,16 @@ final class Accounts: Sendable {
     }
 
     /// - Parameter shards: With more than 0 the store is a Redis Cluster of four partitions.
-    static func with(shards: Int = 0, _ body: (Accounts) async throws -> Void) async throws {
+    static func with(shards: Int = 0, runtime: any Runtime = LiveRuntime(), _ body: (Accounts) async throws -> Void)
+        async throws
+    {
         try await withTemporaryCluster(nodes: 3, shards: shards, partitions: shards > 0 ? 4 : 1) { servers in
             var nodes = try LockClusterConfiguration(urls: servers.nodeURLs)
             nodes.nodeTimeout = .seconds(2)
             _ = try await LockCluster.initialize(nodes)
             let locks = try await LockCluster.connect(nodes)
             let store = RedisClient(
-                try RedisConfiguration(url: servers.storeURLs[0]), scripts: JobScripts.all)
+                try RedisConfiguration(url: servers.storeURLs[0]), scripts: JobScripts.all, runtime: runtime)
             var failure: (any Error)?
             do {
                 try await eventually { locks.votingNodes == 3 }
@@ -81,7 +84,7 @@ final class Accounts: Sendable {
     ) throws -> Agent {
         Agent(
             model: ThinkingModel(turns: turns + [Turn(say: "ok")], thinking: thinking),
-            tools: try ToolSet(tools ?? [get, set()]))
+            tools: try ToolSet(tools ?? [get, set()]), runtime: runs.client.runtime)
     }
 
     @discardableResult
