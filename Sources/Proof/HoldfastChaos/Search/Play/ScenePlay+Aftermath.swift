@@ -35,7 +35,7 @@ extension ScenePlay {
         try requireLongLeases()
     }
 
-    private func requireLongLeases() throws {
+    func requireLongLeases() throws {
         if grants.contains(where: { grant in
             grant.isLong && grant.client !== a && !library.isSession
                 && tenures.all[grant.tenure].until <= runtime.now
@@ -44,7 +44,7 @@ extension ScenePlay {
         }
     }
 
-    private var tooSlow: Ending { .inconclusive("a lease ended before its scene did: the machine may be too busy") }
+    var tooSlow: Ending { .inconclusive("a lease ended before its scene did: the machine may be too busy") }
 
     /// The old end of A's lease must not free the lock, and A's new end must not free the lock of a rival.
     private func checkExtension() async throws {

@@ -11,7 +11,7 @@ extension ScenePlay {
         let own: Grant? = grants.first { $0.client === a }
         let request: AdapterRequest = own.map { self.request(situation.operation, for: $0) } ?? acquisition
         let releasedUntil: Instant? = situation.operation == .release ? own.map(beginRelease) : nil
-        let rivalsEnd: Instant? = valid.last.map { tenures.all[$0.tenure].until }
+        let rival: Tenures.Tenure? = situation.start == .held ? tenures.all.last : nil
         isOperating = true
         let (response, wasStruck) = try await disturbed(request)
         if let own, let releasedUntil {
@@ -32,17 +32,18 @@ extension ScenePlay {
         isOperating = false
         try judge()
         guard wasStruck else { throw Ending.unreached }
-        if situation.operation == .wait { try judgeWait(response, rivalsEnd: rivalsEnd) }
+        if situation.operation == .wait { try judgeWait(response, behind: rival) }
     }
 
     private var acquisition: AdapterRequest {
         var request: AdapterRequest = AdapterRequest(acquire: lock, as: situation.mode, for: ttl(of: a))
         guard situation.operation == .wait else { return request }
-        let wait: Duration = situation.start == .held ? timing.long : timing.expiry + timing.patience
-        request.wait = wait.milliseconds
-        request.deadline = (wait + timing.short * 2).milliseconds
+        request.wait = longestWait.milliseconds
+        request.deadline = (longestWait + timing.short * 2).milliseconds
         return request
     }
+
+    private var longestWait: Duration { situation.start == .held ? timing.long : timing.expiry + timing.patience }
 
     /// Asking all the time also shows a lock that ends before its lease does.
     private func obtainFreeLock() async throws {
@@ -75,18 +76,20 @@ extension ScenePlay {
         tenures.extend(grant.tenure, until: until, at: response.answered)
     }
 
-    private func judgeWait(_ response: Contender.Response, rivalsEnd: Instant?) throws {
+    /// - Parameter rival: The tenure that the scene releases, as it was granted. Nil if A waits for a lease to end.
+    private func judgeWait(_ response: Contender.Response, behind rival: Tenures.Tenure?) throws {
         // A library without a limit for its wait does not answer at all.
         guard scene.isLossless, !a.isRunning || response.failure.map({ $0.kind == .held }) ?? true else { return }
-        let wasReleased: Bool = situation.start == .held
-        if wasReleased, valid.contains(where: { $0.client !== a }) { return }
-        if response.failure != nil {
-            let event: String = wasReleased ? "the lock was released" : "the lease ended"
-            let waited: Int64 = response.asked.duration(to: response.answered).milliseconds
-            throw Breach(.missedTurn, "A has waited for \(waited) ms in vain, although \(event) meanwhile")
-        }
-        if wasReleased, let rivalsEnd, response.answered >= rivalsEnd {
+        if rival != nil, valid.contains(where: { $0.client !== a }) { return }
+        guard response.failure != nil || rival.map({ response.answered >= $0.until }) == true else { return }
+        // A is to blame only if its rivals have released the lock, and the scene has left it half of its time.
+        try requireLongLeases()
+        if let unblocked, (rival?.asked ?? began).duration(to: unblocked) > longestWait / 2 { throw tooSlow }
+        guard response.failure != nil else {
             throw Breach(.missedTurn, "A has waited until the released lease would have ended")
         }
+        let event: String = rival != nil ? "the lock was released" : "the lease ended"
+        let waited: Int64 = response.asked.duration(to: response.answered).milliseconds
+        throw Breach(.missedTurn, "A has waited for \(waited) ms in vain, although \(event) meanwhile")
     }
 }

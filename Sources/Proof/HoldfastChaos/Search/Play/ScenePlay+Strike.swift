@@ -22,6 +22,7 @@ extension ScenePlay {
         if let held = a.tap.held, let strike = scene.strike {
             story.hold(a.tap, at: held, strike.point.direction)
             try await disturb(strike, held: held, call)
+            unblocked = runtime.now
             try await awaitTrap(call, isArmed: false)
         }
         let response: Contender.Response = await answer
@@ -75,6 +76,7 @@ extension ScenePlay {
                 release = nil
                 story.resume(a.tap)
                 try await releaseRivals()
+                unblocked = runtime.now
             }
             await a.tap.changed.wait(until: release, runtime)
         }

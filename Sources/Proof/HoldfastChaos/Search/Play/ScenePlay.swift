@@ -65,6 +65,8 @@ final class ScenePlay {
     var lastRelease: (client: String, until: Instant)?
     /// When A's operation began.
     var began: Instant
+    /// When the scene last stopped keeping A from the lock: it let A go on, or a rival released the lock.
+    var unblocked: Instant?
     var learned: [ScenePlan.Command] = []
     var expiry: Duration?
 
