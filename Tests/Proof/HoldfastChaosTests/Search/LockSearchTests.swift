@@ -1,6 +1,5 @@
 import Checkout
 import Foundation
-import HoldfastCluster
 import HoldfastHistory
 import HoldfastRuntime
 import TestTags
@@ -27,16 +26,7 @@ import Testing
         _ adapter: String, faults: [Verification.Fault] = Verification.Fault.allCases, mayForget: Bool = false,
         expecting expected: LockRule? = nil
     ) async throws -> SearchRecord {
-        let repository = Checkout.root.path
-        let environment = ProcessInfo.processInfo.environment["HOLDFAST_RQ_VENV"] ?? repository + "/.build/rq-venv"
-        let line = "'\(environment)/bin/python' '\(repository)/chaos/adapters/'\(adapter)"
-        return try await withTemporaryCluster(nodes: 3, nodeFsync: .never) { cluster in
-            let servers = try SearchServers(
-                adapter: line, nodes: cluster.nodeURLs, store: cluster.storeURLs[0],
-                log: cluster.directory + "/adapter.log")
-            var process = try await AdapterProcess.start(line, log: servers.log, runtime: LiveRuntime())
-            let library = LockLibrary(try await process.open(nodes: cluster.nodeURLs, store: servers.store))
-            await process.stop()
+        try await withPythonAdapter("'\(Checkout.root.path)/chaos/adapters/'\(adapter)", nodes: 3) { servers, library in
             var search = LockSearch(servers: servers, library: library, prefix: "test/", runtime: LiveRuntime())
             search.faults = faults
             search.mayForget = mayForget

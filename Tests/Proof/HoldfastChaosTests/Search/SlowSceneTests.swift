@@ -1,6 +1,3 @@
-import Checkout
-import Foundation
-import HoldfastCluster
 import HoldfastRuntime
 import TestTags
 import Testing
@@ -26,19 +23,10 @@ import Testing
 
     @Test(arguments: [nil, Scene.Disturbance.release])
     func aWaiterBehindAStalledReleaseHasMissedNoTurn(disturbance: Scene.Disturbance?) async throws {
-        let repository = Checkout.root.path
-        let environment = ProcessInfo.processInfo.environment["HOLDFAST_RQ_VENV"] ?? repository + "/.build/rq-venv"
-        let line = "env PYTHONPATH='\(repository)/chaos/adapters' '\(environment)/bin/python' -c '\(Self.adapter)'"
         let runtime = LiveRuntime()
         let point = Scene.Point(node: 0, ordinal: 0, direction: .request)
         let scene = Scene(Situation(.wait, .held), disturbance.map { Scene.Strike(point: point, disturbance: $0) })
-        let outcome = try await withTemporaryCluster(nodes: 1, nodeFsync: .never) { cluster in
-            let servers = try SearchServers(
-                adapter: line, nodes: cluster.nodeURLs, store: cluster.storeURLs[0],
-                log: cluster.directory + "/adapter.log")
-            var process = try await AdapterProcess.start(line, log: servers.log, runtime: runtime)
-            let library = LockLibrary(try await process.open(nodes: cluster.nodeURLs, store: servers.store))
-            await process.stop()
+        let outcome = try await withPythonAdapter("-c '\(Self.adapter)'", nodes: 1) { servers, library in
             let timing = SceneTiming(shortestLease: nil, longestLease: .seconds(2))
             let setting = ScenePlay.Setting(library: library, timing: timing, nodes: [0])
             let cast = try await Cast(servers, prefix: "warm-up", runtime: runtime)
