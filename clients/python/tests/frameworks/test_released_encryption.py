@@ -14,7 +14,7 @@ from test_released_runs import CASES, application, finish
 import holdfast_agents as hf
 
 NAME = "encrypted.tar.gz"
-ENCRYPTED_CASES = ["booked", "thread", "events", "streamed", "pydantic-ai"]
+ENCRYPTED_CASES = ["booked", "thread", "events", "streamed", "pydantic-ai", "switch-hold", "capped", "undone-partly"]
 OLD_KEY, KEY, NEW_KEY = (digit * 64 for digit in "123")
 PRIVATE = "zqprivateqz"
 

@@ -34,9 +34,10 @@ def holder(token):
 def database(postgresql):
     """Makes an empty database, and returns its URL."""
 
-    def make():
-        name = f"released_{uuid.uuid4().hex}"
+    def make(name=None):
+        name = name or f"released_{uuid.uuid4().hex}"
         with psycopg.connect(host=postgresql, port=5432, user="postgres", autocommit=True) as connection:
+            connection.execute(f"DROP DATABASE IF EXISTS {name} WITH (FORCE)")
             connection.execute(f"CREATE DATABASE {name}")
         return f"postgresql:///{name}?host={postgresql}&port=5432&user=postgres"
 

@@ -5,6 +5,7 @@ from contextlib import contextmanager
 import pytest
 import released_agents
 import released_calls
+import released_controls
 import released_runs
 import released_waits
 import releases
@@ -15,7 +16,14 @@ from support import Ledger
 import holdfast_agents as hf
 from holdfast_agents.langgraph import HoldfastSaver
 
-CASES = released_runs.CASES | released_calls.CASES | released_agents.CASES | released_waits.CASES
+# Unlike `|`, this refuses a name that two cases have.
+CASES = dict(
+    **released_runs.CASES,
+    **released_calls.CASES,
+    **released_agents.CASES,
+    **released_waits.CASES,
+    **released_controls.CASES,
+)
 ONE_SERVER = "python-one-server.tar.gz"
 STORES = {"python.tar.gz": [], "python-partitions.tar.gz": ["--shards", "1", "--partitions", "4"], ONE_SERVER: []}
 EMBEDDED = "python-embedded.tar.gz"
