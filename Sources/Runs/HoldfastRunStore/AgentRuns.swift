@@ -200,6 +200,7 @@ public struct AgentRuns: Sendable {
         where !(1...RunNames.longestID).contains(text.utf8.count) {
             throw .invalid("the \(name) must have 1 to \(RunNames.longestID) bytes, not \(text.utf8.count)")
         }
+        try InternalWork.check(request)
         try request.context.check()
         try request.limits.check()
         if let delay = request.delay, !(.zero...RunLimits.longestSpan).contains(delay) {

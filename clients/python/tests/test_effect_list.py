@@ -134,3 +134,25 @@ def test_the_commands_show_a_dry_run_and_carry_it_out(controls, name, shelf):
     with worker(shelf.put), pytest.raises(subprocess.CalledProcessError) as exit:
         holdfast("effects", "undo", "--agent", name, "--since", "1h", "--confirm", dry_run.split()[-1], "--json")
     assert (exit.value.returncode, len(json.loads(exit.value.stdout)["undone"]), shelf) == (1, 1, {"a": 0})
+
+
+def test_only_holdfast_starts_an_undo(controls, client, name, shelf):
+    act(name, (shelf.mail, "sorry"))
+    with worker(shelf.mail):
+        (plan := controls.undo(controls.plan_undo(agent=name))).result(PATIENCE)
+    forged = hf.Workflow(lambda run: None, name=f"holdfast.undo/{shelf.mail.name}")
+    for start in (forged.start, forged.run, lambda: client.start("holdfast.undo"), lambda: client.fork(plan.id, at=0)):
+        with pytest.raises(hf.Error, match="only Holdfast starts"):
+            start()
+    assert shelf.undone == ["sorry"]
+
+
+def test_another_run_with_the_id_of_an_undo_does_not_count_as_that_undo(controls, client, name, shelf):
+    act(name, (shelf.mail, "sorry"))
+    # Learn the id, and let Holdfast forget that the undo has happened.
+    undo(controls, shelf, agent=name)
+    id = controls.list(tool=f"undo {shelf.mail.name}").effects[0].run
+    client.delete(id)
+    hf.run_sync("other", lambda run: None, id=id)
+    assert controls.list(agent=name, tool=shelf.mail.name).effects[0].state == "done"
+    assert f"delete {id}" in undo(controls, shelf, tool=shelf.mail.name)["skipped"][0]["reason"]

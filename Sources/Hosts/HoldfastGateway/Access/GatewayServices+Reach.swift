@@ -12,7 +12,11 @@ extension GatewayServices {
             throw Refusal(.forbidden, "scope", "the token \(caller.name) does not have the scope effects")
         }
         if let run = path["run"] ?? path["approval"].map(Self.run(ofApproval:)) {
-            if caller.scopes.contains(scope) { return try await check(run: run, caller) }
+            if caller.scopes.contains(scope) {
+                try await check(run: run, caller)
+                if scope == .run { try await checkSteering(of: run, caller) }
+                return
+            }
             if try await reachable([run], for: caller).isEmpty { throw Refusal(missing: scope, of: caller) }
             return
         }
@@ -30,6 +34,15 @@ extension GatewayServices {
     func check(run: String, _ caller: Caller) async throws {
         if caller.reach.isEverything { return }
         if try await reachable([run], for: caller).isEmpty { throw noRun(run) }
+    }
+
+    /// The undo of a customer's effect has that customer's context, so the customer's token reaches it.
+    /// - Throws: a refusal if the run is an undo, and the caller is no operator.
+    func checkSteering(of run: String, _ caller: Caller) async throws {
+        if caller.controlsEffects || caller.scopes.contains(.operate) || !run.hasPrefix(UndoOrder.idPrefix) { return }
+        guard let name = try await runs.info(run)?.agent, InternalWork.includes(runNamed: name) else { return }
+        throw Refusal(
+            .forbidden, "scope", "to change an undo, the token \(caller.name) needs the scope effects or operate")
     }
 
     /// - Throws: a refusal unless the caller reaches every run that matches.

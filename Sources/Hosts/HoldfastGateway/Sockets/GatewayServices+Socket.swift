@@ -78,6 +78,7 @@ extension GatewayServices {
                 throw Refusal(.forbidden, "scope", "your token does not have the scope \(command.scope.rawValue)")
                     .ofToken(caller.actor, because: "scope")
             }
+            if command.scope == .run { try await checkSteering(of: call["run"], caller) }
             if let approval = members["approval"]?.string {
                 // The question may be one of another run than the socket's.
                 try await check(run: Self.run(ofApproval: approval), caller)

@@ -83,8 +83,10 @@ extension Effects {
             let request = effect.undoRequest(restored: restored)
         else { throw ToolError.refused("its run was deleted or has changed since the dry run") }
         do throws(RunError) {
-            switch try await runs.info(effect.undoRun)?.status {
+            let known: RunInfo? = try await runs.info(effect.undoRun)
+            switch known?.status {
             case nil: try await runs.start(request, id: effect.undoRun, by: by)
+            case _ where known?.agent != request.agent: break
             case .failed?, .cancelled?, .stopped?: try await runs.reactivate(effect.undoRun, by: by)
             default: break
             }
@@ -93,6 +95,9 @@ extension Effects {
             case .otherRequest, .wrongState: break  // The run of another plan has been quicker.
             default: throw error
             }
+        }
+        guard try await runs.info(effect.undoRun)?.agent == request.agent else {
+            throw ToolError.refused("another run has the id of its undo: delete \(effect.undoRun), and undo it again")
         }
         return effect.undoRun
     }

@@ -144,6 +144,7 @@ extension AgentRuns.Service {
     ) async throws -> (RunPerformer, String?)? {
         var isUnknown: Bool = false
         do {
+            try InternalWork.check(stored: request)
             if request.agent == UndoOrder.runName { return (.program(runs.effects.undoProgram), nil) }
             if let known = try await runs.effects.performer(of: request, in: directory) {
                 router?.learn(request.agent)

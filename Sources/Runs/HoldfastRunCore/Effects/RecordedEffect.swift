@@ -47,7 +47,7 @@ public struct RecordedEffect: Sendable, Hashable {
     public var hasUndo: Bool { note.undo != nil }
 
     /// The id of the run that undoes it. There is only this one, so no effect is undone twice.
-    package var undoRun: String { "undo-\(RunNames.digest("\(id)@\(created.microseconds)").prefix(24))" }
+    package var undoRun: String { UndoOrder.idPrefix + RunNames.digest("\(id)@\(created.microseconds)").prefix(24) }
 
     /// The version that each name has got from the call.
     package var writtenVersions: [String: NameRead] {

@@ -6,6 +6,8 @@
 package struct UndoOrder: Sendable, Hashable, Codable {
     /// The name of the runs that carry out plans. Every worker knows it.
     package static let runName: String = "holdfast.undo"
+    /// The ids of both kinds of runs begin with this. Users' ids may do so too.
+    package static let idPrefix: String = "undo-"
 
     package let effect: String
     package let tool: String
@@ -27,6 +29,7 @@ extension RecordedEffect {
         var undo = RunRequest(agent: "\(UndoOrder.runName)/\(name)", input: input.text, settings: request.settings)
         undo.context = RunContext(context)
         undo.undoes = id
+        undo.isInternal = true
         guard !note.isCommutative else { return undo }
         var reads: [String: [NameRead]] = writtenVersions.merging(restored) { $1 }.mapValues { [$0] }
         for (tagged, tag) in observation?.writtenTags ?? [:] {

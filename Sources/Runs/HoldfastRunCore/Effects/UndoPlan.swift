@@ -33,7 +33,7 @@ public struct UndoPlan: Sendable, Hashable {
         let parts: [String] = items.map {
             "\($0.effect.undoRun) \($0.word) \(attempts[$0.effect.undoRun]?.microseconds ?? 0)"
         }
-        id = "undo-\(RunNames.digest(parts.joined(separator: "\n")).prefix(12))"
+        id = UndoOrder.idPrefix + RunNames.digest(parts.joined(separator: "\n")).prefix(12)
     }
 
     /// Whether it would undo nothing.

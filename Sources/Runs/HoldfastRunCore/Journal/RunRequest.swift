@@ -65,6 +65,8 @@ public struct RunRequest: Sendable, Hashable {
     package var startedIn: StartingCall?
     /// The id of the effect that the run undoes for an operator; see ``UndoOrder``.
     package var undoes: String?
+    /// Whether Holdfast has made the request; see ``InternalWork``. The journal does not have this, so no copy has it.
+    package var isInternal: Bool = false
     /// Whether an earlier release has started the run. Those recorded a job that may have acted as a plain failure.
     var isOfEarlierRelease: Bool = false
 

@@ -15,15 +15,12 @@ public struct JobGuard: Sendable {
         self.allowedQueues = allowedQueues
     }
 
-    /// They only answer, and people try a new installation with them.
-    private static let harmless: Set<String> = ["holdfast.echo", "holdfast.sleep"]
-
     /// Checks a job of an outside caller.
     /// - Parameter isIDDerived: Whether Holdfast has chosen the job's id, and not the caller.
     /// - Returns: the job to enqueue. The store refuses it then, if it lists the function as guarded.
     /// - Throws: `JobsError` with `forbidden` if the caller may not enqueue it.
     package func admit(_ job: NewJob, to queue: Queue, isIDDerived: Bool = false) async throws(JobsError) -> NewJob {
-        if Self.isInternal(queue: queue.name.text), !allowedQueues.contains(queue.name.text) {
+        if InternalWork.includes(queue: queue.name.text), !allowedQueues.contains(queue.name.text) {
             throw JobsError(
                 .forbidden,
                 "the queue \(queue.name) is Holdfast's own: use another one, or start the server with --allow-queue")
@@ -32,8 +29,8 @@ public struct JobGuard: Sendable {
             throw JobsError(.forbidden, "Holdfast gives ids like \(id) to its own jobs: choose another id")
         }
         let function: String = try job.payload.function()
-        if allowedFunctions.contains(function) || Self.harmless.contains(function) { return job }
-        if function.utf8.starts(with: "holdfast.".utf8) {
+        if allowedFunctions.contains(function) || InternalWork.harmlessFunctions.contains(function) { return job }
+        if InternalWork.includes(function: function) {
             throw JobsError(
                 .forbidden,
                 "the function \(function) is Holdfast's own: only a server with --allow-function enqueues it")
@@ -46,12 +43,7 @@ public struct JobGuard: Sendable {
 
     /// Whether a job is one of a run, or is in an internal queue, so that its result is not for callers.
     package func hides(_ id: String, in queue: String) -> Bool {
-        RunNames.isOfRun(id: id) || Self.isInternal(queue: queue) && !allowedQueues.contains(queue)
-    }
-
-    /// The queues of webhooks, of callbacks, and of runs, with those that are private to one process.
-    private static func isInternal(queue: String) -> Bool {
-        queue.utf8.starts(with: "holdfast.".utf8) || queue.hasSuffix(".callbacks") || RunNames.isOfRuns(queue: queue)
+        RunNames.isOfRun(id: id) || InternalWork.includes(queue: queue) && !allowedQueues.contains(queue)
     }
 
     /// A job that has taken the id of a coming cron job would be executed in its place.

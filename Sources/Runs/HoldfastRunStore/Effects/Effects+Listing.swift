@@ -97,6 +97,7 @@ extension Effects {
             filter.furtherTerms = [effects[range].map { "call:\($0.id)" }]
             let started: [ListedRun] = try await allRuns(matching: filter)
             let undos: [ListedRun] = try await runs.listed(effects[range].filter(\.hasUndo).map(\.undoRun))
+                .filter { InternalWork.includes(runNamed: $0.info.agent) }
             let undone = Set(undos.filter { $0.info.status == .completed }.map(\.info.id))
             for index in range {
                 let term: String = "call:\(effects[index].id)"

@@ -37,6 +37,7 @@ extension Effects {
         do { input = try encoder.encode(plan.orders) } catch { throw .invalid("\(error)") }
         var request = RunRequest(agent: UndoOrder.runName, input: String(decoding: input, as: UTF8.self))
         request.kind = RunKind(.replayed)
+        request.isInternal = true
         if try await runs.start(request, id: plan.id, by: by).isNew {
             Audit.record(.undo, run: plan.id, by: by, ["effects": "\(plan.items.count)"])
         }
