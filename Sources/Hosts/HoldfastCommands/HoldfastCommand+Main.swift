@@ -39,7 +39,9 @@ extension HoldfastCommand {
                 var command = try parseAsRoot(GivenArguments.prepared(arguments))
                 // The bridge joins at its first request, so that its parent gets a failure as a reply.
                 if !(command is BridgeCommand), let connection = ConnectionOptions.find(in: command) {
-                    try await connection.joinEmbeddedCluster(creating: false)
+                    if (command as? any LockNodeStarter)?.canStartNodes != true || connection.namesUsableNodes {
+                        try await connection.joinEmbeddedCluster(creating: false)
+                    }
                     connection.tellChildren()
                 }
                 // That command hands its signals on.

@@ -82,7 +82,9 @@ def readme():
 
 
 run("pip", "install", "--quiet", "--no-index", "--find-links", GIVEN / "wheels", "redis", "psycopg", "pottery")
-for check in (scenarios, plain_del, shop, clerks, race, readme):
+# The README's examples share one folder, as they do for a reader.
+for checks in ([scenarios], [plain_del], [shop], [clerks, race, readme]):
     with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
-        check()
-    print(f"  {check.__name__}: passed", flush=True)
+        for check in checks:
+            check()
+            print(f"  {check.__name__}: passed", flush=True)

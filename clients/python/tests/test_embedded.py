@@ -283,3 +283,13 @@ def test_a_run_of_an_agent_is_kept_and_its_tools_find_the_cluster(project):
     assert "completed" in project.holdfast("agent", "list").stdout
     assert project.holdfast(*run).returncode == 0
     assert project.count() == 2
+
+
+def test_checkers_and_benchmarks_start_the_lock_nodes_that_it_lacks(project):
+    project.count()
+    for variables in ({}, {"HOLDFAST_DIR": str(project.directory)}):
+        bench = project.holdfast("bench", "locks", "--seconds", "1", **variables)
+        assert bench.returncode == 0 and "5 lock nodes" in bench.stdout, bench
+    verify = project.holdfast("verify", "--seconds", "5")
+    assert verify.returncode == 0 and "so this tests new ones" in verify.stdout + verify.stderr, verify
+    assert project.count() == 2

@@ -6,7 +6,7 @@ import HoldfastMeasurement
 import HoldfastRedis
 import HoldfastRuntime
 
-extension BenchLocks {
+extension BenchLocks: LockNodeStarter {
     static let ownNodes: Int = 5
 
     private static let subject: BenchPage.Subject = BenchPage.Subject(
@@ -39,8 +39,10 @@ extension BenchLocks {
         return plans
     }
 
+    var canStartNodes: Bool { true }
+
     var strikesProcesses: Bool {
-        !connection.namesNodes && common.strikesProcesses(loads: plans.count * max(1, adapters.count))
+        !connection.namesUsableNodes && common.strikesProcesses(loads: plans.count * max(1, adapters.count))
     }
 
     private func description(of plan: LockPlan, nodes: Int, contestant: Int = 0) -> String {
@@ -67,7 +69,7 @@ extension BenchLocks {
     }
 
     func run() async throws {
-        let given: [String]? = connection.namesNodes ? try connection.nodeURLs() : nil
+        let given: [String]? = connection.namesUsableNodes ? try connection.nodeURLs() : nil
         if adapters.isEmpty { return try await measureOurs(on: given) }
         do { try await measureAdapters(on: given) } catch let error as ChaosError {
             // A gate must not take a crash for a slowdown.
@@ -133,7 +135,7 @@ extension BenchLocks {
 
     private func measureOurs(_ session: BenchSession, on nodes: [String], of cluster: LocalCluster?) async throws {
         // The nodes that the benchmark starts, and those of a directory, have no password.
-        let given: [RedisConfiguration] = connection.namesNodes ? try connection.nodeConfigurations() : []
+        let given: [RedisConfiguration] = connection.namesUsableNodes ? try connection.nodeConfigurations() : []
         let password: PasswordOrigin? =
             given.contains { $0.passwordSource != nil } ? connection.passwords.nodes : nil
         var first: RedisConfiguration = try RedisConfiguration(url: nodes[0])

@@ -122,7 +122,7 @@ struct BenchLocks: AsyncParsableCommand {
         guard hold.duration < ttl.duration / 2 else {
             throw ValidationError("--hold must be less than half of --ttl: the benchmark does not renew leases.")
         }
-        if fsync != nil, connection.namesNodes {
+        if fsync != nil, connection.namesUsableNodes {
             throw ValidationError("--fsync is only for nodes that the benchmark starts; leave it out with your own.")
         }
         if adapters.contains("") { throw ValidationError("--adapter needs a command line.") }
@@ -141,7 +141,7 @@ struct BenchLocks: AsyncParsableCommand {
         guard fault.kind != .failover else {
             throw ValidationError("Lock nodes never fail over: use --fault kill, or 'bench jobs --fault failover'.")
         }
-        guard fault.count ?? 1 >= 1, connection.namesNodes || fault.count ?? 1 <= Self.ownNodes else {
+        guard fault.count ?? 1 >= 1, connection.namesUsableNodes || fault.count ?? 1 <= Self.ownNodes else {
             throw ValidationError("--fault strikes at least one node, and at most all.")
         }
         if strikesProcesses, fault.kind == .kill, fault.count ?? 1 > Self.ownNodes / 2 {

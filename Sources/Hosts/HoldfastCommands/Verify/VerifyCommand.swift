@@ -6,7 +6,7 @@ import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
 
-struct VerifyCommand: AsyncParsableCommand {
+struct VerifyCommand: AsyncParsableCommand, LockNodeStarter {
     static let configuration = CommandConfiguration(
         commandName: "verify", abstract: "Test an agent, an application, a lock library or your servers.",
         discussion: """
@@ -17,7 +17,7 @@ struct VerifyCommand: AsyncParsableCommand {
 
             --adapter tests any lock library, on new servers or on yours: Redis without other data, PostgreSQL, or \
             servers with http:// URLs, such as etcd's. docs/verify/lock-libraries.md has adapters for four languages. \
-            Without it, Holdfast's locks are tested on your nodes.
+            Without it, Holdfast's locks are tested on your nodes, or on new ones beside an embedded cluster.
 
             All lock names begin with holdfast-verify/. The counters are kept on a store that the run starts, or on \
             --store, and are deleted at the end.
@@ -108,6 +108,8 @@ struct VerifyCommand: AsyncParsableCommand {
             || (seconds.count, clients, rate) != (20, 4, 100)
     }
 
+    var canStartNodes: Bool { !failover && (adapterLine != nil || connection.leadsToEmbeddedStore) }
+
     func run() async throws { try await judging(verify) }
 
     private func verify() async throws {
@@ -116,7 +118,7 @@ struct VerifyCommand: AsyncParsableCommand {
         let adapter: String? = try adapterLine.map(InstalledAdapters.command)
         let newNodes: NodeRequest? = try await newNodes(for: adapter)
         let urls = newNodes == nil ? try connection.nodeURLs() : []
-        let areRedis: Bool = try adapter == nil || !ForeignNode.areAll(urls)
+        let areRedis: Bool = try newNodes == nil && (adapter == nil || !ForeignNode.areAll(urls))
         let nodes = areRedis ? try connection.nodeConfigurations() : []
         let store = try connection.storeURL().map { _ in try connection.storeConfiguration() }
         let servers = nodes + (store.map { [$0] } ?? [])
@@ -153,10 +155,14 @@ struct VerifyCommand: AsyncParsableCommand {
         try finish(try await hold(options), namesNodes: newNodes == nil)
     }
 
-    /// The servers to start for an adapter; nil if the user has some. Without an adapter the user's nodes are what is
-    /// tested, so new ones must not pass in their place.
+    /// The servers to start; nil if the user has some. Without an adapter the user's nodes are what is tested, so new
+    /// ones take their place only in a project that is known to have none.
     private func newNodes(for adapter: String?) async throws -> NodeRequest? {
-        guard let adapter, !connection.namesNodes else { return nil }
+        guard canStartNodes, !connection.namesUsableNodes else { return nil }
+        guard let adapter else {
+            try output.remark("the embedded cluster has no lock nodes, so this tests new ones; name yours with --nodes")
+            return .standard
+        }
         if let request = try await NodeRequest.of(adapter) { return request }
         return (try? connection.nodeURLs()) == nil ? .standard : nil
     }
