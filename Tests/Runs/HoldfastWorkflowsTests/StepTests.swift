@@ -160,24 +160,25 @@ import Testing
 
     /// The first step costs as much as the last, and each costs one write. A pure step costs none.
     @Test func aStepCostsOneRoundTrip() async throws {
-        try await WorkflowFixture.with { fixture in
-            let costs = Log<String>()
+        let clock = PausableClock()
+        try await WorkflowFixture.with(runtime: clock) { fixture in
+            let costs = Log<Int>()
             let steps = 300
             let workflow = Workflow("test") { (run, _: String) in
+                clock.pause()
+                defer { clock.resume() }
                 for number in 0..<steps {
                     let read = try await run.step("read", .pure) { number }
                     let result = try await run.step("write", .idempotent) { read }
                     #expect(result == number)
-                    costs.add("\(fixture.client.writeCounters.commands)")
+                    costs.add(Int(fixture.client.writeCounters.commands))
                 }
             }
             let info = try await fixture.runs.run(workflow, "go", id: "r")
             #expect(info.status == .completed)
-            let commands = costs.all.compactMap { Int($0) }
-            let fours = stride(from: 0, to: steps - 4, by: 4).map { commands[$0 + 4] - commands[$0] }
-            // The worker's heartbeats, and pure steps that the machine delays, cost more in some of them.
-            #expect(fours.prefix(35).min() == 4, "\(fours)")
-            #expect(fours.suffix(35).min() == 4, "\(fours)")
+            // The run's own set-up may still send commands beside the first steps.
+            let each = zip(costs.all, costs.all.dropFirst()).map { $1 - $0 }
+            #expect(each.suffix(250) == ArraySlice(repeating: 1, count: 250), "\(each)")
         }
     }
 

@@ -11,9 +11,11 @@ struct WorkflowFixture: Sendable {
     let client: RedisClient
     let runs: AgentRuns
 
-    static func with(_ body: @escaping @Sendable (WorkflowFixture) async throws -> Void) async throws {
+    static func with(
+        runtime: any Runtime = LiveRuntime(), _ body: @escaping @Sendable (WorkflowFixture) async throws -> Void
+    ) async throws {
         try await RedisServer.with { server in
-            let client = RedisClient(server.configuration, scripts: JobScripts.all)
+            let client = RedisClient(server.configuration, scripts: JobScripts.all, runtime: runtime)
             let result: Result<Void, any Error>
             do {
                 result = .success(try await body(WorkflowFixture(client: client, runs: AgentRuns(client))))

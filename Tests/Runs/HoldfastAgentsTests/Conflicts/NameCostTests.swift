@@ -1,38 +1,21 @@
 import HoldfastAgents
 import HoldfastRedis
-import HoldfastRuntime
 import TestWorld
 import Testing
 
 @testable import HoldfastLocks
 
 @Suite("The cost of reads and writes", .timeLimit(.minutes(3))) struct NameCostTests {
-    /// Events share a write only if they come within 2 ms. By this clock they do so on a busy machine too.
-    private struct SlowClock: Runtime {
-        private static let factor = 100
-        private let live = LiveRuntime()
-        private let began = LiveRuntime().now
-
-        var now: Instant { began.advanced(by: began.duration(to: live.now) / Self.factor) }
-        var wallTime: WallTime { live.wallTime }
-
-        func sleep(until deadline: Instant) async throws {
-            try await live.sleep(for: now.duration(to: deadline) * Self.factor)
-        }
-
-        func randomBits() -> UInt64 { live.randomBits() }
-    }
-
     /// The commands from one call to the next, in a run that has read a name. The witness is off, because its marks go
-    /// to the same nodes. Heartbeats add to some steps, so the cheapest step counts.
-    private func cost(of names: SharedNames, on runtime: any Runtime = LiveRuntime()) async throws -> (
-        store: Int?, nodes: Int?
-    ) {
+    /// to the same nodes. The first steps also load scripts, so the cheapest step counts.
+    private func cost(of names: SharedNames) async throws -> (store: Int?, nodes: Int?) {
         let counts = Log<(store: Int, nodes: Int)>()
-        try await Accounts.with(runtime: runtime) { bank in
+        let clock = PausableClock()
+        try await Accounts.with(runtime: clock) { bank in
             let set = bank.set(.idempotent, names) { _ in
                 let nodes = bank.locks.nodes.map { Int($0.client.writeCounters.commands) }.reduce(0, +)
                 counts.add((Int(bank.runs.client.writeCounters.commands), nodes))
+                if counts.all.count < 12 { clock.pause() } else { clock.resume() }
             }
             let agent = try bank.agent([.get()] + (1...12).map { .set($0) }, tools: [bank.get, set])
             var runs = bank.runs
@@ -45,7 +28,7 @@ import Testing
     }
 
     @Test func aToolThatDeclaresNothingCostsOneCommandAndAsksNoLockNode() async throws {
-        let cost = try await cost(of: SharedNames(), on: SlowClock())
+        let cost = try await cost(of: SharedNames())
         #expect(cost.store == 1 && cost.nodes == 0, "\(cost)")
     }
 
