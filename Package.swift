@@ -607,6 +607,13 @@ add(
     "Tests/Project",
     [
         tests("TidyTests", []),
+        tests(
+            "LuaTests",
+            [
+                "HoldfastBridge", "HoldfastCelery", "HoldfastChaos", "HoldfastCommands", "HoldfastDocuments",
+                "HoldfastFencing", "HoldfastHummingbird", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess",
+                "HoldfastRedis", "HoldfastResources", "HoldfastRunArchive", "HoldfastRunStore", "TestWorld",
+            ]),
         tests("DocumentQuestionsTests", ["DocumentQuestions", "HoldfastHTTP", "HoldfastProcess"]),
         tests(
             "StockServiceTests",

@@ -64,7 +64,7 @@ extension RunStore {
     /// - Returns: `{all, last, busy, queue…}`: the microseconds that all jumps and this one have skipped; 1 if work
     ///   holds the clock; the queues that have due jobs.
     /// Atomic: no job begins between the look and the jump, so no lease expires by it.
-    private static let jumpScript: RedisScript = RedisScript(
+    static let jumpScript: RedisScript = RedisScript(
         name: "agent.jump",
         RunLua.prelude + """
             local limit, ignored = tonumber(ARGV[2]), {}

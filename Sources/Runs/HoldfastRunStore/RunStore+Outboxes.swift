@@ -34,7 +34,7 @@ extension RunStore {
     /// - ARGV: prefix; the outbox; the expected mark; the new one.
     /// - Returns: the mark afterwards.
     /// Atomic: a store that was restored since the relay has looked keeps its earlier mark.
-    private static let markScript = RedisScript(
+    static let markScript = RedisScript(
         name: "agent.outbox.mark",
         """
         local key = ARGV[1] .. ':hf:outbox:marks'

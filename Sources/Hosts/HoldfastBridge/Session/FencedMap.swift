@@ -92,7 +92,7 @@ struct FencedMap: Sendable {
     ///   `delete`, `add` or `put`, the key and the value.
     /// - Returns: '' after the write; the fence if it is above the token.
     /// Atomic: no write of an earlier holder follows one of a later holder.
-    private static let write: RedisScript = RedisScript(
+    static let write: RedisScript = RedisScript(
         name: "map.write",
         StoredMap.lua + StoreCipher.guardLua() + """
             local fence = redis.call('GET', keys.fence)
@@ -124,7 +124,7 @@ struct FencedMap: Sendable {
     /// - KEYS: none; see `StoredMap.lua`.
     /// - ARGV: prefix; the map; the keys.
     /// - Returns: the value of each key, or nothing for it.
-    private static let read: RedisScript = RedisScript(
+    static let read: RedisScript = RedisScript(
         name: "map.read",
         StoredMap.lua + """
             local found = {}
@@ -142,7 +142,7 @@ struct FencedMap: Sendable {
     /// - ARGV: prefix; the map; the lower and the upper bound, as for ZRANGEBYLEX; 1 to begin at the upper one; the
     ///   most entries.
     /// - Returns: pairs of key and value.
-    private static let range: RedisScript = RedisScript(
+    static let range: RedisScript = RedisScript(
         name: "map.range",
         StoredMap.lua + """
             local found

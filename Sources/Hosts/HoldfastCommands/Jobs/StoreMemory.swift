@@ -49,7 +49,7 @@ struct StoreMemory: Encodable {
     /// - ARGV: the cursor of SCAN; then keys to measure beside the page.
     /// - Returns: the next cursor; the number of all keys; the memory section of INFO, or ''; each key of the page with
     ///   its bytes; the same for the given keys that exist.
-    private static let script: RedisScript = RedisScript(
+    static let script: RedisScript = RedisScript(
         name: "store.memory",
         """
         local tag = KEYS[2] and KEYS[2]:match('^{.-}:') or ''

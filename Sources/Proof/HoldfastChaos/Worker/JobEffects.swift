@@ -11,7 +11,7 @@ struct JobEffects: Sendable {
     /// ARGV: the key; the job.
     /// Returns: how many effects there have been.
     /// Atomic: the key's record and the effect appear together or not at all.
-    private static let happen = RedisScript(
+    static let happen = RedisScript(
         name: "chaos.effect",
         """
         if redis.call('SADD', KEYS[1], ARGV[1]) == 1 then

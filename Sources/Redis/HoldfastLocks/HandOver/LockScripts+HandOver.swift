@@ -55,7 +55,7 @@ extension LockScripts {
         \(ifStandingRequest) then
             local isDone, token = pcall(function(KEYS, ARGV)
                 \(checkVote)
-                local key, argument, names, mayHaveLine = 0, 0, 1, false
+                local key, argument, names, mayHaveLine, semaphore = 0, 0, 1, false, nil
                 \(grantStep)
             end, {lock, request[2], request[4]}, {request[1], string.format('%d', left), request[5]})
             if isDone and type(token) == 'number' then

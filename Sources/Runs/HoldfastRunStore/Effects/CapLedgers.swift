@@ -125,7 +125,7 @@ package struct CapLedgers: Sendable {
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; the ledger; its window (ms).
     /// - Returns: its units, or `again`.
-    private static let read = RedisScript(
+    static let read = RedisScript(
         name: "cap.total",
         lua + "return expire(ARGV[2], ARGV[3]) and whole(share(ARGV[2], 'total')) or 'again'")
 }

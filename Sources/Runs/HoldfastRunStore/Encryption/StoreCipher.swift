@@ -119,7 +119,7 @@ package struct StoreCipher: Sendable {
     /// - ARGV: prefix; the ids of the writer's keys.
     /// - Returns: the id of the store's newest key if the writer lacks it; else nothing.
     /// Atomic: of two processes with different keys, only one can begin.
-    private static let record: RedisScript = RedisScript(
+    static let record: RedisScript = RedisScript(
         name: "agent.keys",
         """
         local key = ARGV[1] .. ':hf:encryption'

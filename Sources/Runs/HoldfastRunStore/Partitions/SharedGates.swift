@@ -81,7 +81,7 @@ package struct SharedGates: Sendable {
     /// - ARGV: as for ``RunConcurrency/admit``.
     /// - Returns: `{member, created, the former member or ''}`; `{'lost'}` the execution no longer has the run.
     /// Atomic: whoever lets the run wait or end afterwards frees all these gates.
-    private static let enter: RedisScript = RedisScript(
+    static let enter: RedisScript = RedisScript(
         name: "agent.enter",
         RunLua.prelude + RunConcurrency.ownerLua + """
             -- A run that was migrated from a single store may still stand at a gate of its own partition.
@@ -98,7 +98,7 @@ package struct SharedGates: Sendable {
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; id; member; the gate, or '' if the run has all its slots.
     /// - Returns: 1, or 0 if the member is stale.
-    private static let settle: RedisScript = RedisScript(
+    static let settle: RedisScript = RedisScript(
         name: "agent.settle",
         RunLua.prelude + """
             local key = run(ARGV[2])
@@ -129,7 +129,7 @@ package struct SharedGates: Sendable {
     /// - ARGV: prefix; gate; limit; member; when its run was created.
     /// - Returns: 1 if it has a slot, or else some members that have one.
     /// Atomic: a gate never has more members than its limit, and a free slot is never left while members wait for it.
-    private static let request: RedisScript = RedisScript(
+    static let request: RedisScript = RedisScript(
         name: "agent.request",
         gate + """
             -- The slot may have been granted under a higher limit.
@@ -145,7 +145,7 @@ package struct SharedGates: Sendable {
     /// - ARGV: prefix; gate; limit; member.
     /// - Returns: nothing.
     /// Atomic: as ``request``.
-    private static let leave: RedisScript = RedisScript(
+    static let leave: RedisScript = RedisScript(
         name: "agent.leave",
         gate + """
             call('SREM', holders, member)
