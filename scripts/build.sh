@@ -29,8 +29,8 @@ export HOLDFAST_TEST_INDEX="$built/index/store"
 if command -v ld.lld >/dev/null || [[ -x "$(dirname "$(realpath "$(command -v "$swift")")")/ld.lld" ]]; then
     flags+=(-Xswiftc -use-ld=lld)
 fi
-# The first build of the tests compiles each module in one piece, which is quicker. Later builds compile file by file.
-# The flags for that stand in a file, so that SwiftPM does not see them change.
+# The first build of each product compiles each module in one piece, which is quicker. Later builds compile file by
+# file. The flags for that stand in a file, so that SwiftPM does not see them change, and reuses what it has built.
 mode="$built/compiler-mode"
 flags+=(-Xswiftc "@$mode")
 mkdir -p "$built"
@@ -39,12 +39,15 @@ mkdir -p "$built"
 harmless="^warning: 'swift-distributed-tracing': found 1 file(s) which are unhandled"
 build() { { "$swift" build "${flags[@]}" "$@" 2>&1 >&3 | sed --unbuffered "/$harmless/,+1d" >&2; } 3>&1; }
 
-if [[ "${1:-}" == --build-tests && ! -e "$built/has-all-tests" ]]; then
+product="$*${HOLDFAST_SUITE:-}"
+was_built="$built/has${product//[^[:alnum:]]/-}"
+# The build of all tests includes every product.
+if [[ ! -e "$was_built" && ! -e "$built/has--build-tests" ]]; then
     echo "-whole-module-optimization -no-emit-module-separately-wmo -disable-batch-mode -num-threads $(nproc)" >"$mode"
     # A later build would trust these records, and link the objects of both kinds together.
     find "$built" -maxdepth 2 -name '*.priors' -delete
     build "$@" | sed --unbuffered '/^remark: Incremental compilation has been disabled/d'
-    touch "$built/has-all-tests"
+    touch "$was_built"
 else
     : >"$mode"
     build "$@"
