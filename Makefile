@@ -8,11 +8,13 @@ SUBJECT ?= swift
 SECONDS_EACH ?= 2
 ROUNDS ?= 3
 FSYNC ?= never
+# Of make test-slow-short.
+MINUTES ?= 20
 # Of make install.
 PREFIX ?= /usr/local
 DESTDIR ?=
 # Of make test-release. test-install makes the packages.
-PARTS ?= test-slow test-upgrade test-pythons test-frameworks other-locks known-races test-service test-small-lock \
+PARTS ?= test-slow test-upgrade test-pythons test-frameworks other-locks test-service test-small-lock \
 	test-costs test-install test-docker
 # `make` lists these.
 EVERYDAY := demo build check test-core test-quick test test-python format docs bench package clean targets
@@ -72,8 +74,8 @@ test-slow: setup ## the rest: chaos, sweeps, loads under faults, other projects'
 	@scripts/test.sh --slow
 
 .PHONY: test-slow-short
-test-slow-short: setup ## CI's part of test-slow: brief chaos, the releases' data, transactions, races and chats
-	@scripts/test.sh --slow-short
+test-slow-short: setup ## as much of test-slow as fits into MINUTES=20, changed folders first; names the rest
+	@scripts/test.sh --slow --until $$((EPOCHSECONDS + $(MINUTES) * 60))
 
 .PHONY: test-core
 test-core: setup-program ## build and test only the rules of runs, without servers
@@ -83,7 +85,7 @@ test-quick: setup ## for everyday work: the rules for code, parsers, and a few s
 	@scripts/test.sh $(foreach suites,$(QUICK),--filter '^$(suites)')
 
 # scripts/test.sh makes these side by side, because each leaves a processor idle at times.
-.PHONY: test-programs test-packages test-slow-packages test-python-packages test-smoke test-model
+.PHONY: test-programs test-packages test-slow-packages test-python-packages test-model
 test-programs:
 	@scripts/build.sh --build-tests
 
@@ -97,9 +99,6 @@ test-slow-packages: test-packages
 
 test-python-packages:
 	@nice scripts/python-venv.sh
-
-test-smoke: test-programs
-	@scripts/chaos.sh smoke --quiet
 
 test-model:
 	@JOBS=1 docs/model/run.sh --short
@@ -225,6 +224,7 @@ check-format:
 
 check-scripts: setup-lint
 	@scripts/lint.sh
+	@python3 -B -m scripts.suites check
 
 check-types:
 	@scripts/python-tests.sh --types

@@ -2,8 +2,7 @@
 # Builds and runs the tests. The last line says how many ran; the exit status is that of the tests.
 #
 #   scripts/test.sh                      the model and all tests but the slow ones (`make test`)
-#   scripts/test.sh --slow               the chaos battery, the slow tests, and other servers (`make test-slow`)
-#   scripts/test.sh --slow-short         the part of those that CI has time for (`make test-slow-short`)
+#   scripts/test.sh --slow [NAME...]     the slow suites, or those whose names contain a NAME (`make test-slow`)
 #   scripts/test.sh --filter TidyTests   the tests that these arguments choose, as for `swift test`
 #   scripts/test.sh --suite NAME [...]   one suite, for which only the modules that it needs are built (`make test-core`)
 set -euo pipefail
@@ -13,6 +12,7 @@ swift="${SWIFT:-swift}"
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=
 # A test that forgets to name its servers must fail, and not leave some running.
 export HOLDFAST_EMBEDDED=off
+tests="$("$swift" build --show-bin-path)/holdfastPackageTests.xctest"
 
 case "${1:-}" in
     "")
@@ -20,12 +20,8 @@ case "${1:-}" in
         make --no-print-directory --jobs=3 test-programs test-packages test-model test-python-packages
         ;;
     --slow)
-        battery=slow
-        make --no-print-directory --jobs=3 test-smoke test-slow-packages test-python-packages
-        ;;
-    --slow-short)
-        battery=short
-        make --no-print-directory --jobs=3 test-smoke test-packages test-python-packages
+        make --no-print-directory --jobs=3 test-programs test-slow-packages test-python-packages
+        exec python3 -m scripts.suites slow "$tests" "${@:2}"
         ;;
     --suite)
         battery=chosen
@@ -48,7 +44,6 @@ trap 'for job in "${jobs[@]}"; do kill -- "-$job" 2>/dev/null || true; done; rm 
 
 # Runs tests one after the other: they start servers and workers by the dozen, and starving each other is not what they
 # test. The program is called by itself, as `swift test` would, of which only one at a time may use a build directory.
-tests="$("$swift" build --show-bin-path)/holdfastPackageTests.xctest"
 lane() {
     local name="$1" status=0 began=$SECONDS
     shift
@@ -66,85 +61,34 @@ start() {
     jobs+=($!)
 }
 
-# Waits for all jobs, or for all but the first $1.
 finish() {
-    for job in "${jobs[@]:${1:-0}}"; do wait "$job" || status=$?; done
-    jobs=("${jobs[@]:0:${1:-0}}")
+    for job in "${jobs[@]}"; do wait "$job" || status=$?; done
+    jobs=()
 }
 
 # Most tests wait for servers, leases and timers, so several lanes at a time need little longer than one. The last lane
 # runs what no other lane takes, so that no test is forgotten.
 lanes=('Holdfast(Commands|Chaos|AgentFiles|HTTP|MCP|Resources)Tests|TidyTests'
     'Holdfast(Locks|Documents|Redis)Tests|ReleasedTests')
-# The lanes of the tags in Tests/Support/TestTags.
-sensitive=(slowLocks slowRuns slowJobs)
-busy=(slowLoads slowPeers)
-declare -A tagged
-skipped=()
-if [[ "$battery" != chosen ]]; then
-    "$tests" --testing-library swift-testing --list-tests | scripts/test-lanes.py Tests >"$output/tags"
-    while read -r tag filter; do tagged[$tag]="$filter"; done <"$output/tags"
-    for tag in alone "${sensitive[@]}" "${busy[@]}"; do skipped+=(--skip "${tagged[$tag]}"); done
-fi
-
-other_versions() {
-    local status=0
-    scripts/other-servers.sh short || status=$?
-    scripts/test-frameworks.sh --short || status=$?
-    return "$status"
-}
-
-# This lane of the busy ones is the shorter, so it also takes Python's chaos.
-peers_and_chaos() {
-    local status=0
-    lane slowPeers --filter "${tagged[slowPeers]}" || status=$?
-    scripts/python-tests.sh --slow "$PWD"/clients/python/tests/frameworks/test_c*.py >"$output/chaos" 2>&1 || status=$?
-    return "$status"
-}
 
 status=0
 case "$battery" in
     usual)
-        start lane alone --filter "${tagged[alone]}"
+        python3 -m scripts.suites filters "$tests" >"$output/filters"
+        { read -r alone && read -r tagged; } <"$output/filters"
+        start lane alone --filter "$alone"
         finish
         others=()
         for modules in "${lanes[@]}"; do
-            start lane "${#jobs[@]}" --filter "^($modules)\." "${skipped[@]}"
+            start lane "${#jobs[@]}" --filter "^($modules)\." --skip "$tagged"
             others+=(--skip "^($modules)\.")
         done
-        start lane "${#jobs[@]}" "${others[@]}" "${skipped[@]}"
+        start lane "${#jobs[@]}" "${others[@]}" --skip "$tagged"
         start scripts/python-tests.sh --core >"$output/python" 2>&1
-        ;;
-    slow)
-        # This check has no time limit, so it takes only the processor time that the tests leave.
-        start nice -n 19 scripts/api-docs.sh --check >"$output/api" 2>&1
-        for tag in "${sensitive[@]}"; do start lane "$tag" --filter "${tagged[$tag]}"; done
-        finish 1
-        start lane slowLoads --filter "${tagged[slowLoads]}"
-        start peers_and_chaos
-        # The slow Python tests would take twice as long as any lane, so they run in two halves.
-        start scripts/python-tests.sh --slow "$PWD"/clients/python/tests/frameworks/test_[abd-s]*.py \
-            >"$output/frameworks" 2>&1
-        start scripts/python-tests.sh --slow --ignore-glob '*/frameworks/test_[a-s]*' >"$output/python" 2>&1
-        start other_versions >"$output/servers" 2>&1
-        ;;
-    short)
-        folder="$PWD/clients/python/tests"
-        start lane searches --filter '\.(CallSearch|StepCrash)Tests/'
-        start scripts/python-tests.sh --slow "$folder"/frameworks/test_{released_*,docstrings,framework_versions}.py \
-            "$folder"/frameworks/test_{whole_answers,framework_conflicts,web_{branches,endings,graphs,search}}.py \
-            "$folder"/frameworks/test_{readme_examples,tutorial,web}.py \
-            "$folder"/frameworks/suite/test_kept_state.py >"$output/frameworks" 2>&1
-        start scripts/python-tests.sh --slow "$folder"/races/test_race_{clients,guide,limits,mistakes}.py \
-            "$folder"/frameworks/test_{strict_*,anomalies,shared_state_guide,outbox,database_conditions}.py \
-            "$folder"/frameworks/test_{transactions,transaction_restores,support_example,effect_transactions}.py \
-            >"$output/python" 2>&1
         ;;
     chosen) lane 0 "$@" || status=$? ;;
 esac
 finish
-[[ "$battery" != slow ]] || cat "$output/api" "$output/chaos" "$output/frameworks" "$output/servers"
-[[ "$battery" != short ]] || cat "$output/frameworks"
 [[ "$battery" == chosen ]] || cat "$output/python" "$output/times"
 
 # What failed, once more: where it happened is thousands of lines above.

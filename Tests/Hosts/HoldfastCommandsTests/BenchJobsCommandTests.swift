@@ -7,7 +7,7 @@ import TestWorld
 import Testing
 
 /// `holdfast bench jobs`, as a user runs it.
-@Suite("The bench command, of jobs", .serialized, .timeLimit(.minutes(2)), .tags(.slowJobs))
+@Suite("The bench command, of jobs", .serialized, .timeLimit(.minutes(2)), .tags(.slow))
 struct BenchJobsCommandTests {
     private struct Report: Decodable {
         struct Spans: Decodable {

@@ -8,7 +8,7 @@ import Testing
 @testable import HoldfastCommands
 
 /// `holdfast cluster doctor` and `holdfast cluster admit`, as an operator runs them.
-@Suite(.serialized, .timeLimit(.minutes(3)), .tags(.slowJobs)) struct ClusterDoctorTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .tags(.slow)) struct ClusterDoctorTests {
     private func withNodes(
         _ count: Int, _ body: (LocalCluster, [String]) async throws -> Void
     ) async throws {

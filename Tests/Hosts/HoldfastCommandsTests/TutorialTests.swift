@@ -2,7 +2,7 @@ import TestTags
 import Testing
 
 /// The commands of docs/agent-files/first-agent.md print what the page shows, which includes the number of payments.
-@Suite(.timeLimit(.minutes(5)), .tags(.slowLoads)) struct TutorialTests {
+@Suite(.timeLimit(.minutes(5)), .tags(.heavy)) struct TutorialTests {
     @Test func eachRunPaysOnce() async throws {
         let session = try await PageSession(page: "docs/agent-files/first-agent.md")
         #expect(session.missingLines == [], "\(session.output)")

@@ -8,7 +8,7 @@ import TestTags
 import TestWorld
 import Testing
 
-@Suite("Workers that share only the store", .timeLimit(.minutes(5)), .tags(.slowPeers))
+@Suite("Workers that share only the store", .timeLimit(.minutes(5)), .tags(.heavy))
 struct SlowSeveralMachinesTests {
     @Test func allWorkersHaveTheSameFacts() async throws {
         try await Site.with { site in

@@ -5,7 +5,7 @@ import TestTags
 import Testing
 
 /// The demonstration as its user runs it: the real program, real processes, real signals.
-@Suite(.serialized, .tags(.slowLoads)) struct DemoTests {
+@Suite(.serialized, .tags(.heavy)) struct DemoTests {
     private struct Report: Decodable {
         struct Line: Decodable {
             var what: String

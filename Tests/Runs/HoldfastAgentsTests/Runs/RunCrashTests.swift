@@ -27,7 +27,7 @@ import Testing
 
     @Test(.tags(.alone)) func aKillAroundAnEffectRepeatsNone() async throws { try await Self.sweep(Self.effects) }
 
-    @Test(.tags(.slowRuns)) func aKillAroundAWriteRepeatsNoEffect() async throws { try await Self.sweep(Self.writes) }
+    @Test(.tags(.slow)) func aKillAroundAWriteRepeatsNoEffect() async throws { try await Self.sweep(Self.writes) }
 
     private static func sweep(_ moments: [Moment]) async throws {
         try await PurchaseFixture.with { fixture in

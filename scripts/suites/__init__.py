@@ -1,0 +1,1 @@
+"""Knows which command runs each test, and runs the slow suites."""
