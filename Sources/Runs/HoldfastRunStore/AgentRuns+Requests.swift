@@ -33,7 +33,7 @@ extension AgentRuns {
         else { return nil }
         for call in (request.steps ?? []).joined().reversed() {
             guard case .succeeded(let result)? = call.outcome else { continue }
-            if Publications.mark(of: call.wanted, result: result) == "!\(id)" { return RunReply(result) }
+            if Publications.mark(of: call.wanted, result: result) == .repliesTo(id) { return RunReply(result) }
             if !call.wanted.awaitedEvents.isEmpty, result["request"]?.string == id { return nil }
         }
         throw .wrongState("the run \(run) is a copy of one that has received \(name.excerpt): ask that for the reply")

@@ -156,18 +156,30 @@ public struct AgentRuns: Sendable {
         let sent: Instant = client.runtime.now
         let digest: String = RunNames.digest(request.identity.text)
         let trace: [UInt8] = request.startTrace(of: id)
-        let eventKeys = RedisArgument(request.eventKeys.joined(separator: " "))
         let reply = try await store.write(RunScripts.create) { sealer in
-            [
-                RedisArgument(id), RedisArgument(digest),
-                RedisArgument(RunNames.stem(of: id)), RedisArgument(execution), RedisArgument(queue.text),
-                RedisArgument(retention.wholeSeconds), RedisArgument(request.thread ?? ""),
-                RedisArgument(policy.rawValue), RedisArgument(request.parent ?? ""), RedisArgument(request.agent),
-                sealer.entry(.created(request), of: id), sealer.entry(cancellation, of: id),
-                RedisArgument(trace), RedisArgument(webhook ?? ""),
-                request.inherited == nil ? 0 : 1, sealer.secrets(request.context.secrets), RedisArgument(reservation),
-                RedisArgument(isDrawn ? 1 : request.isUnnamed ? 2 : 0), eventKeys,
-            ] + sealer.attachments(request.attachments, of: id)
+            RunScripts.Create.arguments {
+                switch $0 {
+                case .id: RedisArgument(id)
+                case .agent: RedisArgument(request.agent)
+                case .digest: RedisArgument(digest)
+                case .stem: RedisArgument(RunNames.stem(of: id))
+                case .execution: RedisArgument(execution)
+                case .home: RedisArgument(queue.text)
+                case .keep: RedisArgument(retention.wholeSeconds)
+                case .name: RedisArgument(request.thread ?? "")
+                case .policy: RedisArgument(policy.rawValue)
+                case .parent: RedisArgument(request.parent ?? "")
+                case .trace: RedisArgument(trace)
+                case .webhook: RedisArgument(webhook ?? "")
+                case .secrets: sealer.secrets(request.context.secrets)
+                case .isOfCall: request.inherited == nil ? 0 : 1
+                case .firstEntry: sealer.entry(.created(request), of: id)
+                case .cancellation: sealer.entry(cancellation, of: id)
+                case .reservation: RedisArgument(reservation)
+                case .idOrigin: isDrawn ? "drawn" : request.isUnnamed ? "generated" : "chosen"
+                case .eventKeys: RedisArgument(request.eventKeys.joined(separator: " "))
+                }
+            } + sealer.attachments(request.attachments, of: id)
         } answering: { kind, archived in
             guard kind == .run, archived.name == id else { return nil }
             if archived.fields[RunField.digest.rawValue]?.text != digest { return .array([.status("other")]) }

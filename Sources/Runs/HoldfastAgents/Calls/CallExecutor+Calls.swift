@@ -285,19 +285,20 @@ extension CallExecutor {
         try await leave(index, order)
     }
 
-    /// Records an event about a call, with the mark that ``RunScripts/append`` needs for it.
+    /// Records an event about a call, with the marks that ``RunScripts/append`` needs for it.
     mutating func note(_ entry: JournalEvent, _ index: Int) async throws(RunError) {
         let place: CallPlace = state.calls.place(index)
-        var mark: String = ""
+        var marks: [EntryMark] = []
         switch (entry.event, state.calls[index].stage) {
-        case (.asked, _), (.ended, .asking): mark = "\(place)"
+        case (.asked, _): marks = [.opensQuestion(place)]
+        case (.ended, .asking): marks = [.closesQuestion(place)]
         case (.deferred(_, let wait, _), _):
-            mark = try await store.follow(wait, for: run, at: place)
+            marks = try await store.follow(wait, for: run, at: place)
             polled.reset(place)
         default: break
         }
         if case .asked = entry.event { await flushOutput() }
-        record(entry, mark: mark)
+        record(entry, marks: marks)
         // Nothing stays locked while a person thinks.
         if case .asked = entry.event { await host.locks.endTurn() }
     }

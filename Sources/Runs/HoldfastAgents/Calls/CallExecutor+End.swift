@@ -10,7 +10,7 @@ extension CallExecutor {
     ///   - marks: Further marks for the last entry.
     /// - Returns: nil if nothing was written, because a message or a cancellation may have arrived.
     mutating func finish(
-        _ wanted: RunEnd, _ orders: [CallOrder], isPure: (String) -> Bool, marks: [String] = [],
+        _ wanted: RunEnd, _ orders: [CallOrder], isPure: (String) -> Bool, marks: [EntryMark] = [],
         memory: (State) async throws(RunError) -> String? = { _ in nil }
     ) async throws(RunError) -> RunStatus? {
         await flushOutput()
@@ -36,12 +36,12 @@ extension CallExecutor {
         var finished: State = state
         finished.apply(last, at: runtime.wallTime)
         let memory: String? = try await memory(finished)
-        let questions: String = (state.calls.openQuestions.map(\.description) + marks).joined(separator: " ")
-        var events: [(event: RunEvent, mark: String)] = [(last, questions)]
+        let questions = state.calls.openQuestions.map(EntryMark.closesQuestion)
+        var events: [(event: RunEvent, marks: [EntryMark])] = [(last, questions + marks)]
         if !state.calls.reads.isEmpty, state.request?.thread != nil || state.request?.parent != nil {
             // The next run of the thread may not see the results of code that has failed, so older reads stay.
             let isSeen: Bool = memory != nil || end.status == .completed
-            events.insert((.carried(try await carriedReads()), isSeen ? "HSET" : "HSETNX"), at: 0)
+            events.insert((.carried(try await carriedReads()), [.carriesReads(replacing: isSeen)]), at: 0)
         }
         let answer: RunJournal.Answer = try await journal.finish(
             events, as: end.status, memory: memory, successor: successor, summary: state.summary)

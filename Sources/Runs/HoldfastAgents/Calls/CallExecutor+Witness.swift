@@ -72,7 +72,7 @@ extension CallExecutor {
                 var question: RunQuestion = state.calls.question(
                     context.index, orders[context.index], .unknownOutcome(loss.message))
                 question.lostActivations = loss.activations
-                record(.asked(place, question), mark: "\(place)")
+                record(.asked(place, question), marks: [.opensQuestion(place)])
             } else {
                 record(.deferred(place, wait, attempt: context.attempt))
             }

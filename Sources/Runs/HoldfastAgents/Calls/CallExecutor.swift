@@ -104,16 +104,16 @@ struct CallExecutor<State: RunProjection>: Sendable {
     }
 
     /// Applies an event, and writes it with the next commit.
-    mutating func record(_ event: RunEvent, mark: String = "") { record(JournalEvent(event), mark: mark) }
+    mutating func record(_ event: RunEvent, marks: [EntryMark] = []) { record(JournalEvent(event), marks: marks) }
 
-    mutating func record(_ entry: JournalEvent, mark: String = "") {
+    mutating func record(_ entry: JournalEvent, marks: [EntryMark] = []) {
         if !journal.hasPending { writeTime = runtime.now.advanced(by: Self.writeDelay) }
         state.apply(entry.event, at: runtime.wallTime, details: entry.details)
-        var mark: String = mark
+        var marks = marks
         if case .ended(let place, .succeeded(let result), _) = entry.event {
-            mark = Publications.mark(of: state.calls[place].wanted, result: result) ?? mark
+            if let mark = Publications.mark(of: state.calls[place].wanted, result: result) { marks.append(mark) }
         }
-        journal.add(entry, mark: mark)
+        journal.add(entry, marks: marks)
         switch entry.event {
         case .planned, .joined: codeOutput.release()
         default: stream.advance(to: state.progress)

@@ -35,9 +35,7 @@ extension AgentRuns {
     /// Like ``reopen(_:turns:by:)``, for a caller that executes the run and so sees its end. The code of a run that was
     /// undone then fails as before, and the caller gets that error.
     package func reactivate(_ run: String, turns: Int = AgentLimits().turns, by: String) async throws(RunError) {
-        let reply: RedisReply = try await store.holding(run).write(RunScripts.reopen, isIdempotent: false) {
-            [RedisArgument(run), $0.entry(.reopened(turns: turns, by: by), of: run)]
-        }
+        let reply: RedisReply = try await store.holding(run).reopen(run, with: .reopened(turns: turns, by: by))
         switch (reply.array?.first?.text, reply.array?.last?.text ?? "") {
         case ("ok", _): Audit.record(.resume, run: run, by: by)
         case ("none", _): throw Self.notFound(run)
@@ -65,7 +63,7 @@ extension AgentRuns {
             throw Self.notFound(run)
         }
         if record.status.isOver, let thread = record.thread { try await store.forget(run, in: thread) }
-        let reply = try await store.callGated(RunScripts.remove, [RedisArgument(run)])
+        let reply = try await store.remove(run)
         if reply.text != "ok", reply.text != "none" {
             throw .wrongState("the run \(run) is \(reply.text ?? ""): cancel it first")
         }

@@ -80,7 +80,7 @@ extension AgentRuns {
                 }
                 try await store.forgetCheckpoints(of: run)
                 erasure.jobs += try await deleteJobs(of: run, in: store)
-                if try await store.callGated(RunScripts.remove, [RedisArgument(run)]).text == "ok" { erasure.runs += 1 }
+                if try await store.remove(run).text == "ok" { erasure.runs += 1 }
                 _ = try await store.call(RunIndexScript.update, [RedisArgument(run)])
             }
         }

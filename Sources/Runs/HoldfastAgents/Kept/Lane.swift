@@ -12,8 +12,8 @@ final class Lane: Sendable {
     var isUsed: Bool { hasMark.load(ordering: .acquiring) }
 
     /// The mark of an entry `waiting`, after which the run returns here.
-    func mark(for worker: String) -> String {
+    func mark(for worker: String) -> EntryMark {
         hasMark.store(true, ordering: .releasing)
-        return "\(name) \(worker)"
+        return .returnsTo(lane: name, worker: worker)
     }
 }

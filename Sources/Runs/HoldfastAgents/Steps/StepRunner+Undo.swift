@@ -77,7 +77,8 @@ extension StepRunner {
                 isInDoubt
                 ? .unknown("the run ended before a person had found out") : .failed("the run ended without an answer")
             let end: RunEvent = .ended(place, outcome, spent: TokenUsage())
-            executor.record(JournalEvent(end, details: CallDetails(mayHaveTakenEffect: isInDoubt)), mark: "\(place)")
+            executor.record(
+                JournalEvent(end, details: CallDetails(mayHaveTakenEffect: isInDoubt)), marks: [.closesQuestion(place)])
         }
     }
 

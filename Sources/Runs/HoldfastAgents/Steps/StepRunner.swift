@@ -80,7 +80,7 @@ struct StepRunner: Sendable {
             if causeOfUndo(wanted)?.status == .cancelled { end.unused = leftOut }
             end.unused += exchange(&end.unread, with: [])
             if end.status == .completed, end.next == nil { try await forwardLateEvents() }
-            let marks: [String] = end.next == nil ? [] : executor.state.publications.marksOfOpenRequests
+            let marks = end.next == nil ? [] : executor.state.publications.marksOfOpenRequests
             if let status = try await executor.finish(end, source.orders, isPure: { purity[$0] == true }, marks: marks)
             {
                 return .over(status)

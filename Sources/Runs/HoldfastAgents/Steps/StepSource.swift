@@ -90,7 +90,7 @@ struct StepSource: CallSource {
     /// Records the answers that the code has got from its models.
     func takeTurns(_ executor: inout CallExecutor<StepState>) {
         for turn in channel?.takeTurns() ?? [] where !executor.state.turns.contains(turn.key) {
-            executor.record(.reported(turn.masked(by: executor.mask)), mark: "turn")
+            executor.record(.reported(turn.masked(by: executor.mask)), marks: [.keepsJobs])
             turn.trace()
         }
     }

@@ -137,9 +137,7 @@ extension AgentRuns {
         do throws(RunError) {
             if try await start(request, id: id).isNew || generation == 0 { return }
             let event: RunEvent = .reopened(turns: AgentLimits().turns, by: "the run \(request.parent ?? "")")
-            reply = try await store.holding(id).write(RunScripts.reopen) {
-                [RedisArgument(id), $0.entry(event, of: id), RedisArgument(generation)]
-            }
+            reply = try await store.holding(id).reopen(id, with: event, generation: generation)
         } catch {
             if case .store = error { throw error }
             if case .otherRequest = error, generation > 0 {

@@ -63,8 +63,7 @@ extension AgentRuns {
         handlers.urgent.insert(queue.callbacks)
         handlers.register(RunScripts.alarmFunction) { (call: AlarmCall, context: JobContext) in
             try await Self.untilStored {
-                _ = try await store.part(of: context).locate(call.run)
-                    .call(RunScripts.wake, [RedisArgument(call.run), RedisArgument(call.alarm)])
+                try await store.part(of: context).locate(call.run).wake(call.run, alarm: call.alarm)
             }
         }
         handlers.register(RunScripts.vacateFunction) { (call: VacateCall, context: JobContext) in

@@ -17,7 +17,9 @@ package struct Publications: Sendable {
     }
 
     /// For the end of a run that continues as a new one, where no code can reply to these any more.
-    package var marksOfOpenRequests: [String] { requests.filter { !$0.value }.keys.sorted().map { "!\($0)" } }
+    package var marksOfOpenRequests: [EntryMark] {
+        requests.filter { !$0.value }.keys.sorted().map(EntryMark.repliesTo)
+    }
 
     mutating func add(_ call: CallTable.Call) {
         guard case .succeeded(let result)? = call.outcome else { return }
@@ -37,9 +39,9 @@ package struct Publications: Sendable {
     }
 
     /// The mark for the end of a step. Nil if it tells others nothing.
-    package static func mark(of call: ToolCall, result: JSONValue) -> String? {
-        if let name = call.publishedName { return "=\(name)" }
+    package static func mark(of call: ToolCall, result: JSONValue) -> EntryMark? {
+        if let name = call.publishedName { return .publishes(name) }
         let isAcknowledged: Bool = !call.awaitedEvents.isEmpty && !call.leavesReplyToCode
-        return (isAcknowledged ? result["request"]?.string : call.repliedRequest).map { "!\($0)" }
+        return (isAcknowledged ? result["request"]?.string : call.repliedRequest).map(EntryMark.repliesTo)
     }
 }

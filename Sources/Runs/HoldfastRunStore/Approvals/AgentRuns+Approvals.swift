@@ -78,12 +78,16 @@ extension RunStore {
             throw .invalid("\(approval) is not the id of a question, which has the form RUN:STEP:INDEX")
         }
         let digest = RunNames.digest(decision.identity)
-        let reply = try await write(RunScripts.decide) {
-            [
-                RedisArgument(run), RedisArgument("\(place)"), RedisArgument(digest),
-                $0.entry(.decided(place, decision), of: run),
-                RedisArgument(time.microseconds),
-            ]
+        let reply = try await write(RunScripts.decide) { sealer in
+            RunScripts.Decide.arguments {
+                switch $0 {
+                case .id: RedisArgument(run)
+                case .place: RedisArgument("\(place)")
+                case .digest: RedisArgument(digest)
+                case .data: sealer.entry(.decided(place, decision), of: run)
+                case .askedAt: RedisArgument(time.microseconds)
+                }
+            }
         }
         switch reply.text {
         case "decided": return

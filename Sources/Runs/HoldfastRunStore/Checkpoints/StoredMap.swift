@@ -28,7 +28,7 @@ package struct StoredMap: Sendable {
         try await store.callGated(script, [RedisArgument(name)] + arguments, isIdempotent: isIdempotent)
     }
 
-    /// Runs a script that stores values. ``StoreCipher/guardLua(ids:key:)`` must follow ``lua`` in it.
+    /// Runs a script that stores values. ``StoreCipher/guardLua(key:)`` must follow ``lua`` in it.
     /// - Parameter arguments: Gets a function that gives the value of a key its stored form.
     package func write(
         _ script: RedisScript,

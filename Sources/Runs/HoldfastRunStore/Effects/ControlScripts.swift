@@ -16,7 +16,7 @@ import HoldfastValues
 package enum ControlScripts {
     /// A part of ``RunScripts/append``. A test removes it, and shows what happens without it.
     package static let guardLua: String = """
-        if status == '' and ARGV[9] ~= '' and ARGV[9] ~= '=' .. field(P .. ':hf:controls', 'digest') then
+        if knownControls ~= 'any' and knownControls ~= field(P .. ':hf:controls', 'digest') then
           return { 'controls', field(P .. ':hf:controls', 'data') }
         end
         """

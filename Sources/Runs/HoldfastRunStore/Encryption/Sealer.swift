@@ -12,7 +12,7 @@ package struct Sealer: Sendable {
 
     package let ring: KeyRing?
 
-    /// For ``StoreCipher/guardLua(ids:key:)``.
+    /// For ``StoreCipher/guardLua(key:)``.
     package var keyIDs: RedisArgument { RedisArgument(ring?.ids.joined(separator: " ") ?? "") }
 
     package func seal(_ bytes: [UInt8], for context: EncryptionContext, as form: SealedForm) -> RedisArgument {

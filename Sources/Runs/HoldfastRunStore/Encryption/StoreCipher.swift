@@ -19,15 +19,12 @@ package struct StoreCipher: Sendable {
     }
 
     /// Lua: ends a script for ``writing(_:)`` unless the writer has the store's keys.
-    /// - Parameters:
-    ///   - ids: An expression for ``Sealer/keyIDs``.
-    ///   - key: An expression for the name of the store's record.
-    package static func guardLua(ids: String = "table.remove(ARGV)", key: String = "ARGV[1] .. ':hf:encryption'")
-        -> String
-    {
+    /// It takes ``Sealer/keyIDs`` from the end of ARGV.
+    /// - Parameter key: An expression for the name of the store's record.
+    package static func guardLua(key: String = "ARGV[1] .. ':hf:encryption'") -> String {
         """
         do
-          local own, recorded = \(ids), redis.call('GET', \(key)) or ''
+          local own, recorded = table.remove(ARGV), redis.call('GET', \(key)) or ''
           local function has(list, other) return other ~= '' and string.find(list, string.sub(other, -8), 1, true) end
           if own ~= recorded and not (has(own, recorded) and has(recorded, own)) then
             return redis.error_reply('\(refusalWord) the store has other keys')
@@ -42,7 +39,7 @@ package struct StoreCipher: Sendable {
         do { return Sealer(ring: try source.ring()) } catch { throw failure(error) }
     }
 
-    /// Runs a script with ``guardLua(ids:key:)``. If the script refuses the keys, this brings the process or the store
+    /// Runs a script with ``guardLua(key:)``. If the script refuses the keys, this brings the process or the store
     /// up to date, and runs it again.
     package func writing(
         isolation: isolated (any Actor)? = #isolation, _ body: (Sealer) async throws(RunError) -> RedisReply
@@ -135,7 +132,7 @@ package struct StoreCipher: Sendable {
 extension RunStore {
     package var cipher: StoreCipher { StoreCipher(self) }
 
-    /// Runs a script that begins with ``ArchiveGate/lua`` and ``StoreCipher/guardLua(ids:key:)``.
+    /// Runs a script that begins with ``ArchiveGate/lua`` and ``StoreCipher/guardLua(key:)``.
     package func write(
         _ script: RedisScript, isIdempotent: Bool = true, _ arguments: (Sealer) -> [RedisArgument],
         answering: ((ArchiveKind, ArchivedItem) -> RedisReply?)? = nil

@@ -25,6 +25,6 @@ package struct JobWatch: Codable, Sendable {
         }
         let queue: Queue = Queue(context.queue, client: store.client, keys: store.keys)
         if try await queue.fetch(try JobID(job))?.status.isFinal == false { return }
-        _ = try await holder.call(RunScripts.wake, [RedisArgument(run), ""])
+        try await holder.wake(run)
     }
 }

@@ -15,6 +15,8 @@ package struct RunJournal: Sendable {
         case news
     }
 
+    private typealias MarkedEvent = (event: JournalEvent, marks: [EntryMark])
+
     /// What changes together with the new entries.
     private struct Change: Sendable {
         var status: RunStatus?
@@ -56,8 +58,8 @@ package struct RunJournal: Sendable {
     package private(set) var token: Int64?
     /// The time of the first write, by the store's clock. Nil also if its first reply was lost.
     package private(set) var began: WallTime?
-    /// The mark of the next entry `waiting`, if this process keeps the execution; see ``RunScripts/append``.
-    package var keeper: String?
+    /// The mark of the next entry `waiting`, if this process keeps the execution.
+    package var keeper: EntryMark?
     /// About the size of the journal in the store.
     package var bytes: Int = 0
     /// How many entries the workers of the run have written.
@@ -77,7 +79,7 @@ package struct RunJournal: Sendable {
     package private(set) var controls: EffectControls
     package var effects = EffectTerms()
     private var lastReply: Instant = Instant(nanoseconds: 0)
-    private var pending: [(event: JournalEvent, mark: String)] = []
+    private var pending: [MarkedEvent] = []
 
     /// The execution of the run's job. A worker may write while it holds the lease of this execution.
     package struct Activation: Sendable {
@@ -127,8 +129,7 @@ package struct RunJournal: Sendable {
     }
 
     /// Collects an event for the next ``commit``.
-    /// - Parameter mark: See ``RunScripts/append``.
-    package mutating func add(_ event: JournalEvent, mark: String = "") { pending.append((event, mark)) }
+    package mutating func add(_ event: JournalEvent, marks: [EntryMark] = []) { pending.append((event, marks)) }
 
     /// Writes the collected events, and returns new entries that people and other runs have written.
     ///
@@ -146,7 +147,7 @@ package struct RunJournal: Sendable {
         unlessWoken events: [JournalEvent], checksControls: Bool, summary: RunSummary
     ) async throws(RunError) -> Answer {
         try await write(
-            adding: events.map { ($0, "") }, Change(mostWakes: wakes, checksControls: checksControls), summary)
+            adding: events.map { ($0, []) }, Change(mostWakes: wakes, checksControls: checksControls), summary)
     }
 
     /// Asks whether ``controls`` are current, and gets the newer ones if they are not.
@@ -166,18 +167,18 @@ package struct RunJournal: Sendable {
         _ event: RunEvent, until due: WallTime?, after known: Int? = nil, summary: RunSummary
     ) async throws(RunError) -> Answer {
         let change = Change(status: .waiting, due: [due, deadline].compactMap(\.self).min(), mostWakes: known ?? wakes)
-        return try await leave(adding: [(JournalEvent(event), keeper ?? "")], change, summary)
+        return try await leave(adding: [(JournalEvent(event), keeper.map { [$0] } ?? [])], change, summary)
     }
 
     /// Writes the end of the run, together with the collected events.
-    /// - Parameter last: The last events with their marks; see ``RunScripts/append``.
+    /// - Parameter last: The last events with their marks.
     package mutating func finish(
-        _ last: [(event: RunEvent, mark: String)], as status: RunStatus, memory: String?, successor: Successor?,
+        _ last: [(event: RunEvent, marks: [EntryMark])], as status: RunStatus, memory: String?, successor: Successor?,
         summary: RunSummary
     ) async throws(RunError) -> Answer {
         // A message or a cancellation either reaches the run, or its sender gets an error.
         let change: Change = Change(status: status, memory: memory, mostWakes: wakes, successor: successor)
-        let answer: Answer = try await leave(adding: last.map { (JournalEvent($0.event), $0.mark) }, change, summary)
+        let answer: Answer = try await leave(adding: last.map { (JournalEvent($0.event), $0.marks) }, change, summary)
         if case .written = answer, case .finished(let end)? = last.last?.event { ended(end) }
         return answer
     }
@@ -214,7 +215,7 @@ package struct RunJournal: Sendable {
 
     /// Makes the last write of an activation.
     private mutating func leave(
-        adding more: [(event: JournalEvent, mark: String)], _ change: Change, _ summary: RunSummary
+        adding more: [MarkedEvent], _ change: Change, _ summary: RunSummary
     ) async throws(RunError) -> Answer {
         var hasLeft: Bool = false
         activation.setLeaving(true)
@@ -225,9 +226,9 @@ package struct RunJournal: Sendable {
     }
 
     private mutating func write(
-        adding more: [(event: JournalEvent, mark: String)], _ change: Change, _ summary: RunSummary
+        adding more: [MarkedEvent], _ change: Change, _ summary: RunSummary
     ) async throws(RunError) -> Answer {
-        let events: [(event: JournalEvent, mark: String)] = pending + more
+        let events: [MarkedEvent] = pending + more
         if events.isEmpty && change.status == nil { return .written }
         var effects: EffectTerms = effects
         for (entry, _) in events { effects.apply(entry.event, entry.effect) }
@@ -272,29 +273,43 @@ package struct RunJournal: Sendable {
 
     /// - Returns: the arguments of ``RunScripts/append``, and about the size of the entries.
     private func arguments(
-        of events: [(event: JournalEvent, mark: String)], _ change: Change, _ summary: RunSummary, _ sealer: Sealer
+        of events: [MarkedEvent], _ change: Change, _ summary: RunSummary, _ sealer: Sealer
     ) -> (arguments: [RedisArgument], size: Int) {
-        let condition: String = change.checksControls ? "=\(controls.digest)" : ""
-        let successor: String = change.successor.map { sealer.successor($0).text } ?? condition
-        var arguments: [RedisArgument] = [
-            RedisArgument(store.keys.prefix), RedisArgument(run), RedisArgument(activation.queue),
-            RedisArgument(activation.job), RedisArgument(activation.execution), RedisArgument(position),
-            change.mostWakes.map { RedisArgument($0) } ?? "", RedisArgument(change.status?.rawValue ?? ""),
-            change.due.map { RedisArgument($0.seconds) } ?? RedisArgument(successor), RedisArgument(summary.json.text),
-            sealer.seal(text: change.memory ?? "", for: .memory(ofThread: thread ?? ""), as: .text),
-            RedisArgument("\(most) \(retention.rule)"),
-        ]
+        var arguments: [RedisArgument] = [RedisArgument(store.keys.prefix)]
+        arguments += RunScripts.Append.arguments {
+            switch $0 {
+            case .id: RedisArgument(run)
+            case .queue: RedisArgument(activation.queue)
+            case .job: RedisArgument(activation.job)
+            case .execution: RedisArgument(activation.execution)
+            case .position: RedisArgument(position)
+            case .knownWakes: change.mostWakes.map { RedisArgument($0) } ?? ""
+            case .knownControls: change.checksControls ? RedisArgument(controls.digest) : "any"
+            case .status: RedisArgument(change.status?.rawValue ?? "")
+            case .due: change.due.map { RedisArgument($0.seconds) } ?? ""
+            case .successor: change.successor.map { RedisArgument(sealer.successor($0).text) } ?? ""
+            case .summary: RedisArgument(summary.json.text)
+            case .memory: sealer.seal(text: change.memory ?? "", for: .memory(ofThread: thread ?? ""), as: .text)
+            case .mostKept: RedisArgument(most)
+            case .retention: RedisArgument(retention.rule)
+            }
+        }
         var size: Int = 0
-        for (entry, mark) in events {
+        for (entry, marks) in events {
             let kind: String = entry.event.kind
             let (data, whole): (String, String) = movesLargeResults ? entry.stored : (entry.json.text, "")
             size += MemoryLayout<RunEntry>.stride + max(data.utf8.count, whole.utf8.count)
-            arguments += [
-                RedisArgument(kind), RedisArgument(sealer.entry(data, kind, of: run, entry.json)), RedisArgument(mark),
-                sealer.seal(text: whole, for: .file(of: run), as: .binary),
-            ]
+            arguments += RunScripts.Entry.arguments {
+                switch $0 {
+                case .kind: RedisArgument(kind)
+                case .data: RedisArgument(sealer.entry(data, kind, of: run, entry.json))
+                case .whole: sealer.seal(text: whole, for: .file(of: run), as: .binary)
+                case .marks: marks.isEmpty ? "" : RedisArgument(JSONValue.array(marks.map(\.json)).text)
+                }
+            }
         }
-        return (sealer.ring == nil ? arguments : arguments + [sealer.keyIDs], size)
+        arguments.append(sealer.keyIDs)
+        return (arguments, size)
     }
 
     private func ask(_ arguments: [RedisArgument]) async throws(RunError) -> RedisReply {

@@ -12,11 +12,14 @@ extension RunStore {
     /// - Returns: the status that the run had; nil if there is no such run.
     package func cancel(_ run: String, reason: String, by: String) async throws(RunError) -> RunStatus? {
         let end = RunEnd(cancelledBecause: reason)
-        let reply = try await write(RunScripts.cancel) {
-            [
-                RedisArgument(run), $0.entry(.cancelled(reason: reason, by: by), of: run),
-                $0.entry(.finished(end), of: run),
-            ]
+        let reply = try await write(RunScripts.cancel) { sealer in
+            RunScripts.Cancel.arguments {
+                switch $0 {
+                case .named: RedisArgument(run)
+                case .data: sealer.entry(.cancelled(reason: reason, by: by), of: run)
+                case .lastData: sealer.entry(.finished(end), of: run)
+                }
+            }
         }
         return reply.text.flatMap(RunStatus.init(rawValue:))
     }
@@ -42,10 +45,10 @@ extension RunStore {
     }
 
     /// Lets the end of a job wake the run. A time is passed to the store when the run begins to wait.
-    /// - Returns: the mark of the entry `deferred`, by which the store follows a run and cancels a job.
-    package func follow(_ wait: ToolWait, for run: String, at place: CallPlace) async throws(RunError) -> String {
+    /// - Returns: the marks of the entry `deferred`, by which the store follows a run and cancels a job.
+    package func follow(_ wait: ToolWait, for run: String, at place: CallPlace) async throws(RunError) -> [EntryMark] {
         if case .run(let other) = wait { return try await follow(run: other, for: run) }
-        guard case .job(let job, _) = wait, let home = try await home(of: run) else { return "" }
+        guard case .job(let job, _) = wait, let home = try await home(of: run) else { return [] }
         do {
             let (alarm, watch) = try Self.followers(of: run, at: place)
             var alarming = JobOptions(id: alarm, resultTTL: .span(.zero), description: "wakes agent run \(run)")
@@ -65,19 +68,19 @@ extension RunStore {
         } catch {
             throw RunError(error)
         }
-        return Self.isOwn(job, run, place) ? "job:\(job)" : ""
+        return Self.isOwn(job, run, place) ? [.ownsJob(job.text)] : []
     }
 
-    private func follow(run id: String, for run: String) async throws(RunError) -> String {
+    private func follow(run id: String, for run: String) async throws(RunError) -> [EntryMark] {
         let holder: RunStore = try await locate(id)
         // A script cannot follow a chain from a run that is in the archive.
         let other: String = hasArchiveURL ? try await holder.latest(of: id) : id
-        guard holder.client !== client, let home = try await home(of: run) else { return "run:\(other)" }
+        guard holder.client !== client, let home = try await home(of: run) else { return [.awaitsRun(other)] }
         let arguments: [RedisArgument] = [RedisArgument(other), RedisArgument(run), RedisArgument(home.text)]
         if try await holder.call(Self.awaitScript, arguments).integer == 0 {
-            _ = try await call(RunScripts.wake, [RedisArgument(run), ""])
+            try await wake(run)
         }
-        return ""
+        return []
     }
 
     private static func followers(of run: String, at place: CallPlace) throws(JobsError) -> (alarm: JobID, watch: JobID)

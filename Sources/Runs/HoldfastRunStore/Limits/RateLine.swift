@@ -115,7 +115,7 @@ extension RunStore {
         let reply: [RedisReply] = try await owner.call(script, [RedisArgument(name)] + more).array ?? []
         // A run that misses this is woken at its former turn.
         for run in reply.dropFirst().compactMap(\.text) {
-            _ = try? await locate(run).call(RunScripts.wake, [RedisArgument(run), ""])
+            try? await locate(run).wake(run)
         }
         return reply.first?.integer ?? 0
     }

@@ -42,8 +42,7 @@ extension AgentRuns {
         guard let record = try await store.record(of: info.id) else { return true }
         guard record.status.isOver, record.updated == info.updated else { return false }
         if let thread = record.thread { try await store.forget(info.id, in: thread) }
-        let reply: RedisReply = try await store.callGated(
-            RunScripts.remove, [RedisArgument(info.id), RedisArgument(info.updated.microseconds / 1000)])
+        let reply: RedisReply = try await store.remove(info.id, ifUnchangedSince: info.updated)
         _ = try? await store.listed([info.id])
         guard reply.text == "ok" || reply.text == "none" else { return false }
         if reply.text == "ok" { Audit.record(.delete, run: info.id) }

@@ -18,7 +18,7 @@ import Testing
                     try await journal.suspend(Self.waiting, until: nil, summary: RunSummary())
                 } else {
                     try await journal.finish(
-                        [(end, "")], as: .completed, memory: nil, successor: nil, summary: RunSummary())
+                        [(end, [])], as: .completed, memory: nil, successor: nil, summary: RunSummary())
                 }
             #expect(answer == .written)
         }

@@ -33,10 +33,15 @@ import Testing
             let agent = try Agent.scripted([tool("pay", CallLog(), approval: .always)], .init(calls: [.init("pay")]))
             #expect(try await fixture.run(agent).status == .waiting)
             let record = try #require(try await fixture.runs.store.first.record(of: "r"))
-            let late: [RedisArgument] = [
-                "rq", "r", "agents", "run-of-another", "0123", RedisArgument(record.owned), "", "", "", "{}", "", -1,
-                "answered", #"{"finish":"stop","heard":0}"#, "", "",
+            let given: [RunScripts.Append: RedisArgument] = [
+                .id: "r", .queue: "agents", .job: "run-of-another", .execution: "0123",
+                .position: RedisArgument(record.owned), .knownControls: "any", .summary: "{}",
             ]
+            let entry: [RunScripts.Entry: RedisArgument] = [.kind: "answered", .data: #"{"finish":"stop","heard":0}"#]
+            var late: [RedisArgument] = ["rq"]
+            late += RunScripts.Append.arguments { given[$0] ?? "" }
+            late += RunScripts.Entry.arguments { entry[$0] ?? "" }
+            late.append(try fixture.runs.store.first.cipher.sealer().keyIDs)
             let refused = try await fixture.client.run(RunScripts.append, keys: [], arguments: late)
             #expect(refused.array?.first?.text == "lost")
             let source = RunScripts.append.source

@@ -30,8 +30,8 @@ struct SearchMutant: Sendable, CustomStringConvertible {
         SearchMutant(
             description: "a child hides its unknown calls", rule: .once,
             change: (
-                RunScripts.append, "'data', ARGV[at + 1])",
-                #"'data', (string.gsub(ARGV[at + 1], '"effects":%b{}', '"effects":{}')))"#
+                RunScripts.append, "kind, 'at', micros, 'data', data)",
+                #"kind, 'at', micros, 'data', (string.gsub(data, '"effects":%b{}', '"effects":{}')))"#
             )),
         SearchMutant(
             description: "a cancel misses children", rule: .cancel,
@@ -51,8 +51,8 @@ struct SearchMutant: Sendable, CustomStringConvertible {
         SearchMutant(
             description: "a person's edit is dropped", rule: .truth,
             change: (
-                RunScripts.decide, "write(id, 'decided', ARGV[5])",
-                #"write(id, 'decided', (string.gsub(ARGV[5], '"arguments"', '"other"')))"#
+                RunScripts.decide, "write(id, 'decided', data)",
+                #"write(id, 'decided', (string.gsub(data, '"arguments"', '"other"')))"#
             )),
         SearchMutant(description: "a stopping worker goes on", rule: .shutdown),
         SearchMutant(description: "a look-up does not wait for late requests", rule: .once, haste: .waitsForNothing),
@@ -62,8 +62,8 @@ struct SearchMutant: Sendable, CustomStringConvertible {
     static let ofRaces = SearchMutant(
         description: "the journal forgets a call's claims", rule: .fresh,
         change: (
-            RunScripts.append, "'data', ARGV[at + 1])",
-            #"'data', (string.gsub(ARGV[at + 1], '"claims":%b[]', '"claims":["0"]')))"#
+            RunScripts.append, "kind, 'at', micros, 'data', data)",
+            #"kind, 'at', micros, 'data', (string.gsub(data, '"claims":%b[]', '"claims":["0"]')))"#
         ))
 
     static let ofLimits = SearchMutant(
@@ -72,7 +72,9 @@ struct SearchMutant: Sendable, CustomStringConvertible {
 
     static let ofEvents = SearchMutant(
         description: "a run ends without looking for new events", rule: .event,
-        change: (RunScripts.append, "if ARGV[7] ~= '' and wakes", "if ARGV[7] ~= '' and not over[status] and wakes"))
+        change: (
+            RunScripts.append, "if knownWakes ~= '' and wakes", "if knownWakes ~= '' and not over[status] and wakes"
+        ))
 
     /// Loads the changed script.
     /// - Returns: its digest and that of the original, which clients exchange on their way to the server.

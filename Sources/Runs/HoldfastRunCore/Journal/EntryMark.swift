@@ -1,0 +1,35 @@
+/// Something that the store does together with an entry of the journal. It cannot tell that from the entry, whose data
+/// may be encrypted. Marks are not stored.
+package enum EntryMark: Sendable, Hashable {
+    case opensQuestion(CallPlace)
+    case closesQuestion(CallPlace)
+    /// The job is cancelled with the run.
+    case ownsJob(String)
+    /// The end of that run wakes this one.
+    case awaitsRun(String)
+    /// The entry is a model's answer that begins no position, so the run keeps the jobs of its open calls.
+    case keepsJobs
+    /// The conversation gets the reads of the entry.
+    case carriesReads(replacing: Bool)
+    /// The run returns to the process that keeps its execution.
+    case returnsTo(lane: String, worker: String)
+    /// The entry has the newest value of this name.
+    case publishes(String)
+    /// The entry is the reply to this request.
+    case repliesTo(String)
+
+    /// The form that `RunScripts.append` reads.
+    package var json: JSONValue {
+        switch self {
+        case .opensQuestion(let place): ["opensQuestion": .string("\(place)")]
+        case .closesQuestion(let place): ["closesQuestion": .string("\(place)")]
+        case .ownsJob(let job): ["ownsJob": .string(job)]
+        case .awaitsRun(let run): ["awaitsRun": .string(run)]
+        case .keepsJobs: ["keepsJobs": true]
+        case .carriesReads(let replacing): ["carriesReads": true, "replacing": .bool(replacing)]
+        case .returnsTo(let lane, let worker): ["returnsTo": .string("\(lane) \(worker)")]
+        case .publishes(let name): ["publishes": .string(name)]
+        case .repliesTo(let request): ["repliesTo": .string(request)]
+        }
+    }
+}

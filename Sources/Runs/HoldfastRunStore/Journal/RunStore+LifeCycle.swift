@@ -1,0 +1,43 @@
+package import HoldfastRedis
+package import HoldfastRuntime
+
+/// Calls the ``RunScripts`` that have several callers.
+extension RunStore {
+    /// - Parameter alarm: The id of the job that wakes the run at a time, if it is the caller.
+    package func wake(_ run: String, alarm: String = "") async throws(RunError) {
+        let arguments = RunScripts.Wake.arguments {
+            switch $0 {
+            case .id: RedisArgument(run)
+            case .alarmJob: RedisArgument(alarm)
+            }
+        }
+        _ = try await call(RunScripts.wake, arguments)
+    }
+
+    /// - Parameter generation: That of the parent's call which resumes its child. Such a request may be repeated.
+    /// - Returns: the reply of ``RunScripts/reopen``.
+    package func reopen(_ run: String, with event: RunEvent, generation: Int? = nil) async throws(RunError)
+        -> RedisReply
+    {
+        try await write(RunScripts.reopen, isIdempotent: generation != nil) { sealer in
+            RunScripts.Reopen.arguments {
+                switch $0 {
+                case .named: RedisArgument(run)
+                case .data: sealer.entry(event, of: run)
+                case .generation: generation.map { RedisArgument($0) } ?? ""
+                }
+            }
+        }
+    }
+
+    /// - Returns: the reply of ``RunScripts/remove``.
+    package func remove(_ run: String, ifUnchangedSince time: WallTime? = nil) async throws(RunError) -> RedisReply {
+        let arguments = RunScripts.Remove.arguments {
+            switch $0 {
+            case .id: RedisArgument(run)
+            case .updated: time.map { RedisArgument($0.microseconds / 1000) } ?? ""
+            }
+        }
+        return try await callGated(RunScripts.remove, arguments)
+    }
+}
