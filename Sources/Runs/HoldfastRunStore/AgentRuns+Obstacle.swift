@@ -1,3 +1,4 @@
+import HoldfastJobs
 import HoldfastLocks
 import HoldfastRedis
 
@@ -13,7 +14,21 @@ extension AgentRuns {
             return "the store's memory is full: delete data, or raise its maxmemory"
         }
         if let reason = try await misfit(of: run) { return "it waits for a worker whose code fits it: \(reason)" }
+        if let job = try await failedJob(of: run) {
+            return "its job \(job) has failed: find out why in the dashboard, and then resume the run"
+        }
         return try await recordedObstacle(of: run, withRetries: true)
+    }
+
+    private func failedJob(of run: String) async throws(RunError) -> String? {
+        let part = try await store.holding(run)
+        let record = RedisArgument(part.recordKey(run))
+        guard let job = try await part.send(RedisCommand("HGET", record, RunField.job.argument)).text else {
+            return nil
+        }
+        let status = try await part.send(
+            RedisCommand("HGET", RedisArgument("\(part.keys.prefix):job:\(job)"), "status"))
+        return status.text == JobStatus.failed.rawValue ? job : nil
     }
 
     /// - Throws: `store` if the run waits for a lock, and the store refuses the lock nodes of this process.

@@ -100,7 +100,7 @@ extension BridgeSession {
         runs.serve(
             in: &handlers, names: Set(served.keys), isComplete: true, keeps: fields.flag("keeps"),
             stay: try fields.span("keep_in_memory"), ended: ended,
-            warn: fields.flag("reports") ? warn : nil, performer: performer)
+            warn: fields.flag("reports") ? warn : nil, hasCodeDied: { request.isAbandoned }, performer: performer)
         return handlers
     }
 

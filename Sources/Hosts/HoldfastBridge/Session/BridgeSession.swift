@@ -64,7 +64,7 @@ package final class BridgeSession: Sendable {
         }
         try await runtime.shielded {
             let open: [OpenRequest] = self.requests.withLock { Array($0.values) }
-            for request in open { request.cancel() }
+            for request in open { request.abandon() }
             for request in open { await request.end() }
             await self.peer.letGoOfAll()
             await self.servers.close()

@@ -11,6 +11,7 @@ final class OpenRequest: Sendable {
         var longestPause: Duration?
         var isExpired: Bool = false
         var isStopped: Bool = false
+        var isAbandoned: Bool = false
     }
 
     let id: Int64
@@ -58,6 +59,14 @@ final class OpenRequest: Sendable {
     func stopped() async { await stopping.value { stopping.resolve(()) } }
 
     func cancel() { state.withLock { $0.task }?.cancel() }
+
+    /// Whether the client has gone without asking for the request's end, as a process does that is killed.
+    var isAbandoned: Bool { state.withLock { $0.isAbandoned } }
+
+    func abandon() {
+        state.withLock { $0.isAbandoned = !$0.isStopped }
+        cancel()
+    }
 
     func end() async { await state.withLock { $0.task }?.end() }
 }

@@ -73,7 +73,7 @@ extension JobScripts {
     static let repair = RedisScript(
         name: "repair",
         Lua.prelude + Lua.lenient + Lua.attempt + Lua.release + Lua.push
-            + Lua.failing + """
+            + Lua.failing + Lua.countCrash + """
                 forgive()
                 local left, tolerance, reason, out = tonumber(ARGV[2]), tonumber(ARGV[3]), ARGV[4], { '', 0 }
                 local old = \(maximumExpired)
@@ -96,8 +96,9 @@ extension JobScripts {
                   release(queue, job, execution, worker)
                   local what, crashes = 'dropped', 0
                   if unfinished(job, queue) and not runs(job, queue) then
-                    crashes = call('HINCRBY', hash, 'hf_crashes', 1) or (call('HSET', hash, 'hf_crashes', 1) and 1)
-                    if crashes >= tolerance then
+                    local mustFail
+                    crashes, mustFail = countCrash(hash, tolerance)
+                    if mustFail then
                       fail(queue, job, worker, execution, started, reason)
                       -- The lost execution did not record this. If its worker comes back, its outcome must be refused,
                       -- not recognised.

@@ -46,7 +46,8 @@ extension JobScripts {
             local closed, pauses = {}, { P .. ':suspended' }
             for at = 10, #ARGV do pauses[at - 8] = P .. ':paused:' .. ARGV[at] end
             local waking, batches = P .. ':hf:wakes', P .. ':hf:batches'
-            local some = call('EXISTS', waking, batches, unpack(pauses)) > 0
+            local postponed = P .. ':hf:postponed:' .. worker
+            local some = call('EXISTS', waking, batches, postponed, unpack(pauses)) > 0
             if some then
               if call('EXISTS', pauses[1]) == 1 then return { '*', 0, STAMP, '', 0 } end
               for at = 10, #ARGV do
@@ -64,6 +65,8 @@ extension JobScripts {
             local score, live = int(math.ceil(NOW + lease) + margin), math.ceil(lease) + margin + 60
             local mine = P .. ':claims:' .. worker
             if ARGV[9] ~= '' then want = math.min(want, tonumber(ARGV[9]) - (call('SCARD', mine) or 0)) end
+            \(Lua.suspects)
+            if some then recallSuspect() end
             local function look(queue, job, isLane)
               if seen[job] or not string.find(job, '^%C+$') then return nil end
               if isLane and not call('ZSCORE', P .. ':scheduled:' .. queue, job) then return nil end
@@ -73,6 +76,8 @@ extension JobScripts {
                 'rate_limit_key', 'enqueued_at', 'hf_marks')
               if known.err or not known[1] then return nil end
               if not (isLane and known[2] == 'scheduled' or waits(queue, job, known[2])) then return nil end
+              -- A job with a limit holds its place while it is queued, and must not leave its queue.
+              if known[8] and (known[12] or '') == '' and postponesSuspect(queue, job) then return nil end
               return known
             end
             local function register(queue, members, scores, deadlines)

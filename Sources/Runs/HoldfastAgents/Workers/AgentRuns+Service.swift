@@ -5,9 +5,6 @@ import Logging
 import HoldfastRuntime
 
 extension AgentRuns.Service {
-    /// After this many crashes of its workers a run fails, because it would probably crash the next worker too.
-    private static let mostCrashes = 4
-
     /// A caller has asked for a run that belongs to other code of the same name.
     private struct OtherCode: Error { let refusal: String }
 
@@ -47,9 +44,8 @@ extension AgentRuns.Service {
                 journals.remove(run)
                 return .interrupted
             }
-            let crashes: Int =
-                owner.job.map { max($0.crashes - entries.fruitfulActivations, entries.suspectedCrashes) } ?? 0
-            let mistake: String? = crashes >= Self.mostCrashes ? "it has crashed its workers \(crashes) times" : failure
+            let crashes = owner.job?.crashes ?? 0
+            let mistake = crashes >= Lua.mostCrashesOfRun ? "it has crashed its workers \(crashes) times" : failure
             let admission: RunAdmission = RunAdmission(request, performer.limits, entries, isAttached: owner.job == nil)
             let setting: KeptExecution.Setting = KeptExecution.Setting(
                 request: request, performer: performer, admission: admission, locks: RunLocks(runs.client.runtime),
@@ -282,37 +278,8 @@ extension AgentRuns.Service {
 }
 
 extension [RunEntry] {
-    /// The activations of the run's current job up to its last progress. Their crashes do not count, because a run that
-    /// gets on is not what kills its workers.
-    fileprivate var fruitfulActivations: Int {
-        var (count, hasProgress): (Int, Bool) = (0, false)
-        scan: for entry in reversed() {
-            switch entry.event {
-            case .ended, .answered, .reported: hasProgress = true
-            case .begun where hasProgress: count += 1
-            case .waiting, .finished: break scan
-            default: break
-            }
-        }
-        return count
-    }
-
     /// Whether the run's code has begun, and may have steps to make after a cancellation.
     fileprivate var mayCleanUp: Bool {
         if case .recorded(let kind) = JournalKind(self) { kind.cleansUp } else { false }
-    }
-
-    /// When a workflow's code kills a client, the bridge survives and hands the run back, so its job counts no crash.
-    /// This is the number of the last activations that got nowhere, if there are more than a deployment explains.
-    fileprivate var suspectedCrashes: Int {
-        var count: Int = 0
-        scan: for entry in reversed() {
-            switch entry.event {
-            case .begun: count += 1
-            case .planned, .joined, .called: break
-            default: break scan
-            }
-        }
-        return count >= 8 && runKind?.isCode == true ? count : 0
     }
 }

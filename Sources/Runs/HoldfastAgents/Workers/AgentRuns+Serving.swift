@@ -31,12 +31,14 @@ extension AgentRuns {
     ///   - stay: For how long they do. Nil lets the length of each journal decide.
     ///   - ended: Gets the id, the name and the end of each run that these workers end.
     ///   - warn: Gets the reason why a run is left to other workers, in place of the worker's log.
+    ///   - hasCodeDied: Whether the other process that executes the code has ended without stopping its worker.
     package func serve(
         in handlers: inout HandlerRegistry, names: Set<String>, isComplete: Bool = false, keeps: Bool = false,
         stay: Duration? = nil,
         observe: @escaping @Sendable (String, AgentEvent) -> Void = { _, _ in },
         ended: @escaping @Sendable (String, String, RunEnd) -> Void = { _, _, _ in },
-        warn: (@Sendable (String) -> Void)? = nil, performer: @escaping Performers
+        warn: (@Sendable (String) -> Void)? = nil, hasCodeDied: @escaping @Sendable () -> Bool = { false },
+        performer: @escaping Performers
     ) {
         let kept: KeptExecutions? =
             keeps ? KeptExecutions(lane: client.runtime.randomHex(bytes: 8), stay: stay, runtime: client.runtime) : nil
@@ -45,7 +47,17 @@ extension AgentRuns {
             runs: self, directory: performer, observe: observe, router: router, ended: ended, warn: warn, kept: kept)
         handlers.subqueues = router
         handlers.register(RunScripts.function) { (call: RunCall, context: JobContext) in
-            _ = try await service.execute(call.run, in: store.part(of: context), LeaseHolder(context))
+            let part = store.part(of: context)
+            let owner = LeaseHolder(context)
+            do { _ = try await service.execute(call.run, in: part, owner) } catch {
+                guard hasCodeDied() else { throw error }
+                // The worker has cancelled this task. If the store is away, the next death counts.
+                _ = try? await client.runtime.shielded {
+                    let arguments = [RedisArgument(call.run)] + owner.activation.arguments
+                    return try await part.call(OwnerScripts.countCrash, arguments, isIdempotent: false)
+                }
+                throw error
+            }
         }
         handlers.register(Self.startFunction) { (call: StartCall, context: JobContext) in
             try await startScheduled(call.request, policy: ThreadPolicy(rawValue: call.policy) ?? .reject, context)

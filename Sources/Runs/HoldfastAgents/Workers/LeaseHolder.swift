@@ -12,8 +12,9 @@ struct LeaseHolder: Sendable {
 
 extension LeaseHolder {
     init(_ job: JobContext) {
-        let activation: RunJournal.Activation = RunJournal.Activation(
+        var activation = RunJournal.Activation(
             queue: job.queue.text, job: job.jobID.text, execution: job.executionID, leaseEnd: { job.leaseDeadline })
+        activation.hasCrashed = job.crashes > 0
         self.init(name: job.workerName, activation: activation, isStopping: { job.isWorkerStopping }, job: job)
     }
 }

@@ -17,6 +17,8 @@ package enum EntryMark: Sendable, Hashable {
     case publishes(String)
     /// The entry is the reply to this request.
     case repliesTo(String)
+    /// The run has got on, so it was not what killed its earlier workers.
+    case forgivesCrashes
 
     /// The form that `RunScripts.append` reads.
     package var json: JSONValue {
@@ -30,6 +32,7 @@ package enum EntryMark: Sendable, Hashable {
         case .returnsTo(let lane, let worker): ["returnsTo": .string("\(lane) \(worker)")]
         case .publishes(let name): ["publishes": .string(name)]
         case .repliesTo(let request): ["repliesTo": .string(request)]
+        case .forgivesCrashes: ["forgivesCrashes": true]
         }
     }
 }

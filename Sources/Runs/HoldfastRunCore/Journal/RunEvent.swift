@@ -155,6 +155,14 @@ extension RunEvent {
         }
     }
 
+    /// Whether the run has got a result that no later execution needs to get again.
+    package var isProgress: Bool {
+        switch self {
+        case .ended, .answered, .reported: true
+        default: false
+        }
+    }
+
     package init(sending name: String, _ data: JSONValue, request: String? = nil, by: String) {
         if let request {
             self = .requested(name: name, data: data, id: request, by: by)

@@ -88,6 +88,8 @@ package struct RunJournal: Sendable {
         package var execution: String
         /// When the lease ends if it is not renewed.
         package var leaseEnd: @Sendable () -> Instant
+        /// Whether workers have died with this job since the run has last got on.
+        package var hasCrashed: Bool = false
         /// Gets true before the write that lets the run wait or end, and false if the store does not confirm it.
         var setLeaving: @Sendable (Bool) -> Void = { _ in }
 
@@ -129,7 +131,11 @@ package struct RunJournal: Sendable {
     }
 
     /// Collects an event for the next ``commit``.
-    package mutating func add(_ event: JournalEvent, marks: [EntryMark] = []) { pending.append((event, marks)) }
+    package mutating func add(_ event: JournalEvent, marks: [EntryMark] = []) {
+        guard activation.hasCrashed, event.event.isProgress else { return pending.append((event, marks)) }
+        activation.hasCrashed = false
+        pending.append((event, marks + [.forgivesCrashes]))
+    }
 
     /// Writes the collected events, and returns new entries that people and other runs have written.
     ///

@@ -64,6 +64,8 @@ extension RunScripts {
             local published = decode(field(run(id), 'published'))
             published[mark.publishes] = entries
             call('HSET', run(id), 'published', cjson.encode(published))
+          elseif mark.forgivesCrashes then
+            call('HDEL', P .. ':job:' .. job, 'hf_crashes')
           elseif mark.repliesTo then
             local _, first = current(id)
             call('HSETNX', run(first), 'reply:' .. mark.repliesTo, int(entries) .. ' ' .. id)

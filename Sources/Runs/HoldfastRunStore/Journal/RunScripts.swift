@@ -20,7 +20,7 @@ package import HoldfastRedis
 /// | `P:hf:watch:ID`, `P:hf:watch:stop:ID` | the channels that announce new entries, and a cancellation |
 package enum RunScripts {
     /// The function of the jobs that execute runs.
-    package static let function = "holdfast.agent.run"
+    package static let function: String = Lua.runFunction
     /// The function of the jobs that wake a run at a time, or when a job that it waits for has ended.
     package static let alarmFunction = "holdfast.agent.wake"
     /// The function of ``JobWatch``.
@@ -141,7 +141,7 @@ package enum RunScripts {
         case generation
     }
 
-    /// Continues an ended run, or lets all workers try again with one that waits for code that fits.
+    /// Continues an ended run, or lets all workers try again with one that is parked or whose job has failed.
     ///
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; ``Reopen``.
@@ -169,6 +169,10 @@ package enum RunScripts {
             end
             if not generation and status == 'queued' and field(run(id), 'unfit') == field(run(id), 'job') then
               call('HDEL', run(id), 'refusers')
+              restart(id)
+              return { 'ok' }
+            end
+            if (status == 'queued' or status == 'running') and jobState(id) == 'failed' then
               restart(id)
               return { 'ok' }
             end

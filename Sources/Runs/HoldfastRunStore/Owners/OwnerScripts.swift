@@ -101,6 +101,22 @@ package enum OwnerScripts {
             return { 'ok' }
             """)
 
+    /// Counts the death of the process with a run's code, whose worker has survived it.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id; queue, job and execution of the activation.
+    /// - Returns: `{'ok'}`; `{'lost'}` the execution no longer has the run.
+    /// Atomic: a death that the repair of the job has counted is not counted again.
+    package static let countCrash = RedisScript(
+        name: "agent.countCrash",
+        RunLua.prelude + Lua.countCrash + """
+            local id, queue, job, execution = unpack(ARGV, 2, 5)
+            local known = record(run(id), 'job')
+            \(RunScripts.ownerGuard)
+            countCrash(P .. ':job:' .. job, 0)
+            return { 'ok' }
+            """)
+
     /// Takes a run whose caller has gone out of the line for a slot. A worker that serves it puts it back in its place.
     ///
     /// - KEYS: none; see ``Lua``.

@@ -13,10 +13,10 @@ struct KeyFamily: Hashable, CustomStringConvertible {
         }
         let head = "\(parts[0]):\(parts[1]):*"
         if parts[1] == "hf" {
-            // Ours: a kind, and for some a queue.
+            // Ours: a kind, and for some a queue or a worker.
             let rest = parts[2].split(separator: ":", maxSplits: 1).map(String.init)
-            let isPerQueue = ["keep", "ended", "due", "wake", "woken", "batch"].contains(rest[0])
-            pattern = isPerQueue ? "\(parts[0]):hf:\(rest[0]):*" : key
+            let hasName = ["keep", "ended", "due", "wake", "woken", "batch", "suspect", "postponed"].contains(rest[0])
+            pattern = hasName ? "\(parts[0]):hf:\(rest[0]):*" : key
         } else if parts[2].contains(":first_seen:") {
             pattern = "\(head):intermediate:first_seen:*"
         } else if let end = Self.endings.first(where: parts[2].hasSuffix) {
@@ -83,6 +83,7 @@ struct KeyFamily: Hashable, CustomStringConvertible {
         ]
         for name in registries { known[registry(name)] = ("zset", .never) }
         let others: [(String, String, Expiry)] = [
+            ("rq:hf:suspect:*", "string", .always), ("rq:hf:postponed:*", "set", .always),
             ("rq:queues", "set", .never), ("rq:workers", "set", .never), ("rq:suspended", "string", .depends),
             ("rq:completed:*", "list", .always), ("rq:paused:*", "string", .depends),
             ("rq:queue:*:intermediate:first_seen:*", "string", .always),

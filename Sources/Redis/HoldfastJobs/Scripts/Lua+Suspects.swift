@@ -1,0 +1,72 @@
+/// A job that has been present at two deaths of workers is a suspect. A worker runs one suspect at a time, so that a
+/// job which kills its workers reaches the crash limit alone.
+///
+/// | key or field | content |
+/// |---|---|
+/// | `hf_suspect` of a job | 1 for a suspect; it counts only beside `hf_crashes` |
+/// | `P:hf:suspect:WORKER` | the last suspect that the worker has taken |
+/// | `P:hf:postponed:WORKER` | the suspects that the worker has left for later |
+extension Lua {
+    /// The function of the jobs that execute runs.
+    package static let runFunction: String = "holdfast.agent.run"
+
+    /// A run ends itself after so many crashes without progress, whatever the crash limit of its workers is.
+    package static let mostCrashesOfRun: Int = 8
+
+    /// `countCrash(hash, limit)` returns the job's crashes, and whether it must fail. A worker with a high limit
+    /// expects many deaths, and suspects a plain job only near that limit.
+    package static let countCrash: String = """
+        local function countCrash(hash, limit)
+          local crashes = call('HINCRBY', hash, 'hf_crashes', 1) or (call('HSET', hash, 'hf_crashes', 1) and 1)
+          local head = '["\(runFunction)",'
+          local isRun = string.sub(field(hash, 'data'), 1, #head) == head
+          call('HSET', hash, 'hf_suspect', crashes >= (isRun and 2 or math.max(2, limit - 3)) and 1 or 0)
+          -- The job of a run fails only if the run even kills the workers that want to end it.
+          return crashes, crashes >= (isRun and math.max(limit, \(mostCrashesOfRun + 4)) or limit)
+        end
+
+        """
+
+    /// Parts of ``JobScripts/take``.
+    ///
+    /// - `postponesSuspect(queue, job)` schedules a suspect if the worker has one already, so that any worker can take
+    ///   it a second later. The worker must not even claim it, because its death would then count against that job too.
+    /// - `recallSuspect()` puts one of these back into its queue, as soon as the worker is free for it.
+    static let suspects: String = """
+        local hasSuspect
+        local function isTaken()
+          if hasSuspect then return true end
+          local job = call('GET', P .. ':hf:suspect:' .. worker)
+          local known = job and call('HMGET', records .. job, 'hf_crashes', 'status', 'worker_name')
+          return known and known[1] and known[2] == 'started' and known[3] == worker
+        end
+        local function postponesSuspect(queue, job)
+          if field(records .. job, 'hf_suspect') ~= '1' then return false end
+          if not isTaken() then
+            hasSuspect = true
+            call('SET', P .. ':hf:suspect:' .. worker, job, 'EX', 86400)
+            return false
+          end
+          if not call('ZADD', P .. ':scheduled:' .. queue, string.format('%.3f', NOW + 1), job) then return false end
+          call('HSET', records .. job, 'status', 'scheduled', 'origin', queue)
+          call('SADD', postponed, job)
+          call('EXPIRE', postponed, 60)
+          return true
+        end
+        local function recallSuspect()
+          for _ = 1, isTaken() and 0 or 100 do
+            local job = call('SPOP', postponed)
+            if not job then return end
+            local queue = field(records .. job, 'origin')
+            local due = field(records .. job, 'status') == 'scheduled'
+              and call('ZSCORE', P .. ':scheduled:' .. queue, job)
+            -- Python's scheduler may have read the entry already, and would enqueue the job a second time.
+            local isOurs = due and call('EXISTS', P .. ':scheduler-lock:' .. queue) == 0
+            if isOurs and tonumber(due) <= NOW + 1.001 and call('LPUSH', P .. ':queue:' .. queue, job) then
+              call('ZREM', P .. ':scheduled:' .. queue, job)
+              return call('HSET', records .. job, 'status', 'queued')
+            end
+          end
+        end
+        """
+}
