@@ -128,6 +128,9 @@ public struct StepFailure: Error, Sendable, Hashable, CustomStringConvertible {
     public let mayHaveTakenEffect: Bool
     /// Set if the step was not made because it would have rested on a stale read. Read again, and decide again.
     public let conflict: Conflict?
+    /// See `CallDetails`.
+    let isDecided: Bool
+    let thrownType: String?
 
     public var description: String {
         "the step \(step) failed\(mayHaveTakenEffect ? ", and may have taken effect" : ""): \(message)"

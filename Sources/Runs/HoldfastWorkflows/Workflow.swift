@@ -21,6 +21,8 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
     public let name: String
     /// The limits for its runs, where their requests set none.
     public var limits: RunLimits = RunLimits()
+    /// Nil if any error undoes; see ``refusals(_:)``.
+    var refusalNames: Set<String>?
     let body: @Sendable (WorkflowRun, Input) async throws -> Output
     /// Lets a test crash its worker at a step.
     package var aroundSteps: StepWrapper?
@@ -62,7 +64,7 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
             return RunEnd(continuingWith: next.input)
         } catch {
             if case RunError.changed = error { return RunEnd(changed: "\(error)") }
-            return RunEnd(.failed, reason: "\(error)")
+            return end(after: error)
         }
     }
 }

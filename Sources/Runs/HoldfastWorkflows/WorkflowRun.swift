@@ -241,7 +241,8 @@ extension StepResult {
         case .failed(let message), .unknown(let message):
             .failure(
                 StepFailure(
-                    step: step, message: message, mayHaveTakenEffect: details.mayHaveTakenEffect, conflict: conflict))
+                    step: step, message: message, mayHaveTakenEffect: details.mayHaveTakenEffect, conflict: conflict,
+                    isDecided: details.isDecided, thrownType: details.thrownType))
         }
     }
 }

@@ -70,7 +70,7 @@ package struct PythonTool: Sendable {
                 return .null
             }
         } catch let error as WarmPool.NotStarted {
-            throw ToolError.refused(error.description)
+            throw ToolError.notMade(error.description)
         }
     }
 }

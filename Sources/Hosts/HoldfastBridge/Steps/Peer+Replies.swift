@@ -49,6 +49,7 @@ extension StepResult {
             var error: BridgeError = BridgeError(.stepFailed, message)
             error.details = [
                 "may_have_taken_effect": .bool(details.mayHaveTakenEffect), "denied": .bool(details.isDenied),
+                "decided": .bool(details.isDecided),
             ]
             error.details["conflict"] = conflict?.json
             fields["error"] = error.json

@@ -61,10 +61,11 @@ final class RemoteExecutions: Sendable {
     func end(_ message: Fields, _ peer: Peer) throws(BridgeError) {
         let request: Int64 = try message.integer("id")
         guard let execution = try execution(of: message) else { return peer.reply(to: request, .null) }
-        let failure: String? = try message.optionalText("failure")
-        var end: RunEnd =
-            failure.map { message.flag("changed") ? RunEnd(changed: $0) : RunEnd(.failed, reason: $0) }
-            ?? RunEnd(.completed, reason: "completed", text: message["result"]?.string ?? "null")
+        var end = RunEnd(.completed, reason: "completed", text: message["result"]?.string ?? "null")
+        if let failure = try message.optionalText("failure") {
+            end = RunEnd(failure: failure, isDecided: message.flag("decided"), needsDecision: message.flag("refusals"))
+            if message.flag("changed") { end = RunEnd(changed: failure) }
+        }
         if let input = try message.optionalText("continue") { end = RunEnd(continuingWith: input) }
         end.raised = RaisedError(message["raised"])
         end.unused = try message.texts("skipped").map {

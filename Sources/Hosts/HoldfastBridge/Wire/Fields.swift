@@ -110,7 +110,10 @@ struct Fields: Sendable {
         guard let error = self["error"] else { return json["ok"] ?? .null }
         let message: String = error["message"]?.string ?? "the call failed"
         switch error["code"]?.string {
-        case "refused": throw error["final"] == true ? .neverApplied(message) : .refused(message)
+        case "refused":
+            var refusal: ToolError = error["final"] == true ? .neverApplied(message) : .refused(message)
+            refusal.isUndeclared = error["undeclared"] == true
+            throw refusal
         case "conflict":
             var conflict: ToolError = .conflict(message)
             conflict.coversAllAttempts = error["final"] == true

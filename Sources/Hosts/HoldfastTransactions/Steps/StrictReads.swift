@@ -24,7 +24,7 @@ final class StrictReads: Sendable {
     /// Makes a read for its author, and reports it as a tag.
     func read(_ reader: Reader, named name: String, _ input: JSONValue, step: ToolContext) async throws -> JSONValue {
         guard input.bytes.count <= Self.longestInput, SecretMask(context: step.values).masked(input) == input else {
-            throw ToolError.refused(
+            throw ToolError.notMade(
                 "the read \(name) could not be repeated: its input must have at most \(Self.longestInput) bytes, and "
                     + "no secret of the run")
         }
@@ -42,7 +42,7 @@ final class StrictReads: Sendable {
         }
         let read = StrictRead(database: database, tool: name, input: input)
         try step.report(tag: read.tag(withResult: reader.digest(outcome)), of: read.name)
-        do { return try outcome.get() } catch { throw ToolError.refused("\(error)") }
+        do { return try outcome.get() } catch { throw ToolError.rolledBack(after: error) }
     }
 
     /// Repeats reads in a transaction that is open. Their locks are gone afterwards, but SERIALIZABLE remembers them.

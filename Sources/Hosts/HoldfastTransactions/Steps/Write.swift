@@ -126,7 +126,7 @@ final class Write {
         // Deferred triggers may change further rows.
         try await link.run("SET CONSTRAINTS ALL IMMEDIATE")
         let after: String = try await link.run(SQL(unescaped: RowCheck.statement)) ?? ""
-        if let reason = check.refusal(before: before, after: after) { throw ToolError.refused(reason) }
+        if let reason = check.refusal(before: before, after: after) { throw ToolError.notMade(reason) }
         return value
     }
 
@@ -207,7 +207,8 @@ final class Write {
         }
         let cause: any Error = (error as? Refusal)?.cause ?? error
         var verdict: ToolError =
-            (error as? Unconfirmed).map { .stale($0.names) } ?? cause as? ToolError ?? .refused("\(cause)")
+            (error as? Unconfirmed).map { .stale($0.names) } ?? cause as? ToolError ?? .rolledBack(after: cause)
+        if verdict.outcome == .unknown { verdict.isUndeclared = true }
         verdict.outcome = .notApplied
         verdict.coversAllAttempts = true
         return verdict

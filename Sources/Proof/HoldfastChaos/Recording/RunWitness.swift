@@ -41,7 +41,7 @@ struct RunWitness: Sendable {
         case .blocked(let place, let blockage):
             (blockage.run == nil ? event.kind : RunCheck.awaitedWrite, "\(place): \(blockage.reason)")
         case .observed(let place, _), .lookUp(let place, _), .withdrawn(let place): (event.kind, "\(place)")
-        case .carried, .marked, .reported, .reserved, .returned: (event.kind, "")
+        case .carried, .marked, .reported, .reserved, .returned, .parked: (event.kind, "")
         case .asked(let place, _): ("asked", "\(place)")
         case .said(let text, _): ("said", text)
         case .sent(let name, _, _), .requested(let name, _, _, _): ("sent", name)

@@ -206,7 +206,9 @@ extension CallExecutor {
                 guard polled.isDue(state.calls.place(index)), let result = try await result(of: wait, index, order.tool)
                 else { return .wait }
                 observe(result.reads, index, order)
-                try await settle(index, order, result.outcome, spent: result.spent, conflict: result.conflict)
+                try await settle(
+                    index, order, result.outcome, spent: result.spent, isRefused: result.isRefused,
+                    conflict: result.conflict)
             }
         }
     }
@@ -260,8 +262,12 @@ extension CallExecutor {
         }
         let type: JSONValue? = end.attempt.context.resultType?.value.map(mask.masked)
         let stop: WallTime? = hasStopped(end.attempt) ? runtime.wallTime : nil
+        let error = end.attempt.context.resultType?.error
+        let toolError = error as? ToolError
+        let thrownType = toolError == nil ? error.map { ToolError.name(of: Swift.type(of: $0)) } : toolError?.thrownType
         try await settle(
             end.attempt.context.index, order, end.outcome, spent: TokenUsage(), type: type, stoppedBy: stop,
+            isRefused: toolError?.isRefusal == true, thrownType: thrownType,
             conflict: end.attempt.context.access?.findings.withLock { $0.conflict })
         // Without its outcome, an unprotected call would need a person, or happen again.
         if case .unprotected = order.tool.effect { writeTime = runtime.now }
@@ -270,7 +276,7 @@ extension CallExecutor {
 
     private mutating func settle(
         _ index: Int, _ order: CallOrder, _ outcome: ToolOutcome, spent: TokenUsage, type: JSONValue? = nil,
-        stoppedBy stop: WallTime? = nil, conflict: Conflict?
+        stoppedBy stop: WallTime? = nil, isRefused: Bool, thrownType: String? = nil, conflict: Conflict?
     ) async throws(RunError) {
         var outcome: ToolOutcome = outcome
         if state.calls.caller == .model, case .succeeded(let result) = outcome {
@@ -281,6 +287,10 @@ extension CallExecutor {
             order.retryTime(of: state.calls[index], after: outcome, by: state.calls.caller, runtime)
         }
         entry.details?.type = type
+        if case .ended(_, .failed, _) = entry.event {
+            entry.details?.isRefused = isRefused
+            entry.details?.thrownType = thrownType
+        }
         try await note(entry, index)
         try await leave(index, order)
     }

@@ -9,10 +9,10 @@ extension ToolContext {
     public func report(tag: String, of name: String) throws(ToolError) {
         // Outside a durable run nobody keeps it.
         guard let access else { return }
-        guard access.usesTags else { throw .refused("only a tool that is declared with tags can report one") }
+        guard access.usesTags else { throw .notMade("only a tool that is declared with tags can report one") }
         let count: Int = access.findings.withLock { $0.reported.count + ($0.reported[name] == nil ? 1 : 0) }
         guard count <= ReadTags.most, name.utf8.count + tag.utf8.count <= ReadTags.mostBytes else {
-            throw .refused(
+            throw .notMade(
                 "a call has at most \(ReadTags.most) tags, each of \(ReadTags.mostBytes) bytes with its name")
         }
         access.findings.withLock { $0.reported[name] = tag }

@@ -264,7 +264,7 @@ package actor StepDriver {
             }
         }
         end = end.masked(by: mask)
-        if mayRefuse, end.isChanged, let exit = try await runner.refuse(because: end.reason) { return exit }
+        if mayRefuse, end.isChanged, let exit = try await runner.refuse(after: end) { return exit }
         return try await runner.finish(end)
     }
 

@@ -54,14 +54,15 @@ struct StepRunner: Sendable {
 
     /// Leaves the run to other code.
     /// - Returns: nil if the run is ending anyway, and this code knows all that it must undo.
-    mutating func refuse(because reason: String) async throws(RunError) -> RunExit? {
+    mutating func refuse(after end: RunEnd) async throws(RunError) -> RunExit? {
         let knowsUndos: Bool = executor.state.undoable.allSatisfy { source.undos[$0.place] != nil }
-        if causeOfUndo(RunEnd(changed: reason)) != nil, knowsUndos { return nil }
+        if causeOfUndo(end) != nil, knowsUndos { return nil }
         await executor.flushOutput()
-        executor.record(RunEvent(misfit: reason))
+        if end.mustPark, unreached == nil { executor.record(.parked(reason: end.reason)) }
+        executor.record(RunEvent(misfit: end.reason))
         try await executor.commit()
         // Nothing would wake the run again for a cancellation that has just come.
-        return causeOfUndo(RunEnd(changed: reason)) != nil && knowsUndos ? nil : .unfit(reason)
+        return causeOfUndo(end) != nil && knowsUndos ? nil : .unfit(end.reason)
     }
 
     /// Undoes the run's steps if its end calls for that, and ends it.

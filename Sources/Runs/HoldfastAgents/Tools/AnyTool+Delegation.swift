@@ -42,7 +42,7 @@ extension AnyTool {
                 _ = try await queue.enqueueOnce(NewJob(payload, options: options), beside: own.client)
             } catch {
                 if error.redis != nil { throw error }
-                throw ToolError.refused(error.message)
+                throw ToolError.notMade(error.message)
             }
             throw ToolWait.job(id, queue: queue.name)
         }
@@ -131,7 +131,7 @@ extension AgentRuns {
     fileprivate func startChild(_ request: RunRequest, id: String, for context: ToolContext) async throws {
         let generation: Int = context.generation
         if request.inherited?.depth ?? 0 < 0 {
-            throw ToolError.refused("too many agents have passed this task on: do it without asking another one")
+            throw ToolError.notMade("too many agents have passed this task on: do it without asking another one")
         }
         let reply: RedisReply
         do throws(RunError) {
@@ -145,7 +145,7 @@ extension AgentRuns {
             }
             // An earlier attempt has started the run. Its release may have written the same input in another form.
             if case .otherRequest = error, context.attempt > 1, try await info(id)?.parent == request.parent { return }
-            throw ToolError.refused(error.description)
+            throw ToolError.notMade(error.description)
         }
         guard reply.array?.first?.text == "ending" else { return }
         let time: WallTime = client.runtime.wallTime.advanced(by: .seconds(1))

@@ -30,10 +30,10 @@ extension AnyTool {
         let names: CallNames = try CallNames(rules, arguments, context.values)
         if names.locked.isEmpty, !access.isDurable { return try await body(arguments, context) }
         guard let cluster = lockNodes ?? access.nodes else {
-            throw access.isDurable ? ToolError.refused(Self.missingNodes) : Self.missingRun
+            throw access.isDurable ? ToolError.notMade(Self.missingNodes) : Self.missingRun
         }
         if names.needsCheck, access.kept == nil {
-            throw ToolError.refused("only a durable run can check that nobody else has written since its read")
+            throw ToolError.notMade("only a durable run can check that nobody else has written since its read")
         }
         let entered: @Sendable (Lease?) async throws -> JSONValue = { [context] lease in
             if access.isDurable { try await readVersions(names, on: cluster, context) }
@@ -46,7 +46,7 @@ extension AnyTool {
             return try await lock(names.locked.sorted(), on: cluster, as: context.idempotencyKey, access, entered)
         } catch let error as LockError {
             if access.findings.withLock({ $0.hasEntered }) { throw ToolError.outcomeUnknown(error.sentence) }
-            if case .invalid(let sentence) = error { throw ToolError.refused(sentence) }
+            if case .invalid(let sentence) = error { throw ToolError.notMade(sentence) }
             throw Postponement.of(context, after: nil, because: error.sentence, cluster.runtime)
         }
     }

@@ -52,6 +52,7 @@ struct ToolRunner: Sendable {
                 $0.sighting = Sighting(raced.value, $0, comparing: tool.rules.names.recheck)
             }
         }
+        if case .failure(let error) = raced.value { context.resultType?.error = error }
         switch raced.value {
         case .success(let value): return .succeeded(value)
         case .failure(let wait as ToolWait): return .later(wait)

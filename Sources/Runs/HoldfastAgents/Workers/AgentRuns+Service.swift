@@ -54,7 +54,7 @@ extension AgentRuns.Service {
                 try await drive(setting, mistake, record, entries, owner, store)
             }
             if case .unfit(let reason)? = exit {
-                return try await pass(on: record, request, because: reason, owner, store)
+                return try await pass(on: record, setting, because: reason, owner, store)
             }
             if let exit { return exit }
         }
@@ -77,16 +77,17 @@ extension AgentRuns.Service {
             }
         }
         guard case .unfit(let reason)? = exit else { return exit }
-        return try await pass(on: record, execution.setting.request, because: reason, owner, store)
+        return try await pass(on: record, execution.setting, because: reason, owner, store)
     }
 
     /// Passes on a run that this code does not fit.
     /// - Throws: ``Misfit`` in a caller's process.
     private func pass(
-        on record: RunRecord, _ request: RunRequest, because reason: String, _ owner: LeaseHolder, _ store: RunStore
+        on record: RunRecord, _ setting: KeptExecution.Setting, because reason: String, _ owner: LeaseHolder,
+        _ store: RunStore
     ) async throws -> RunExit {
-        guard let job = owner.job, let router else { throw Misfit(parent: request.parent, description: reason) }
-        try await router.refuse(record.run, by: owner, in: store)
+        guard let job = owner.job, let router else { throw Misfit(parent: setting.request.parent, description: reason) }
+        try await router.refuse(record.run, by: owner, deadline: setting.admission.deadline, in: store)
         let advice: String = AgentRuns.advice(onMisfit: record.run, of: record.agent, reason)
         if let warn { warn(advice) } else { job.logger.warning("\(advice)") }
         return .interrupted

@@ -81,10 +81,10 @@ final class RunRouter: Subqueues {
     }
 
     /// Passes on a run that the code of this worker does not fit.
-    func refuse(_ run: String, by owner: LeaseHolder, in store: RunStore) async throws(RunError) {
+    func refuse(_ run: String, by owner: LeaseHolder, deadline: WallTime?, in store: RunStore) async throws(RunError) {
         update { $0.refusers.insert(owner.name) }
-        _ = try await store.call(
-            RouteScripts.refuse, [RedisArgument(run)] + owner.activation.arguments + [RedisArgument(owner.name)])
+        let own: [RedisArgument] = [RedisArgument(owner.name), deadline.map { RedisArgument($0.seconds) } ?? ""]
+        _ = try await store.call(RouteScripts.refuse, [RedisArgument(run)] + owner.activation.arguments + own)
     }
 
     /// Passes on a cancelled run, if a live worker has its code.

@@ -41,7 +41,9 @@ extension CallTable {
             case .settle(let result) where !order.isQuestion: return .record(end(index, order, .returned(result)))
             case .deny(let reason) where call.hadUnknownOutcome:
                 let refusal: String = "a person refused to repeat the step, which may have taken effect: \(reason)"
-                return .record(end(index, order, .failed(refusal), hasActed: true))
+                var entry = end(index, order, .failed(refusal), hasActed: true)
+                entry.details?.isRefused = true
+                return .record(entry)
             default: return .record(end(index, order, .decided(decision)))
             }
         case .begun:
@@ -178,12 +180,14 @@ extension CallTable {
 
     /// The call may or may not have taken effect, and is not repeated without a person.
     func escalate(_ index: Int, _ order: CallOrder, _ message: String) -> JournalEvent {
-        let asks: Bool = (order.tool.rules.retry ?? order.retry).whenExhausted == .askHuman
-        guard order.tool.effect == .unprotected(onUnknown: .fail) || !asks else {
+        let exhaustion = (order.tool.rules.retry ?? order.retry).whenExhausted
+        guard order.tool.effect == .unprotected(onUnknown: .fail) || exhaustion != .askHuman else {
             return ask(index, order, .unknownOutcome(message))
         }
         let end: RunEvent = .ended(place(index), .unknown(message), spent: TokenUsage())
-        return JournalEvent(end, details: CallDetails(mayHaveTakenEffect: true))
+        var details = CallDetails(mayHaveTakenEffect: true)
+        details.isRefused = exhaustion == .undo
+        return JournalEvent(end, details: details)
     }
 
     private func ask(

@@ -260,7 +260,7 @@ package struct CallTable: Sendable {
             (areFailuresProven, reads) = (!request.isOfEarlierRelease, request.reads)
             origins = CallOrigins(request)
         case .begun, .answered, .planned, .said, .waiting, .forgot, .shortened, .carried, .marked, .finished: break
-        case .reported, .sent, .requested: break
+        case .reported, .sent, .requested, .parked: break
         }
     }
 
@@ -313,6 +313,20 @@ package struct CallTable: Sendable {
             if isSpared, calls[index].outcome != nil { continue }
             calls[index].reopen(repeatsFailures: caller == .program, anew: areFailuresProven)
             if !isSpared { calls[index].isWithdrawn = false }
+        }
+        append(calls)
+    }
+
+    /// Like ``reopen(sparing:)``, for a run that is parked. It has not ended, so its questions stay open and its
+    /// children go on. A refusal stays too.
+    mutating func takeBackFailures(sparing spared: Set<CallPlace>) {
+        guard var calls = steps.popLast() else { return }
+        for (index, call) in calls.enumerated() where !spared.contains(CallPlace(step: steps.count + 1, index: index)) {
+            guard call.isWithdrawn || call.outcome != nil && !call.details.isDecided else { continue }
+            calls[index].reopen(repeatsFailures: true, anew: areFailuresProven)
+            calls[index].isWithdrawn = false
+            // A cancellation may come before the next attempt, and must not report a doubt.
+            if !call.mayHaveTakenEffect { calls[index].controls.isRolledBack = true }
         }
         append(calls)
     }

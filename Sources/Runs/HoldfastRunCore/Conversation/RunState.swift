@@ -105,7 +105,7 @@ package struct RunState: RunProjection {
             if let whole = unabridged.take() { (loop, older) = whole }
             phase = .over(end)
         case .reopened(let turns, _): reopen(turns: turns)
-        case .planned, .called, .deferred, .retrying, .lookUp, .asked, .cancelled, .reserved, .returned: break
+        case .planned, .called, .deferred, .retrying, .lookUp, .asked, .cancelled, .reserved, .returned, .parked: break
         case .observed, .blocked, .conflicted, .carried, .joined, .withdrawn, .marked, .reported: break
         }
     }

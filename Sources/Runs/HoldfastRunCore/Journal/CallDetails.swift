@@ -10,6 +10,13 @@ public struct CallDetails: Sendable, Hashable {
     var wasCancelled: Bool = false
     /// Whether the step has taken an event from the run's ``Mailbox``.
     package var hasReceived: Bool = false
+    /// Whether the step has failed because its function, its policy or a person has said so.
+    package var isRefused: Bool = false
+    /// The name of the type of the error that a step in Swift has thrown.
+    package var thrownType: String?
+
+    /// Whether the failure is a reason to undo, in a workflow that names its refusals.
+    package var isDecided: Bool { isRefused || isDenied }
 
     /// Whether the call's transaction was rolled back, although a wrapper of its tool has made a result of that.
     package var isRolledBack: Bool { type?[Self.rolledBack] == true }
@@ -26,6 +33,8 @@ public struct CallDetails: Sendable, Hashable {
         if case .failed = outcome { members["mayHaveTakenEffect"] = .bool(mayHaveTakenEffect) }
         if isDenied { members["denied"] = true }
         if hasReceived { members["received"] = true }
+        if isRefused { members["refused"] = true }
+        members["thrown"] = thrownType.map(JSONValue.string)
         members["type"] = type
         return members
     }
@@ -35,6 +44,8 @@ public struct CallDetails: Sendable, Hashable {
         self.init(mayHaveTakenEffect: json["mayHaveTakenEffect"]?.bool ?? true, isDenied: json["denied"] == true)
         wasCancelled = json["cancelled"] == true
         type = json["type"]
+        isRefused = json["refused"] == true
+        thrownType = json["thrown"]?.string
         hasReceived = json["received"]?.bool == true
     }
 }

@@ -36,10 +36,15 @@ public struct RunEnd: Sendable, Hashable {
     public var notUndone: [String] = []
     /// The steps that rested on a read, and whose undo was made after somebody else had written the same name.
     public var overwriting: [String] = []
-    /// Whether the run has failed because its code does not fit its journal. Nothing was undone, so it can be resumed.
+    /// Whether the run has failed because its code does not fit its journal, or has raised an error that is none of
+    /// its refusals. Nothing was undone, so it can be resumed.
     public var isChanged: Bool = false
     /// The id of the new run as which the workflow has continued. This one has then completed without a result.
     public var successor: String?
+    /// Whether the run has failed for a refusal, which its parent then takes for one too.
+    package var isDecided: Bool = false
+    /// Whether the code has raised an error that must not undo. The journal does not have this.
+    package var mustPark: Bool = false
     /// Set if the code asks for a new run.
     package var next: Successor.Order?
     /// In words: the events that a client's code has received, and may have noticed, but has not read.
@@ -74,6 +79,18 @@ package enum RunExit: Sendable, Hashable {
 extension RunEnd {
     package init(cancelledBecause reason: String, text: String? = nil) {
         self.init(.cancelled, reason: reason.isEmpty ? "cancelled" : "cancelled: \(reason)", text: text)
+    }
+
+    /// The end of code that has raised an error.
+    /// - Parameter needsDecision: Whether the workflow has named its refusals.
+    package init(failure: String, isDecided: Bool, needsDecision: Bool) {
+        self.init(.failed, reason: failure)
+        self.isDecided = isDecided
+        guard needsDecision, !isDecided else { return }
+        reason +=
+            "\nThat is none of the workflow's refusals, so nothing was undone. Remove the cause, and resume the run"
+        isChanged = true
+        mustPark = true
     }
 
     package init(changed reason: String) {

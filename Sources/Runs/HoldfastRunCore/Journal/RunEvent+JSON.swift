@@ -31,6 +31,7 @@ extension RunEvent {
         case .sent, .requested: "sent"
         case .cancelled: "cancelled"
         case .waiting: "waiting"
+        case .parked: "parked"
         case .forgot: "forgot"
         case .shortened: "shortened"
         case .finished: "finished"
@@ -81,6 +82,7 @@ extension RunEvent {
         case .requested(let name, let data, let id, let by):
             ["name": .string(name), "data": data, "request": .string(id), "by": .string(by)]
         case .cancelled(let reason, let by): ["reason": .string(reason), "by": .string(by)]
+        case .parked(let reason): ["reason": .string(reason)]
         case .waiting(let reason, let isOutage): ["for": .string(reason), "outage": .bool(isOutage)]
         case .forgot(let first, let count): ["first": .integer(Int64(first)), "count": .integer(Int64(count))]
         case .shortened(let bytes): ["results": .integer(Int64(bytes))]
@@ -148,6 +150,7 @@ extension RunEvent {
                 json["request"]?.string.map { .requested(name: name, data: data, id: $0, by: by) }
                 ?? .sent(name: name, data: data, by: by)
         case "cancelled": self = .cancelled(reason: try reader.string("reason"), by: try reader.string("by"))
+        case "parked": self = .parked(reason: try reader.string("reason"))
         case "waiting": self = .waiting(try reader.string("for"), isOutage: json["outage"]?.bool ?? false)
         case "forgot": self = .forgot(first: try reader.int("first"), count: try reader.int("count"))
         case "shortened": self = .shortened(results: try reader.int("results"))
@@ -438,6 +441,7 @@ extension RunEnd {
         members["text"] = text.map { .string($0) }
         if !unused.isEmpty { members["unused"] = .texts(unused) }
         if isChanged { members["changed"] = true }
+        if isDecided { members["decided"] = true }
         members["raised"] = raised?.json
         members["successor"] = successor.map(JSONValue.string)
         if status == .failed || !notUndone.isEmpty { members["notUndone"] = .texts(notUndone) }
@@ -452,6 +456,7 @@ extension RunEnd {
         self.init(status, reason: try reader.string("reason"), text: reader.json["text"]?.string)
         unused = reader.json.texts("unused")
         isChanged = reader.json["changed"]?.bool ?? false
+        isDecided = reader.json["decided"]?.bool ?? false
         raised = RaisedError(reader.json["raised"])
         successor = reader.json["successor"]?.string
         notUndone = reader.json.texts("notUndone")

@@ -96,6 +96,9 @@ public indirect enum RunEvent: Sendable, Hashable {
     case cancelled(reason: String, by: String)
     /// The run waits without a worker. `isOutage` is true when it waits because the model does not answer.
     case waiting(String, isOutage: Bool)
+    /// The workflow's code has raised an error that is none of its refusals. Its last steps are made again if they
+    /// have failed without a refusal.
+    case parked(reason: String)
     /// The model could not read the whole conversation, and the run forgot `count` messages of earlier runs of its
     /// thread, those from `first` on.
     case forgot(first: Int, count: Int)
@@ -150,7 +153,7 @@ extension RunEvent {
         switch self {
         case .begun, .answered, .planned, .called, .deferred, .retrying, .ended, .asked, .waiting: true
         case .lookUp, .observed, .blocked, .conflicted, .carried, .forgot, .shortened, .finished: true
-        case .joined, .withdrawn, .marked, .reported, .reserved, .returned: true
+        case .joined, .withdrawn, .marked, .reported, .reserved, .returned, .parked: true
         case .created, .decided, .said, .sent, .requested, .cancelled, .reopened: false
         }
     }

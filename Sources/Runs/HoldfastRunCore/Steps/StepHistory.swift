@@ -62,8 +62,9 @@ package struct StepHistory: Sendable, Hashable {
         }
     }
 
-    /// Continues a run that has ended. The failures and cancellations on which no later step rests are taken back.
-    mutating func reopen(_ table: inout CallTable) {
+    /// Continues a run that has ended or is parked. The failures and cancellations on which no later step rests are
+    /// taken back.
+    mutating func reopen(_ table: inout CallTable, isParked: Bool = false) {
         var spared: Set<CallPlace> = []
         for (number, entry) in entries.enumerated() {
             switch entry {
@@ -72,7 +73,7 @@ package struct StepHistory: Sendable, Hashable {
             default: break
             }
         }
-        table.reopen(sparing: spared)
+        if isParked { table.takeBackFailures(sparing: spared) } else { table.reopen(sparing: spared) }
         let before: [Entry] = entries
         entries = entries.enumerated().filter { number, entry in
             switch entry {

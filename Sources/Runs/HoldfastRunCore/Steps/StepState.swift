@@ -42,6 +42,7 @@ package struct StepState: RunProjection {
     package mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails?) {
         account.apply(event, price: request?.inherited?.price)
         if case .reopened = event, undoing == nil { return history.reopen(&calls) }
+        if case .parked = event, undoing == nil { return history.reopen(&calls, isParked: true) }
         let open: Int = calls.open
         calls.apply(event, at: time, details: details)
         switch event {

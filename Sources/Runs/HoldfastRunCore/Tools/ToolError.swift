@@ -32,6 +32,32 @@ public struct ToolError: Error, Sendable, Hashable, CustomStringConvertible {
     /// turn for ``staleNames``, or without those once the reads of its declared names have been repeated.
     package var asksAgain: Bool = false
     package var cause: Cause?
+    /// Whether only Holdfast says that nothing happened, and the tool has not refused the call.
+    package var isUndeclared: Bool = false
+    /// The name of the type of the error that this one stands for.
+    package var thrownType: String?
+
+    package var isRefusal: Bool { outcome == .notApplied && !isConflict && !isUndeclared }
+
+    /// The qualified name. That of a private type has an address, which differs between processes and is left out.
+    package static func name(of type: any Error.Type) -> String {
+        String(reflecting: type).split(separator: ".").filter { !$0.hasPrefix("(") }.joined(separator: ".")
+    }
+
+    /// Holdfast could not make the call, which is no reason to undo others.
+    package static func notMade(_ message: String) -> ToolError {
+        var error = ToolError.refused(message)
+        error.isUndeclared = true
+        return error
+    }
+
+    /// Stands for an error after which a transaction was rolled back.
+    package static func rolledBack(after cause: any Error) -> ToolError {
+        var error = ToolError.refused("\(cause)")
+        error.isUndeclared = (cause as? ToolError)?.isRefusal != true
+        error.thrownType = name(of: type(of: cause))
+        return error
+    }
 
     public init(_ message: String, body: String? = nil, outcome: Outcome) {
         self.message = message

@@ -126,8 +126,11 @@ package enum RunScripts {
         name: "agent.wake",
         RunLua.prelude + """
             \(Wake.lua)
+            local known = record(run(id), 'status', 'alarm', 'unfit', 'job')
+            -- The workers that have parked the run must see its deadline too.
+            if known.status == 'queued' and known.alarm == alarmJob and known.unfit == known.job then restart(id) end
             -- Ignore an alarm from before the run's last activation.
-            if alarmJob == '' or field(run(id), 'alarm') == alarmJob then wake(id, alarmJob ~= '' and '') end
+            if alarmJob == '' or known.alarm == alarmJob then wake(id, alarmJob ~= '' and '') end
             local status = field(run(id), 'status')
             return status == '' and 'none' or status
             """)

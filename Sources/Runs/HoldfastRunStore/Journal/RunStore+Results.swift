@@ -8,6 +8,8 @@ package struct WaitResult: Sendable {
     package var reads: ReadSet = ReadSet()
     /// The conflict with which a run has failed before any effect.
     package var conflict: Conflict?
+    /// See ``CallDetails/isRefused``.
+    package var isRefused: Bool = false
 }
 
 /// What the end of a job or of another run means for the call that waits for it. Without proof of the contrary, its
@@ -71,7 +73,9 @@ extension RunStore {
             if done.isEmpty, let conflict = end.conflict {
                 return WaitResult(outcome: .conflict(message), spent: record.usage, conflict: conflict)
             }
-            return WaitResult(outcome: done.isEmpty ? .failed(message) : .partial(message), spent: record.usage)
+            return WaitResult(
+                outcome: done.isEmpty ? .failed(message) : .partial(message), spent: record.usage,
+                isRefused: end.isDecided || end.status == .cancelled)
         }
         let uncertain: String = effects.uncertain.joined(separator: "; ")
         return WaitResult(

@@ -112,7 +112,8 @@ package enum RouteScripts {
     /// Passes a run from a worker whose code does not fit it to the workers that have not tried.
     ///
     /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; queue, job and execution of the activation; the worker's name.
+    /// - ARGV: prefix; id; queue, job and execution of the activation; the worker's name; the run's deadline
+    ///   (Unix seconds), or ''.
     /// - Returns: `{'ok'}`; `{'lost'}` the execution no longer has the run.
     /// Atomic: the new job replaces the old one, in a subqueue that workers can find.
     package static let refuse: RedisScript = RedisScript(
@@ -131,6 +132,7 @@ package enum RouteScripts {
             if own.slots and not own.gate then vacate(id) end
             local _, heir = activate(id, nil, target)
             call('HSET', run(id), 'unfit', heir, 'misfit', own.entries, 'refusers', cjson.encode(refusers))
+            if (tonumber(ARGV[7]) or 0) > NOW then alarm(id, tonumber(ARGV[7])) end
             return { 'ok' }
             """)
 }

@@ -57,7 +57,9 @@ class Findings:
     def added_to(self, answer: dict[str, Any]) -> dict[str, Any]:
         # A conflict or an unknown outcome counts even if a wrapper has made a result of it.
         if self.ruling is not None and ("error" in answer or self.ruling["code"] != "refused"):
-            answer = {name: value for name, value in answer.items() if name != "ok"} | {"error": self.ruling}
+            # A rollback shows that nothing happened. Only the exception can say that the call is refused.
+            error = self.ruling | {"undeclared": answer.get("error", {}).get("code") != "refused"}
+            answer = {name: value for name, value in answer.items() if name != "ok"} | {"error": error}
         elif self.ruling is not None and self.effect != "pure":
             answer = answer | {"type": answer.get("type", {}) | {"rolled_back": True}}
         if self.receipts:

@@ -18,6 +18,7 @@ from ._durations import Seconds
 from ._execution import branch_arguments, lock_gaps, patches, recording, threads
 from ._execution.causes import record_origin
 from ._execution.continuation import Continuation, continuation_in
+from ._execution.decisions import is_decision
 from ._execution.execution import Execution
 from ._execution.greenlets import own_event_loop
 from ._execution.implicit_steps import CheckpointedCode, ReplayedCode
@@ -312,7 +313,7 @@ def _completed(info: RunInfo, failure: Exception | None) -> RunInfo:
         rest = info.reason.rpartition(describe(failure)[-200:])[2].strip()
         raise RunFailed(info.id, info.status, f"{failure!r}. {rest}") from failure
     if info.changed and hasattr(failure, "add_note"):  # Python 3.10 has no notes.
-        failure.add_note(f"The run {info.id} has stopped before the end of its journal, and nothing was undone.")
+        failure.add_note(f"The run {info.id} has stopped, and nothing was undone. Remove the cause, and resume it.")
     raise failure
 
 
@@ -419,7 +420,9 @@ async def _execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Ex
     # On a worker, a SystemExit in one run must not end the others, nor leave the run with a lease and no code.
     if not isinstance(failure, Exception) and execution.is_attached:
         raise failure
-    await execution.end({"failure": describe(failure), "raised": record_origin(failure)}, blocks)
+    refusals = execution.declared_refusals
+    rule: Message = {"refusals": refusals is not None, "decided": is_decision(failure, refusals or ())}
+    await execution.end({"failure": describe(failure), "raised": record_origin(failure)} | rule, blocks)
     return failure if isinstance(failure, Exception) else None
 
 

@@ -166,6 +166,7 @@ class StepFailed(Error):
         self.may_have_taken_effect, self.denied = may_have_taken_effect, denied
         self.error_type: str | None = None
         self._places: list[str] = []
+        self._is_decided: bool = False
         # For frameworks, which need their own exceptions with their responses. Later executions lack it.
         self._original: Exception | None = None
 
@@ -267,9 +268,13 @@ def to_answer(error: BaseException) -> dict[str, Any]:
     # A conflict with a step comes from a run inside the function, whose earlier steps may have had effects.
     if isinstance(error, Conflict) and not error.step:
         return {"code": "conflict", "message": storable(error.message), "names": list(map(storable, error.names))}
-    if any(kind.__name__ == "Refused" for kind in type(error).__mro__):
+    if is_refused(error):
         return {"code": "refused", "message": storable(str(error)) or "the call was refused"}
     return {"code": "failed", "message": describe(error)}
+
+
+def is_refused(error: BaseException) -> bool:
+    return any(kind.__name__ == "Refused" for kind in type(error).__mro__)
 
 
 def storable(text: str) -> str:

@@ -28,6 +28,7 @@ from .errors import Invalid, NotStorable, OtherRequest
 from .handles import AsyncRunHandle, RunHandle
 from .limits import Limits
 from .reports import RunInfo
+from .retries import Exceptions, check_exceptions
 from .runs import Run, SyncRun
 
 # Released workflows may have parameters with these names, so a parameter comes before the option.
@@ -48,6 +49,8 @@ class Workflow(Generic[P, T]):
         width: The most steps of a run that execute at the same time; eight by default.
         limits: How many runs execute at once, how often they begin, and their deadline.
         moved_from: The modules that had this function before. Without `name`, a run belongs to its workflow's module.
+        refusals: The exceptions that end a run and undo its steps, beside `Refused` and the refusals of its steps. Any
+            other exception parks the run. Give `()` if there are none. By default every exception undoes.
     """
 
     @overload
@@ -60,6 +63,7 @@ class Workflow(Generic[P, T]):
         width: int | None = None,
         limits: Limits | None = None,
         moved_from: str | Sequence[str] = (),
+        refusals: Exceptions | None = None,
     ) -> None: ...
     @overload
     def __init__(
@@ -71,6 +75,7 @@ class Workflow(Generic[P, T]):
         width: int | None = None,
         limits: Limits | None = None,
         moved_from: str | Sequence[str] = (),
+        refusals: Exceptions | None = None,
     ) -> None: ...
     def __init__(
         self,
@@ -81,10 +86,14 @@ class Workflow(Generic[P, T]):
         width: int | None = None,
         limits: Limits | None = None,
         moved_from: str | Sequence[str] = (),
+        refusals: Exceptions | None = None,
     ) -> None:
         self.__doc__ = function.__doc__
         self.function, self.name, self.checkpoints = function, name or function.__name__, checkpoints
         self.width, self.limits = width, limits
+        if refusals is not None:
+            check_exceptions(f"'refusals' of the workflow {self.name}", refusals)
+        self._refusals: Exceptions | None = refusals
         former = (moved_from,) if isinstance(moved_from, str) else tuple(moved_from)
         self._origin = Definition(module=None if name else _module_of(function), moved_from=former)
         self._blocks = not inspect.iscoroutinefunction(function)
@@ -281,6 +290,8 @@ class Workflow(Generic[P, T]):
 
     def _code(self, run: Run | SyncRun) -> Any:
         event = run._execution.event
+        run._execution.is_of_workflow = True
+        run._execution.declared_refusals = self._refusals
         run._execution.make_input = lambda *args, **kwargs: self._input(args, kwargs)
         try:
             arguments = arguments_of(event["input"], event.get("parameters"), self._signature, hints(self.function))
@@ -342,6 +353,7 @@ def workflow(
     width: int | None = None,
     limits: Limits | None = None,
     moved_from: str | Sequence[str] = (),
+    refusals: Exceptions | None = None,
 ) -> _Decorator: ...
 def workflow(function: Callable[..., Any] | None = None, /, **options: Any) -> Any:
     """Declare a workflow. Its code may be executed again, as after a crash, so only its steps may have effects.
@@ -356,6 +368,8 @@ def workflow(function: Callable[..., Any] | None = None, /, **options: Any) -> A
         width: The most steps of a run that execute at the same time; eight by default.
         limits: How many runs execute at once, how often they begin, and their deadline.
         moved_from: The modules that had this function before. Without `name`, a run belongs to its workflow's module.
+        refusals: The exceptions that end a run and undo its steps, beside `Refused` and the refusals of its steps. Any
+            other exception parks the run. Give `()` if there are none. By default every exception undoes.
     """
     return functools.partial(Workflow, **options) if function is None else Workflow(function, **options)
 

@@ -19,7 +19,7 @@ def effect(name, kind="unprotected"):
     return hf.tool(name=name, effect=kind)(act)
 
 
-@hf.workflow
+@hf.workflow(refusals=ValueError)
 async def book(run, trip: str, fails: bool):
     ledger.add(f"token {run.token}")
     await run.step(effect("flight", "idempotent"), trip, undo=effect("no-flight", "idempotent"))

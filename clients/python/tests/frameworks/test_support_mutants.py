@@ -7,14 +7,15 @@ from test_support_example import search
 
 # The mutants are in routine/mutants.py. Each gets an act that needs its protection, and must cause this finding.
 MUTANTS = [
-    ("conditions", "migrate", "the run has failed"),
-    ("conditions", "fail_over", "the run has failed"),
-    ("inputs", "roll_back", "the run has failed"),
+    ("conditions", "migrate", "the run has stopped"),
+    ("conditions", "fail_over", "the run has stopped"),
+    ("inputs", "roll_back", "the run has stopped"),
     ("origins", "restore_store", "cents more than the ledger"),
     ("receipts", "restore_database", "shipped without a payment"),
     ("fork", "fork", "shipped and paid back"),
     ("branches", "hold", "does not end"),
     ("replay_check", "deploy", "rejects a harmless change"),
+    ("decisions", "raise_exception", "the run has stopped"),
     ("switch", "hold", "against the switch"),
     ("cap", "cap", "beyond the cap"),
 ]

@@ -52,6 +52,7 @@ def failure_of(step: str, reply: dict[str, Any], original: Exception | None) -> 
     """Make the exception for the reply of a step that has failed. Only the first execution has the `original`."""
     failure = step_failure(step, reply["error"])
     failure._original = original
+    failure._is_decided = reply["error"].get("decided", False)
     if (cause := (reply.get("type") or {}).get("cause")) is not None:
         failure.error_type, failure.__cause__ = cause["name"], _copy(cause)
         failure._places = cause.get("places", [])

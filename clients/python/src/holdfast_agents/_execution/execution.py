@@ -16,12 +16,14 @@ from .._bridge.connection import Message, Request, encode
 from .._process import close_old_connections, is_in_transaction
 from ..errors import Disconnected, Invalid, Suspended, from_reply
 from ..locks import held_locks
+from ..retries import Exceptions
 from ..steps import Step
 from . import receptions, refusals, threads, timers, turns
 from .activity import Activity
 from .branches import Branches
 from .causes import failure_of
 from .cleanup import is_cleaning_up
+from .decisions import warn_of_missing_refusals
 from .identity import Identities
 from .state import Abandonment, Divergence, Phase, State
 from .step_request import StepRequest, run_hooks
@@ -41,6 +43,9 @@ class Execution:
         self.state: State = State()
         self.make_input: Callable[..., Any] = lambda input=None: input
         """Turns the arguments of the workflow into the input of a run."""
+        self.declared_refusals: Exceptions | None = None
+        self.is_of_workflow: bool = False
+        """Whether the code is declared with `hf.workflow`, and so can name its refusals."""
         self.has_read: bool = False
         self.identities = Identities(event["run"] if self.revision else None)
         self.branches = Branches()
@@ -214,6 +219,8 @@ class Execution:
         for index, fields in enumerate(described):
             if "undo" in fields:
                 self._undos[requests[index].id] = (steps[index]._undo(), fields["arguments"])
+                if self.is_of_workflow and self.declared_refusals is None:
+                    warn_of_missing_refusals(self.event["name"])
             if "repeatable" in fields:
                 self._rechecks[requests[index].id] = (steps[index], fields["arguments"])
         if len(steps) == 1:

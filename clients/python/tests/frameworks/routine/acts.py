@@ -1,5 +1,6 @@
 """What operators do. The migration, the deployment and the restores follow docs/tutorial/7-production.md."""
 
+import builtins
 import os
 import shutil
 import signal
@@ -7,6 +8,7 @@ import subprocess
 import time
 from contextlib import suppress
 
+import psycopg
 from archive_support import command
 from support import eventually, holdfast
 
@@ -182,6 +184,34 @@ def cap(day, site):
     effects.uncap("payments")
 
 
+def raise_exception(day, site):
+    """A built-in exception is raised whenever an order is marked as paid or shipped."""
+    names = [name for name in sorted(vars(builtins)) if name.endswith("Error")]
+    site.break_workers(day.random.choice(names))
+    _endure(day, lambda: site.break_workers(None))
+
+
+def raise_sqlstate(day, site):
+    """PostgreSQL answers those changes with any of its errors."""
+    kinds = vars(psycopg.errors).values()
+    states = {kind.sqlstate for kind in kinds if isinstance(getattr(kind, "sqlstate", None), str)}
+    body = f"BEGIN RAISE SQLSTATE '{day.random.choice(sorted(states))}'; END"
+    site.sql(f"CREATE FUNCTION trouble() RETURNS trigger LANGUAGE plpgsql AS $$ {body} $$")
+    condition = "WHEN (NEW.status IN ('paid', 'shipped'))"
+    site.sql(f"CREATE TRIGGER trouble BEFORE UPDATE ON orders FOR EACH ROW {condition} EXECUTE FUNCTION trouble()")
+    _endure(day, lambda: site.sql("DROP FUNCTION trouble CASCADE"))
+
+
+def _endure(day, repair):
+    """A wallet does not need what is broken, so it must go on meanwhile."""
+    day.has_trouble = True
+    late, saver = day.welcome("buys"), day.welcome("saves")
+    day.trade(0.5)
+    client = hf.default_client()
+    day.wait_until(lambda: saver.is_done and (info := client.info(late.run)) and (info.obstacle or info.reason), False)
+    repair()
+
+
 def _payments():
     import bank
 
@@ -196,3 +226,4 @@ def _has_tried(customer):
 
 ACTS = [kill, pause, deploy, roll_back, migrate, replace_column, restart_store, fail_over]
 ACTS += [restore_store, restore_database, replace_key, cancel, fork, erase, hold, cap]
+ACTS += [raise_exception, raise_sqlstate]

@@ -45,6 +45,8 @@ class Day:
         self.meetings = Counter()
         self.lost = set()
         """The customers of whom a restore of the database has lost rows."""
+        self.has_trouble = False
+        """Whether something has broken that runs need, so that they may need the operator."""
         self._told = set()
         self._customers = []
         self._site = site
@@ -164,8 +166,14 @@ class Day:
                 self.object_to(question.run, f"a person is asked: {question.message}")
                 self._told.add(self.owner_of(question.run))
                 self._client.approve(question)
+        for run in self._runs(status="queued"):
+            if "resume the run" in (obstacle := self._client.info(run.id).obstacle or ""):
+                if not self.has_trouble:
+                    self.object_to(run.id, f"the run has stopped: {obstacle}")
+                with suppress(hf.WrongState):
+                    self._client.reopen(run.id)
         for run in self._runs(status="failed"):
-            self.object_to(run.id, f"the run has failed: {run.reason}")
+            self.object_to(run.id, f"the run has stopped: {run.reason}")
             if run.name == "reconcile":
                 self.findings.append(f"the schedule's run has failed: {run.reason}")
 

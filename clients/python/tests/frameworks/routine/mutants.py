@@ -9,7 +9,7 @@ from dataclasses import replace
 import redis
 
 import holdfast_agents as hf
-from holdfast_agents import replay, workflows
+from holdfast_agents import durable, replay, workflows
 from holdfast_agents._client.effects import Effects
 from holdfast_agents._execution import branch_arguments
 from holdfast_agents._values.encoding import Mismatch
@@ -30,7 +30,7 @@ def inputs():
         try:
             return read(*arguments)
         except Mismatch as error:
-            raise TypeError(error) from None
+            raise hf.Refused(str(error)) from None
 
     workflows.arguments_of = read_or_fail
 
@@ -74,6 +74,11 @@ def replay_check():
     replay.Execution = lambda request, event, **options: execution(request, event | {"is_check": False}, **options)
 
 
+def decisions():
+    """Any exception undoes."""
+    durable.is_decision = lambda error, refusals: True
+
+
 def switch():
     _forget_after("switch")
 
@@ -109,7 +114,7 @@ def _store():
     return redis.Redis.from_url(os.environ["HOLDFAST_STORE"])
 
 
-MUTANTS = [conditions, inputs, origins, receipts, fork, branches, replay_check, switch, cap]
+MUTANTS = [conditions, inputs, origins, receipts, fork, branches, replay_check, decisions, switch, cap]
 
 
 def apply():

@@ -1,5 +1,6 @@
 """The servers, releases and workers of the support shop."""
 
+import builtins
 import faulthandler
 import multiprocessing
 import os
@@ -64,6 +65,7 @@ def work(release, started):
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     served = served_by(release)
     _let_bank_wait(release.parent)
+    _let_orders_raise(release.parent)
     with suppress(KeyboardInterrupt), hf.serving(*served, concurrency=8, lease=2, keep_in_memory=0):
         started.send(True)
         # Another thread may get the signal, and Python handles it only when the main thread wakes up.
@@ -83,6 +85,16 @@ def _let_bank_wait(folder):
         transfer(reference, cents)
 
     bank.transfer = transfer_slowly
+
+
+def _let_orders_raise(folder):
+    import sqlalchemy
+    import tables
+
+    @sqlalchemy.event.listens_for(tables.Order.status, "set")
+    def raise_named(order, status, *_):
+        if status in ("paid", "shipped") and (name := (folder / "exception").read_text()):
+            raise getattr(builtins, name)("trouble")
 
 
 def place_order(release, done, name, cents):
@@ -131,6 +143,7 @@ class Site(ExitStack):
         )
         sys.path.insert(0, str(EXAMPLE))
         self.slow_down(None)
+        self.break_workers(None)
         self.workers = []
         self.callback(self.stop_workers, signal.SIGKILL)
 
@@ -203,6 +216,9 @@ class Site(ExitStack):
 
     def slow_down(self, reference):
         (self.folder / "slow").write_text(reference or "")
+
+    def break_workers(self, exception):
+        (self.folder / "exception").write_text(exception or "")
 
     def start_workers(self):
         while len(self.workers) < 2:

@@ -1,0 +1,154 @@
+"""A workflow that names its refusals is undone only by a decision."""
+
+import asyncio
+import sys
+
+import pytest
+from support import PATIENCE, eventually, worker
+
+import holdfast_agents as hf
+
+
+class OutOfStock(Exception):
+    pass
+
+
+class Shop:
+    """Its workflow charges, and then calls `rest`."""
+
+    def __init__(self, name, rest, refusals=OutOfStock, **options):
+        self.books, self.is_broken = [], True
+
+        async def buy(run):
+            await run.step(self.books.append, "paid", undo=lambda _: self.books.append("paid back"))
+            return await rest(self, run)
+
+        self.buy = hf.Workflow(buy, name=name, refusals=refusals, **options)
+
+    def ship(self):
+        if self.is_broken:
+            raise ImportError("no module named labels")
+        return "shipped"
+
+
+def until_parked(handle):
+    return eventually(lambda: "resume the run" in (obstacle := handle.info().obstacle or "") and obstacle)
+
+
+def raising(error):
+    def fail():
+        raise error
+
+    return fail
+
+
+async def in_code(shop, run):
+    return shop.ship()
+
+
+async def in_step(shop, run):
+    return await run.step(shop.ship, effect="pure")
+
+
+async def beside_a_branch(shop, run):
+    return (await asyncio.gather(in_step(shop, run), run.sleep(2)))[0]
+
+
+async def in_task_group(shop, run):
+    async with asyncio.TaskGroup() as group:
+        shipping = group.create_task(in_step(shop, run))
+        group.create_task(run.sleep(2))
+    return shipping.result()
+
+
+async def in_child(shop, run):
+    return await hf.Workflow(lambda run: shop.ship(), name=f"{shop.buy.name}-child", refusals=()).run_async()
+
+
+BUGS = [in_code, in_step, beside_a_branch, in_child] + [in_task_group] * (sys.version_info >= (3, 11))
+
+
+@pytest.mark.parametrize("rest", BUGS)
+def test_a_bug_parks_the_run_until_it_is_resumed(client, name, rest):
+    shop = Shop(name, rest)
+    with worker(shop.buy):
+        until_parked(handle := shop.buy.start())
+        shop.is_broken = False
+        client.reopen(handle.id)
+        assert (handle.result(PATIENCE), shop.books) == ("shipped", ["paid"])
+
+
+def test_a_new_worker_goes_on_by_itself(client, name):
+    shop = Shop(name, in_step)
+    with worker(shop.buy):
+        assert "no module named labels" in until_parked(handle := shop.buy.start())
+    shop.is_broken = False
+    with worker(shop.buy):
+        assert (handle.result(PATIENCE), shop.books) == ("shipped", ["paid"])
+
+
+@pytest.mark.parametrize("rest", BUGS)
+def test_cancelling_a_parked_run_undoes_it(client, name, rest):
+    shop = Shop(name, rest)
+    with worker(shop.buy):
+        until_parked(handle := shop.buy.start())
+        handle.cancel()
+        info = handle.wait(PATIENCE)
+    assert (info.status, info.not_undone, shop.books) == ("cancelled", [], ["paid", "paid back"])
+
+
+def test_its_deadline_ends_a_parked_run(client, name):
+    shop = Shop(name, in_code, limits=hf.Limits(deadline=5))
+    with worker(shop.buy):
+        assert (shop.buy.start().wait(PATIENCE).status, shop.books) == ("cancelled", ["paid", "paid back"])
+
+
+DECISIONS = {
+    "its own refusal": lambda shop, run: raising(OutOfStock())(),
+    "Refused": lambda shop, run: raising(hf.Refused("no"))(),
+    "its refusal in a step": lambda shop, run: run.step(raising(OutOfStock()), effect="pure", attempts=1),
+    "Refused in a step": lambda shop, run: run.step(raising(hf.Refused("no"))),
+    "a step's refusal": lambda shop, run: run.step(raising(KeyError()), refusals=KeyError),
+    "exhausted": lambda shop, run: run.step(
+        shop.ship, effect="idempotent", attempts=1, retry=hf.Retry(exhausted="undo"), undo=lambda: None
+    ),
+    "a child's refusal": lambda shop, run: hf.Workflow(
+        lambda run: raising(KeyError())(), name=f"{shop.buy.name}-child", refusals=KeyError
+    ).run_async(),
+}
+
+
+@pytest.mark.parametrize("decision", DECISIONS)
+def test_a_decision_undoes(client, name, decision):
+    shop = Shop(name, DECISIONS[decision])
+    with worker(shop.buy):
+        assert (shop.buy.start().wait(PATIENCE).status, shop.books) == ("failed", ["paid", "paid back"])
+
+
+def test_a_denial_undoes(client, name):
+    shop = Shop(name, lambda shop, run: run.step(shop.ship, approve=True))
+    with worker(shop.buy):
+        client.deny(*(handle := shop.buy.start()).wait(PATIENCE).questions, "no")
+        assert (handle.wait(PATIENCE).status, shop.books) == ("failed", ["paid", "paid back"])
+
+
+def test_a_caller_gets_the_exception_at_once_and_can_resume(client, name):
+    shop = Shop(name, in_code)
+    with pytest.raises(ImportError):
+        shop.buy.run(id=name)
+    shop.is_broken = False
+    client.reopen(name)
+    assert (shop.buy.run(id=name), shop.books) == ("shipped", ["paid"])
+
+
+def test_without_refusals_any_exception_undoes_and_one_warning_says_so(client, name, caplog):
+    shop = Shop(name, in_code, refusals=None)
+    for _ in range(2):
+        with pytest.raises(ImportError):
+            shop.buy.run()
+    assert (shop.books, caplog.text.count("any exception undoes")) == (["paid", "paid back"] * 2, 1)
+
+
+def test_refusals_must_be_exceptions():
+    with pytest.raises(hf.Invalid, match="'refusals' of the workflow"):
+        hf.Workflow(lambda run: None, refusals=[KeyError])
