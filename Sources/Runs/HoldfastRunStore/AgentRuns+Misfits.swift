@@ -32,20 +32,6 @@ extension AgentRuns {
         "The run \(run) waits for a worker whose code of \(name) fits it, and nothing was undone. Deploy such code, "
             + "and the run goes on by itself. The last worker says: \(reason)"
     }
-
-    /// The number of these runs in ``queue``, by their names.
-    package func misfitCounts() async throws(RunError) -> [String: Int] {
-        let parts: [[(String, Int)]] = try await store.partitions.gather { part throws(RunError) in
-            let key: RedisArgument = RedisArgument(part.key("routes", queue.text))
-            let routes: [(name: String, queue: String)] = ArchivedItem.pairs(
-                try await part.send(RedisCommand("HGETALL", key)).array ?? []
-            ).compactMap { key, queue in UnfitRoute(key).map { ($0.name, queue.text ?? "") } }
-            let lengths: [RedisReply] = try await part.read(
-                all: routes.map { RedisCommand("LLEN", RedisArgument("\(part.keys.prefix):queue:\($0.queue)")) })
-            return zip(routes, lengths).map { ($0.name, Int($1.integer ?? 0)) }
-        }
-        return Dictionary(parts.joined(), uniquingKeysWith: +)
-    }
 }
 
 extension RunEvent {

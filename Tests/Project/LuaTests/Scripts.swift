@@ -18,7 +18,8 @@ enum Scripts {
     static let all = runs + jobs + locks + others
 
     static let runs: [RedisScript] = [
-        AgentRuns.sendScript, RunStore.jumpScript, AgentRuns.recipientScript, AgentRuns.voteScript, ArchiveGate.locate,
+        AgentRuns.sendScript, AgentRuns.parkedScript, RunStore.jumpScript, AgentRuns.recipientScript,
+        AgentRuns.voteScript, ArchiveGate.locate,
         ArchiveGate.describe, CheckpointScripts.use, CheckpointScripts.schedule, CheckpointScripts.due,
         CheckpointScripts.expire, CheckpointScripts.unlist, CheckpointScripts.export, CapLedgers.reserve,
         CapLedgers.giveBack, CapLedgers.read, ControlScripts.confirm, ControlScripts.replace, ControlScripts.wake,

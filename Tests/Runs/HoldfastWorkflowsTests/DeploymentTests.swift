@@ -51,7 +51,7 @@ import Testing
             runs.serve(in: &rolledBack, workflows: order(log))
             runs.serve(in: &deployed, workflows: new)
             try await fixture.serving(rolledBack) { [deployed] in
-                while try await runs.misfitCounts()["order"] != 1 { try await Task.sleep(for: .milliseconds(10)) }
+                while try await runs.parked().first?.count != 1 { try await Task.sleep(for: .milliseconds(10)) }
                 let misfits = await runs.misfits(among: try await runs.list())
                 #expect(misfits.map(\.run.id) == ["r"] && misfits[0].reason.contains("was check, and is ship now"))
                 try await fixture.serving(deployed) {

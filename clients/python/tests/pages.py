@@ -19,8 +19,8 @@ def dashboard():
         port = free.getsockname()[1]
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
-    def page(path):
-        with direct.open(f"http://127.0.0.1:{port}{path}", timeout=PATIENCE) as response:
+    def page(path, form=None):
+        with direct.open(f"http://127.0.0.1:{port}{path}", form, timeout=PATIENCE) as response:
             return response.read().decode()
 
     def is_up():

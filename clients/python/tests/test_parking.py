@@ -1,12 +1,15 @@
 """A workflow that names its refusals is undone only by a decision."""
 
 import asyncio
+import subprocess
 import sys
 
 import pytest
+from pages import dashboard, texts
 from support import PATIENCE, eventually, worker
 
 import holdfast_agents as hf
+from holdfast_agents._program import find_program
 
 
 class OutOfStock(Exception):
@@ -152,3 +155,17 @@ def test_without_refusals_any_exception_undoes_and_one_warning_says_so(client, n
 def test_refusals_must_be_exceptions():
     with pytest.raises(hf.Invalid, match="'refusals' of the workflow"):
         hf.Workflow(lambda run: None, refusals=[KeyError])
+
+
+def test_the_operator_sees_the_parked_runs_and_resumes_them_together(client, name):
+    shop = Shop(name, in_code)
+    with worker(shop.buy), dashboard() as page:
+        for handle in (handles := [shop.buy.start() for _ in range(3)]):
+            until_parked(handle)
+        doctor = subprocess.run([find_program(), "cluster", "doctor"], capture_output=True, text=True, check=False)
+        assert f"{name} has 3 parked runs" in doctor.stdout
+        assert {name, "Resume 3 runs"} <= set(texts(page("/")))
+        shop.is_broken = False
+        page("/parked-runs", form=f"agent={name}".encode())
+        assert [handle.result(PATIENCE) for handle in handles] == ["shipped"] * 3
+        assert name not in texts(page("/"))

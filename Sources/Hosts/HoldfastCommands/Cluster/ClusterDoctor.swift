@@ -53,6 +53,7 @@ struct ClusterDoctor: AsyncParsableCommand {
         if let store { ofStore = await StoreDiagnosis.examine(store, transport: transport) }
         var gap: String?
         if let store { gap = await ofStore?.examineJobs(in: store, transport: transport) }
+        if let store { await ofStore?.examineParkedRuns(in: store, transport: transport) }
         if let store { await ofStore?.examineOutboxes(in: store, transport: transport) }
         if let store { await ofStore?.examineControls(in: store, transport: transport) }
         var archive: ArchiveStatus?

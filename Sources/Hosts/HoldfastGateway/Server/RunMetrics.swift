@@ -17,7 +17,7 @@ struct RunMetrics: Sendable {
         add("holdfast_runs", "gauge", "Runs in the store.", agents) { agent in
             RunStatus.allCases.map { (",state=\"\($0.rawValue)\"", Double(counts[agent]?[$0] ?? 0)) }
         }
-        let misfits: [String: Int] = try await runs.misfitCounts()
+        let misfits = Dictionary(uniqueKeysWithValues: try await runs.parked().map { ($0.name, $0.count) })
         add("holdfast_runs_unfit", "gauge", "Runs that wait for a worker whose code fits them.", agents) { agent in
             [("", Double(misfits[agent] ?? 0))]
         }

@@ -24,6 +24,7 @@ extension Dashboard {
                 // Not back to the list: there the next question would be under the pointer.
                 return Response(local: QuestionCard.address(call["approval"], asked: form["asked"]))
             },
+            parkedEndpoint,
         ]
     }
 
@@ -31,13 +32,17 @@ extension Dashboard {
     @Sendable private func questions(_ call: Call) async throws -> Page {
         let page: ApprovalPage = try await services.approvals(call, limit: Self.questionsOnPage)
         let query: PageQuery = PageQuery(call, without: "after")
+        let parked = call.caller.reach.isEverything && query.isEmpty ? try await services.runs.parked() : []
+        let parkedCount = parked.map(\.count).reduce(0, +)
+        let calm =
+            parked.isEmpty ? "No question waits" : "\(parkedCount.of("run")) \(parkedCount == 1 ? "is" : "are") parked"
         let headline: String =
             page.count > 0
             ? "\(page.count.of("call")) \(page.count == 1 ? "waits" : "wait") for your decision"
-            : query.isEmpty ? "No question waits" : "No question matches"
+            : query.isEmpty ? calm : "No question matches"
         let runs: PageQuery = PageQuery(query.values.filter { ["q", "agent"].contains($0.key) })
         return Page(
-            .questions, page.count > 0 ? .wait : .good, headline, refresh: 2,
+            .questions, page.count + parkedCount > 0 ? .wait : .good, headline, refresh: 2,
             """
             <p class="lead">When an agent may not go on without you, its question appears here.
             <a href="\(runs.address("/runs"))">See the runs\(.when(!runs.isEmpty, " that match"))</a></p>
@@ -46,6 +51,7 @@ extension Dashboard {
             \(query.field("agent", "Agent"))\(query.field("tool", "Tool"))<button>Find</button></form>
             \(try await cards(page.open, call.caller))
             \(query.pages("/", cursor: "after", isFirst: call.text("after") == nil, next: page.next))
+            \(try await parkedGroups(parked, call.caller))
             """)
     }
 
