@@ -46,8 +46,10 @@ extension CallExecutor {
     }
 
     func work(of attempt: AgentLoop.PlannedCall, _ order: CallOrder) -> @Sendable () async -> AttemptEnd {
+        let isRetry = state.calls[attempt.context.index].failures > 0
         let runner: ToolRunner = ToolRunner(
-            runtime: runtime, timeLimit: timeLimit, deadline: deadline, observe: host.observe)
+            runtime: runtime, timeLimit: timeLimit, deadline: deadline, observe: host.observe,
+            report: isRetry ? nil : host.report)
         let digests: (@Sendable () async -> [String: String])? = digestsAfterWrite(attempt, order)
         let write: StoreCheckedWrite? = storeCheckedWrite(attempt, order)
         let output: StreamPart = stream.begin(state.calls.place(attempt.context.index).streamPart)

@@ -23,6 +23,8 @@ struct RunHost: Sendable {
     /// The kind to record, if the journal has none yet.
     var newKind: RunKind?
     var stop: RunStop = RunStop()
+    /// Logs the error of a call. Nil for a caller that executes the run itself.
+    var report: (@Sendable (ToolCall, any Error) -> Void)?
 }
 
 /// Executes the calls of a run in a worker, and writes what happens to the journal. Nothing else starts an effect.

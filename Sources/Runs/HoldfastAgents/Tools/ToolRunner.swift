@@ -8,6 +8,8 @@ struct ToolRunner: Sendable {
     let timeLimit: Duration?
     let deadline: Instant
     let observe: @Sendable (AgentEvent) -> Void
+    /// Gets each error of a tool that is no refusal and no conflict.
+    var report: (@Sendable (ToolCall, any Error) -> Void)?
 
     /// How often a tool that delegates is called until its work has started.
     private static let mostHandOvers: Int = 20
@@ -32,6 +34,11 @@ struct ToolRunner: Sendable {
         return outcome
     }
 
+    private static func isUnexpected(_ error: any Error) -> Bool {
+        if let error = error as? ToolError { return !error.isRefusal && !error.isConflict }
+        return !(error is ToolWait || error is RetryRequest)
+    }
+
     private func outcome(of planned: AgentLoop.PlannedCall) async -> ToolOutcome {
         let (tool, context): (AnyTool, ToolContext) = (planned.tool, planned.context)
         await runtime.reach(AgentPoint.decided)
@@ -52,7 +59,10 @@ struct ToolRunner: Sendable {
                 $0.sighting = Sighting(raced.value, $0, comparing: tool.rules.names.recheck)
             }
         }
-        if case .failure(let error) = raced.value { context.resultType?.error = error }
+        if case .failure(let error) = raced.value {
+            context.resultType?.error = error
+            if Self.isUnexpected(error), !raced.isLate, !Task.isCancelled { report?(planned.call, error) }
+        }
         switch raced.value {
         case .success(let value): return .succeeded(value)
         case .failure(let wait as ToolWait): return .later(wait)

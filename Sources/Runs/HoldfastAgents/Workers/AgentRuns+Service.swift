@@ -181,6 +181,13 @@ extension AgentRuns.Service {
         }
     }
 
+    private func reporter(of run: String, _ job: JobContext) -> @Sendable (ToolCall, any Error) -> Void {
+        { [warn] call, error in
+            let line = "the call \(call.tool) of the run \(run) has failed: \(error)"
+            if let warn { warn(line) } else { job.logger.warning("\(line)") }
+        }
+    }
+
     private func explain(_ delay: any Error, to run: String, in store: RunStore) async {
         await store.announce(delay: "a worker says: \(delay)", of: run)
     }
@@ -224,7 +231,7 @@ extension AgentRuns.Service {
                 workWitness: runs.witness?.work(of: record, in: store, workersLocks: owner.job?.locks),
                 nodes: runs.locks ?? runs.witness?.locks ?? owner.job?.locks, locks: locks, context: request.context,
                 processes: runs.processes, stream: StreamWriter.Settings(journal.retention, record), newKind: newKind,
-                stop: setting.stop)
+                stop: setting.stop, report: owner.job.map { reporter(of: run, $0) })
         }
         switch performer {
         case .agent(let agent):

@@ -30,7 +30,7 @@ extension AgentRuns {
     ///   - keeps: Whether the executions of workflows stay in memory while their runs wait.
     ///   - stay: For how long they do. Nil lets the length of each journal decide.
     ///   - ended: Gets the id, the name and the end of each run that these workers end.
-    ///   - warn: Gets the reason why a run is left to other workers, in place of the worker's log.
+    ///   - warn: Gets the errors of calls, and why a run is left to other workers, in place of the worker's log.
     ///   - hasCodeDied: Whether the other process that executes the code has ended without stopping its worker.
     package func serve(
         in handlers: inout HandlerRegistry, names: Set<String>, isComplete: Bool = false, keeps: Bool = false,

@@ -80,7 +80,9 @@ extension CallTable {
                 .retrying(place(index), at: request.time, because: request.reason, attempt: call.attempt))
         case .unknown(let message), .diagnosed(let message, _):
             if let time = retryTime() {
-                return JournalEvent(.retrying(place(index), at: time, because: message, attempt: call.attempt))
+                // One traceback is enough for an outage of hours.
+                let reason = call.failures == 0 ? message : String(message.prefix { $0 != "\n" })
+                return JournalEvent(.retrying(place(index), at: time, because: reason, attempt: call.attempt))
             }
             if effect == .pure { return end(index, order, .failed(message), spent: spent) }
             return inquire(index, order, message, stoppedBy: stop)

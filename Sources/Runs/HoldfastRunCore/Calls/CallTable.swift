@@ -33,7 +33,7 @@ package struct CallTable: Sendable {
         /// How often the call was repeated on purpose, see ``ToolContext/generation``.
         package var generation: Int = 0
         /// The attempts with an unknown outcome since a person last decided.
-        var failures: Int = 0
+        package var failures: Int = 0
         /// When the first of them ended.
         var firstFailure: WallTime?
         /// When the other side may first have seen the key, since a person last decided.
