@@ -44,8 +44,9 @@ package final class PostgresConnection: @unchecked Sendable {
     package init(_ url: PostgresURL) throws(PostgresError) {
         let library: LibPQ = try LibPQ.loaded.get()
         let settings: [(name: String, value: String)] = [
-            ("connect_timeout", "10"), ("keepalives_idle", "30"), ("keepalives_interval", "10"),
-            ("keepalives_count", "3"), ("fallback_application_name", "holdfast"), ("dbname", url.text),
+            ("connect_timeout", "10"), ("keepalives_idle", "5"), ("keepalives_interval", "5"),
+            ("keepalives_count", "3"), ("tcp_user_timeout", url.text.contains("keepalives") ? "0" : "15000"),
+            ("fallback_application_name", "holdfast"), ("dbname", url.text),
             ("client_encoding", "UTF8"),
         ]
         let start: Instant = LiveRuntime().now

@@ -31,10 +31,11 @@ class PostgresServer:
         options = ["--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--no-locale", "data"]
         subprocess.run([self.programs / "initdb", *options], check=True, stdout=subprocess.DEVNULL, **self.as_user)
 
-    def start(self):
-        options = ["-D", "data", "-k", self.directory, "-c", "listen_addresses=", "-c", "fsync=off", "-p", "5432"]
+    def start(self, tcp_port=None):
+        options = ["-D", "data", "-k", self.directory, "-c", "fsync=off", "-p", str(tcp_port or 5432)]
+        options += ["-c", f"listen_addresses={'127.0.0.1' if tcp_port else ''}"]
         self.process = subprocess.Popen([self.programs / "postgres", *options], **self.as_user)
-        eventually(self._answers)
+        eventually(lambda: self._answers(tcp_port or 5432))
 
     def stop(self):
         """Stop it without a checkpoint, so that it recovers as after a crash."""

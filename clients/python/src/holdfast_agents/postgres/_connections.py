@@ -15,6 +15,7 @@ from ..calls import current_call
 from ..errors import Unavailable
 from ._drivers import Statement
 from ._errors import Progress, is_outage, is_race, was_cut_off
+from ._keepalives import bound_silence
 from ._links import Driver, Link, Mode
 
 T = TypeVar("T")
@@ -92,12 +93,14 @@ class Connections:
                     # Steps that each held one connection and waited for another could use up the pool between them.
                     await opening.enter_async_context(self._alone())
                 link = await stack.enter_async_context(self._driver.transaction(mode))
+                bound_silence(link.driver_connection)
             await hooks.enter_async_context(link.commit_hooks())
             await self.set_up(link)
             if has_checker and link is not self.joined:
                 # These statements also make PgBouncer assign its connections now.
                 await link.query(_BOUND_WAIT)
                 link.checker = await stack.enter_async_context(self._driver.transaction("read"))
+                bound_silence(link.checker.driver_connection)
                 await link.checker.query(_ALLOW_WAIT)
             await opening.aclose()
             yield link

@@ -1,0 +1,69 @@
+"""A transaction step does not wait for a connection whose packets vanish."""
+
+import ctypes
+import os
+import socket
+import struct
+import tempfile
+
+import psycopg
+import pytest
+import sqlalchemy as sa
+from postgres_server import PostgresServer
+from releases import free_port
+
+import holdfast_agents as hf
+from holdfast_agents import postgres
+
+SO_ATTACH_FILTER, BPF_RETURN = 26, 6
+
+
+@pytest.fixture(scope="module")
+def url():
+    with tempfile.TemporaryDirectory(prefix="holdfast-pg-", dir="/tmp") as directory:
+        server = PostgresServer(directory)
+        server.start(tcp_port=(port := free_port()))
+        try:
+            with server.connect(port=port) as connection:
+                postgres.install(connection)
+            yield f"postgresql://postgres@127.0.0.1:{port}/postgres"
+        finally:
+            server.stop()
+
+
+def socket_of(db):
+    connection = db if isinstance(db, psycopg.Connection) else db.connection().connection.driver_connection
+    return socket.socket(fileno=os.dup(connection.fileno()))
+
+
+def silence(db):
+    """The kernel drops all that arrives on this connection."""
+    program = ctypes.create_string_buffer(struct.pack("HBBI", BPF_RETURN, 0, 0, 0))
+    with socket_of(db) as link:
+        link.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(program)))
+
+
+@pytest.mark.parametrize("dialect", [None, "psycopg2"])
+def test_a_step_goes_on_with_a_new_connection(cluster, url, name, dialect):
+    shop = postgres.Database(sa.create_engine(url.replace(":", f"+{dialect}:", 1)) if dialect else url, strict=True)
+    calls = []
+
+    @shop.write
+    def count(db) -> int:
+        if not calls:
+            silence(db)
+        calls.append(hf.call().attempt)
+        return len(calls)
+
+    # Without the bound, the first attempt would end only at the step's own time limit.
+    assert (hf.run_sync(name, lambda run: count()), calls) == (2, [1, 1])
+
+
+@pytest.mark.parametrize(("query", "limit"), [("", 15_000), ("?tcp_user_timeout=70000", 70_000), ("?keepalives=0", 0)])
+def test_the_users_own_settings_stay(url, query, limit):
+    @postgres.Database(url + query, strict=True).read
+    def option(db) -> int:
+        with socket_of(db) as link:
+            return link.getsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT)
+
+    assert option() == limit
