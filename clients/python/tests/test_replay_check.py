@@ -76,7 +76,8 @@ def test_the_command_checks_an_export(client, name, tmp_path):
         return subprocess.run(command, cwd=tmp_path, env=without_servers(), capture_output=True, text=True)
 
     same, other, wrong = check("charge"), check("pay"), check("charge", "rubbish")
-    assert (same.returncode, json.loads(same.stdout)) == (0, {"checked": 1, "stopped": [], "unserved": {}})
+    assert same.returncode == 0
+    assert json.loads(same.stdout) == {"checked": 1, "stopped": [], "unserved": {}, "skipped": {}}
     assert other.returncode == 1 and json.loads(other.stdout)["stopped"][0]["id"] == name
     assert wrong.returncode == 2 and "line 1 of rubbish is no run" in wrong.stderr
     assert not (tmp_path / ".holdfast").exists()

@@ -195,19 +195,23 @@ async def _judge(values: list[object], options: argparse.Namespace) -> int:
     findings = await _check_all(own, options.exported, client)
     for name in options.ignore:
         findings.others.pop(name, None)
+    skipped: dict[str, list[str]] = {}
     for value in values:
         with contextlib.suppress(Invalid):  # The durable agents of frameworks are served too.
-            findings.others.pop(workflow_of(value).name, None)
+            if (name := workflow_of(value).name) in findings.others:
+                skipped[name] = sorted(findings.others.pop(name))
     if not findings.checked and not findings.others and not options.allow_empty:
         await _require_runs(own, options.exported, client, findings, "--allow-empty")
     unserved = {name: sorted(ids) for name, ids in sorted(findings.others.items())}
     if options.json:
         stopped = [dataclasses.asdict(run) for run in findings.stopped]
-        print(json.dumps({"checked": findings.checked, "stopped": stopped, "unserved": unserved}))
+        print(json.dumps({"checked": findings.checked, "stopped": stopped, "unserved": unserved, "skipped": skipped}))
     else:
         for run in findings.stopped:
             print(f"{run.id!r} ({run.workflow}): {run.reason.splitlines()[0]}")
         print(f"This code would stop {len(findings.stopped)} of {findings.checked} runs.")
+        for name, ids in skipped.items():
+            print(f"It has not checked {name!r}, which has {len(ids)} live runs: keep the tools that they wait for.")
         for name, ids in unserved.items():
             print(
                 f"It would not serve {name!r}, which has {len(ids)} live runs, such as {ids[0]!r}. Keep that workflow "

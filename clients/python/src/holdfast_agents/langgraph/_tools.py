@@ -49,7 +49,7 @@ def execute_in_node(
         return original(node, request, input_type, config)
 
     def call(edited: Any) -> Any:
-        with _refusing_wrong_arguments():
+        with _refusing_wrong_call(request):
             return original(_strict(node), _with_arguments(request, edited), input_type, config)
 
     return _message(request.tool_call["name"], request.tool_call["id"], step.perform(call))
@@ -67,7 +67,7 @@ async def aexecute_in_node(
         return await original(node, request, input_type, config)
 
     async def call(edited: Any) -> Any:
-        with _refusing_wrong_arguments():
+        with _refusing_wrong_call(request):
             return await original(_strict(node), _with_arguments(request, edited), input_type, config)
 
     return _message(request.tool_call["name"], request.tool_call["id"], await step.aperform(call))
@@ -171,8 +171,10 @@ def _rules(invocation: Invocation, name: str, tool: BaseTool, siblings: Collecti
 
 def _step_in_node(node: ToolNode, request: ToolCallRequest) -> Call | None:
     call = request.tool_call
-    if (invocation := current_invocation()) is None or request.tool is None:
+    if (invocation := current_invocation()) is None:
         return None
+    if request.tool is None:
+        return _step_of_removed_tool(invocation, request)
     rules = _rules(invocation, call["name"], request.tool, node.tools_by_name)
     reject_inside_step(call["name"], rules)
     if hf.current_call() is not None or rules.effect == "delegate":
@@ -187,6 +189,22 @@ def _step_in_node(node: ToolNode, request: ToolCallRequest) -> Call | None:
     values = functools.partial(validated_arguments, request.tool, call["args"])
     place = place_among(ids, call["id"], {id for id, name in steps.items() if name in asking})
     return step_of_call(invocation, call["name"], call["id"], arguments, rules, values, place, node, request)
+
+
+def _step_of_removed_tool(invocation: Invocation, request: ToolCallRequest) -> Call | None:
+    """Earlier code has asked for this step. The graph must not save a checkpoint behind it before it has ended."""
+    name, id = request.tool_call["name"], request.tool_call["id"]
+    if (task := current_task.get()) is None or hf.current_call() is not None or task.recorded_call(id) is None:
+        return None
+    # A key counts as a variant of its call, so a tool that the model has made up must not get one.
+    if not any(record.tool == name for record in list(invocation.own.values())):
+        return None
+    arguments = to_json(request.tool_call["args"], "the arguments", lenient=True)
+    key = task.key_of_call(name, id, arguments, invocation.mask)
+    if key.text not in invocation.own:
+        return None
+    shared = SharedState(Author(task.graph_author), lambda: request.tool_call["args"])
+    return Call(invocation, name, key, arguments, CallRules(effect="unprotected"), shared, call_id=id)
 
 
 def _may_ask(name: str, tool: BaseTool | None) -> bool:
@@ -279,8 +297,10 @@ def _with_arguments(request: ToolCallRequest, edited: Any) -> ToolCallRequest:
 
 
 @contextmanager
-def _refusing_wrong_arguments() -> Iterator[None]:
+def _refusing_wrong_call(request: ToolCallRequest) -> Iterator[None]:
     """LangGraph takes every ValidationError for wrong arguments, also one that a tool raises after its effect."""
+    if request.tool is None:
+        raise hf.Refused(f"the tool {request.tool_call['name']} no longer exists")
     try:
         yield
     except ToolInvocationError as error:
