@@ -48,13 +48,15 @@ extension WorkflowRun {
         try await send(.refused(reason: reason), to: event)
     }
 
-    private func send(_ reply: RunReply, to event: ReceivedEvent) async throws {
+    func send(_ reply: RunReply, to event: ReceivedEvent, refusesData: Bool = false) async throws {
         guard let request = event.request else { return }
         // The code has acted on the request, so its sender must learn that, even if the task is cancelled.
         var branch = Branch.current
         branch.isCancellable = false
         _ = try await Branch.$current.withValue(branch) {
-            try await perform([.reply(reply, to: request, named: event.name)])[0].get()
+            var order = try StepOrder.reply(reply, to: request, named: event.name)
+            order.refusesData = refusesData
+            return try await perform([order])[0].get()
         }
     }
 }

@@ -42,6 +42,28 @@ import Testing
         }
     }
 
+    @Test func laterCodeRefusesARequestWhoseDataDidNotFit() async throws {
+        @Sendable func account<Amount: Codable & Sendable>(_: Amount.Type, in runs: AgentRuns) -> HandlerRegistry {
+            let workflow = Workflow("account") { (run, _: String) in
+                while try await run.answer(WorkflowRequest<Amount, Amount>("deposit"), { $0 }) == nil {}
+            }
+            var handlers = HandlerRegistry()
+            runs.serve(in: &handlers, workflows: workflow)
+            return handlers
+        }
+        try await WorkflowFixture.with { fixture in
+            try await fixture.runs.start("account", "", id: "r")
+            try await fixture.serving(account(Int.self, in: fixture.runs)) {
+                let reply = try await fixture.runs.request("deposit", 0.5, to: "r", patience: .seconds(60))
+                #expect(reply == .refused(reason: "the data of deposit is no Int"))
+            }
+            try await fixture.serving(account(Double.self, in: fixture.runs)) {
+                let reply = try await fixture.runs.request("deposit", 1.5, to: "r", patience: .seconds(60))
+                #expect(reply == .answered(1.5))
+            }
+        }
+    }
+
     @Test(arguments: [false, true], [false, true]) func aRefusalUndoes(isOwn: Bool, inStep: Bool) async throws {
         try await buy(throwing: isOwn ? OutOfStock() : ToolError.refused("no"), inStep: inStep) { runs, books in
             try await eventually { try await runs.info("r")?.status == .failed }

@@ -163,6 +163,7 @@ final class RemoteExecution: Sendable {
                 "original_thread": .text(wanted.originalThread), "framework": .text(wanted.kind?.framework),
                 "due": wanted.due.map { .number($0.seconds) } ?? .null,
                 "context": .object(wanted.context.all.mapValues { .string($0) }),
+                "unfit_requests": .texts(driver.unfitRequests.sorted()),
                 "masks": .array(
                     driver.mask.forms.map { [.string($0.text), .string($0.mask)] }),
             ])

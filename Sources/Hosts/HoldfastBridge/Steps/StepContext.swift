@@ -53,6 +53,7 @@ struct StepContext: Sendable {
         case "reply":
             let refusal: RunReply? = try step.optionalText("refusal").map { .refused(reason: $0) }
             order = try .reply(refusal ?? .answered(step["value"] ?? .null), to: try step.text("to"), named: name)
+            order.refusesData = step.flag("unfit")
         case "job": order = StepOrder(try job(name, step), arguments)
         case "run":
             let child: AnyTool = try child(name, step, for: request)

@@ -34,6 +34,8 @@ package actor StepDriver {
     package nonisolated let stop: RunStop
     /// See ``RunRequest/due``.
     package nonisolated let due: WallTime?
+    /// See ``StepState/unfitRequests``.
+    package nonisolated let unfitRequests: Set<String>
     private nonisolated let codeOutput: StreamPart
     private nonisolated let leaseEnd: @Sendable () -> Instant
     /// Nil while steps are executed, or results written.
@@ -51,6 +53,7 @@ package actor StepDriver {
         self.runner = runner
         self.runs = runs
         run = runner.executor.run
+        unfitRequests = runner.executor.state.unfitRequests
         (runtime, due) = (runner.executor.runtime, runner.executor.state.request?.due)
         (mask, stop) = (runner.executor.mask, runner.executor.host.stop)
         (stream, codeOutput) = (runner.executor.stream, runner.executor.codeOutput)

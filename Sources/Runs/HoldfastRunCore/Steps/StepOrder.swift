@@ -42,6 +42,7 @@ package struct StepOrder: Sendable {
     var leavesReplyToCode: Bool = false
     var publishedName: String?
     var repliedRequest: String?
+    package var refusesData: Bool = false
     /// Whether an earlier execution decides the arguments. Otherwise other arguments are a change of the workflow.
     package var keepsFirstArguments = false
     package var conclude: Conclusion
@@ -93,6 +94,7 @@ package struct StepOrder: Sendable {
         if !awaitedEvents.isEmpty { (call.awaitedEvents, call.leavesReplyToCode) = (awaitedEvents, leavesReplyToCode) }
         if value != nil { (call.publishedName, call.repliedRequest) = (publishedName, repliedRequest) }
         if undo != nil, (tool.rules.retry ?? retry).whenExhausted == .undo { call.isUndoneInDoubt = true }
+        if refusesData { call.refusesData = true }
         if let role { call.role = role }
         if let answerPlace { call.answerPlace = answerPlace }
         if let author { call.author = author }

@@ -30,6 +30,11 @@ package struct StepState: RunProjection {
     /// The positions that the workflow's code has asked for.
     package var forward: ArraySlice<[CallTable.Call]> { calls.steps.prefix(undoing?.firstPosition ?? .max) }
 
+    /// The requests whose data did not fit the code that received them. Later code must refuse them too.
+    package var unfitRequests: Set<String> {
+        Set(forward.joined().lazy.filter(\.wanted.refusesData).compactMap(\.wanted.repliedRequest))
+    }
+
     package var unread: [String] { mailbox.descriptions }
     package var progress: EmitLedger.Progress { .init(results: history.entries.count, revisions: history.revisions) }
 

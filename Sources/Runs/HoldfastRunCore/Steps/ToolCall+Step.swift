@@ -82,6 +82,12 @@ extension ToolCall {
         set { mark("repliesTo", newValue.map(JSONValue.string)) }
     }
 
+    /// Whether that reply refuses the request's data, which the workflow's code has therefore never seen.
+    var refusesData: Bool {
+        get { echo?["refusesData"]?.bool == true }
+        set { mark("refusesData", newValue ? .bool(true) : .none) }
+    }
+
     /// For the first step that undoes another one: why the run ends.
     package var undoneFor: RunEnd? {
         get {

@@ -49,8 +49,11 @@ extension WorkflowRun {
         guard let event = try await nextEvent([request.name]) else {
             preconditionFailure("a wait without a timeout ends with its event")
         }
-        guard let payload = try? event.data.decoded(as: Payload.self) else {
-            try await refuse(event, because: "the data of \(request.name) is no \(Payload.self)")
+        guard event.request.map(driver.unfitRequests.contains) != true,
+            let payload = try? event.data.decoded(as: Payload.self)
+        else {
+            let reason = "the data of \(request.name) is no \(Payload.self)"
+            try await send(.refused(reason: reason), to: event, refusesData: true)
             return nil
         }
         do {

@@ -83,11 +83,14 @@ class _ValueSteps(_View):
         while "name" in (got := await self._wait("next", names[0], key, events=names, timeout=left and max(0.0, left))):
             kind: Any = returns.get(got["name"]) if isinstance(returns, Mapping) else returns
             try:
+                if got.get("request") in self._execution.event.get("unfit_requests", ()):
+                    raise Mismatch(f"the data of {got['name']} did not fit the code that received it")
                 data: Any = from_json(kind or Any, got["data"], f"the event {got['name']}")
             except Mismatch as error:
                 if "request" not in got:
                     raise Invalid(str(error)) from None
-                await self.refuse(Event(got["name"], got["data"], got["request"]), str(error))
+                event = Event(got["name"], got["data"], got["request"])
+                await self._reply(event, "refusal", storable(str(error)), unfit=True)
                 key = key and got["request"]
                 if seconds and start:
                     left = seconds - (await self.now(key=key) - start).total_seconds()
@@ -113,7 +116,7 @@ class _ValueSteps(_View):
         """
         await self._reply(event, "refusal", storable(str(reason)) or "the request was refused")
 
-    async def _reply(self, event: Event, field: str, value: Any) -> None:
+    async def _reply(self, event: Event, field: str, value: Any, **more: bool) -> None:
         if not isinstance(event, Event):
             raise Invalid(f"a reply needs the event from run.next_event first, not {event!r}")
         if event.request is not None:
@@ -121,7 +124,7 @@ class _ValueSteps(_View):
             if self._execution.revision > 1 and not is_json(value):
                 # As in the arguments of a step, a new field with a default is no change.
                 fields["identity"] = digest([event.request, essence(value, [])])
-            await self._record("reply", event.name, event.request if self.checkpoints else None, **fields)
+            await self._record("reply", event.name, event.request if self.checkpoints else None, **fields, **more)
 
     async def _draw(self, kind: str, key: str | None) -> Any:
         if key or self.checkpoints or self._execution.revision < 2:
