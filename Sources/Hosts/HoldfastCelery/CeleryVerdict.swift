@@ -39,10 +39,10 @@ enum CeleryVerdict: Sendable, Hashable {
         // The workers may be about to start.
         case .noQueue:
             let reason = error.description
-            self = attempt < 20 ? .wait(pause, because: reason) : .failed(.refused(reason))
+            self = attempt < 20 ? .wait(pause, because: reason) : .failed(.notMade(reason))
         // An earlier attempt may have sent it.
         case .refused where attempt > 1: self = .failed(.outcomeUnknown(error.description))
-        case .refused, .reused, .invalid: self = .failed(.refused(error.description))
+        case .refused, .reused, .invalid: self = .failed(.notMade(error.description))
         case .noResults: self = .failed(.outcomeUnknown(error.description))
         }
     }

@@ -140,7 +140,7 @@ struct AgentReport: Sendable {
             "    event    \(by.isEmpty ? "" : "\(by): ")\(name) \(data.text.prefix(200))"
         case .cancelled(let reason, let by):
             "    cancel   \(by.isEmpty ? "" : "by \(by)")\(reason.isEmpty ? "" : ": \(reason)")"
-        case .parked(let reason): "    parked   \(FailureText(reason).summary)"
+        case .parked(let reason, _): "    parked   \(FailureText(reason).summary)"
         case .waiting(let reason, _): "    waits    for \(reason)"
         case .forgot(_, let count):
             "    forgets  \(count.counted("message")) of earlier runs: the model cannot read all"

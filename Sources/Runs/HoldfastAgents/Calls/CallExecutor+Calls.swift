@@ -208,8 +208,10 @@ extension CallExecutor {
                 guard polled.isDue(state.calls.place(index)), let result = try await result(of: wait, index, order.tool)
                 else { return .wait }
                 observe(result.reads, index, order)
+                // A child that is cancelled in a later generation may owe that to the bug that has parked this run.
+                let isRefused = result.isRefused || result.isCancelled && state.calls[index].generation == 0
                 try await settle(
-                    index, order, result.outcome, spent: result.spent, isRefused: result.isRefused,
+                    index, order, result.outcome, spent: result.spent, isRefused: isRefused,
                     conflict: result.conflict)
             }
         }
@@ -289,10 +291,8 @@ extension CallExecutor {
             order.retryTime(of: state.calls[index], after: outcome, by: state.calls.caller, runtime)
         }
         entry.details?.type = type
-        if case .ended(_, .failed, _) = entry.event {
-            entry.details?.isRefused = isRefused
-            entry.details?.thrownType = thrownType
-        }
+        if case .ended(_, .failed, _) = entry.event { entry.details?.isRefused = isRefused }
+        entry.details?.thrownType = thrownType
         try await note(entry, index)
         try await leave(index, order)
     }

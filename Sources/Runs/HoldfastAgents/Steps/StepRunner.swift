@@ -58,11 +58,17 @@ struct StepRunner: Sendable {
         let knowsUndos: Bool = executor.state.undoable.allSatisfy { source.undos[$0.place] != nil }
         if causeOfUndo(end) != nil, knowsUndos { return nil }
         await executor.flushOutput()
-        if end.mustPark, unreached == nil { executor.record(.parked(reason: end.reason)) }
-        executor.record(RunEvent(misfit: end.reason))
+        var reason = end.reason
+        if end.mustPark, unreached == nil, executor.state.undoing == nil {
+            if let step = executor.state.lastingFailure {
+                reason += ". Resuming does not mend its step \(step): if that is the cause, cancel or fork the run"
+            }
+            executor.record(.parked(reason: reason, repeating: executor.state.repeatable))
+        }
+        executor.record(RunEvent(misfit: reason))
         try await executor.commit()
         // Nothing would wake the run again for a cancellation that has just come.
-        return causeOfUndo(end) != nil && knowsUndos ? nil : .unfit(end.reason)
+        return causeOfUndo(end) != nil && knowsUndos ? nil : .unfit(reason)
     }
 
     /// Undoes the run's steps if its end calls for that, and ends it.

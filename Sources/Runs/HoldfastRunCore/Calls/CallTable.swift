@@ -87,6 +87,13 @@ package struct CallTable: Sendable {
         /// Whether the call has ended without an effect after the code had cancelled it.
         var isDropped: Bool { isWithdrawn && outcome != nil && !mayHaveTakenEffect }
 
+        var hasFailedUndecided: Bool {
+            switch outcome {
+            case .failed?, .unknown?: !details.isDecided
+            case .succeeded?, nil: false
+            }
+        }
+
         /// The conflict for which the call has ended without an effect.
         package var refusal: Conflict? { outcome != nil && !mayHaveTakenEffect ? conflict : nil }
 
@@ -256,11 +263,12 @@ package struct CallTable: Sendable {
             }
         case .cancelled(let reason, _): cancellation = reason
         case .reopened: reopen(sparing: [])
+        case .parked(_, let places): takeBack(places)
         case .created(let request):
             (areFailuresProven, reads) = (!request.isOfEarlierRelease, request.reads)
             origins = CallOrigins(request)
         case .begun, .answered, .planned, .said, .waiting, .forgot, .shortened, .carried, .marked, .finished: break
-        case .reported, .sent, .requested, .parked: break
+        case .reported, .sent, .requested: break
         }
     }
 
@@ -285,7 +293,8 @@ package struct CallTable: Sendable {
         body(&steps[last][place.index])
         guard let outcome = self[place.index].outcome else { return }
         openIndexes.firstIndex(of: place.index).map { _ = openIndexes.remove(at: $0) }
-        steps[last][place.index].basis = nil
+        // A step that is made again has its old arguments, and so still rests on the old reads.
+        if case .succeeded = outcome { steps[last][place.index].basis = nil }
         voidUnusedReservation(at: place)
         if let observation = self[place.index].observation {
             let hasSucceeded: Bool = if case .succeeded = outcome { true } else { false }
@@ -317,12 +326,11 @@ package struct CallTable: Sendable {
         append(calls)
     }
 
-    /// Like ``reopen(sparing:)``, for a run that is parked. It has not ended, so its questions stay open and its
-    /// children go on. A refusal stays too.
-    mutating func takeBackFailures(sparing spared: Set<CallPlace>) {
+    /// Like ``reopen(sparing:)``, for a run that is parked. It has not ended, so its other calls stay as they are.
+    private mutating func takeBack(_ places: [CallPlace]) {
         guard var calls = steps.popLast() else { return }
-        for (index, call) in calls.enumerated() where !spared.contains(CallPlace(step: steps.count + 1, index: index)) {
-            guard call.isWithdrawn || call.outcome != nil && !call.details.isDecided else { continue }
+        for index in places.map(\.index) where calls.indices.contains(index) {
+            let call = calls[index]
             calls[index].reopen(repeatsFailures: true, anew: areFailuresProven)
             calls[index].isWithdrawn = false
             // A cancellation may come before the next attempt, and must not report a doubt.
@@ -386,7 +394,8 @@ extension CallTable.Call {
             stage = .uncertain(message)
         case .ended(.failed) where repeatsFailures:
             // A person is asked anew, and about the arguments of the workflow.
-            self = Self(wanted: wanted, attempt: attempt, generation: generation + (anew ? 1 : 0), batch: batch)
+            self = Self(
+                wanted: wanted, attempt: attempt, generation: generation + (anew ? 1 : 0), batch: batch, basis: basis)
         case .ended(.unknown(let message)): stage = .uncertain(message)
         case .asking(let question):
             if case .unknownOutcome(let message) = question.reason {

@@ -45,6 +45,7 @@ package enum ClaimStanding: Sendable, Hashable {
     package init(of claim: String, at place: CallPlace, _ entries: [RunEntry], isOwner: Bool) {
         var (positions, hasEnded, isRunOver): (Int, Bool, Bool) = (0, false, entries.isEmpty)
         var (claims, hadNoEffect): ([String], Bool) = ([], false)
+        var isRepeated = false
         for entry in entries {
             switch entry.event {
             case .created(let request): positions = request.steps?.count ?? 0
@@ -52,6 +53,7 @@ package enum ClaimStanding: Sendable, Hashable {
             case .observed(place, let observation):
                 if let known = observation.write?.claims, known.contains(claim) {
                     (claims, hadNoEffect) = (known, false)
+                    if isRepeated { hasEnded = false }
                 }
             case .ended(place, _, _): (hasEnded, hadNoEffect) = (true, entry.details?.mayHaveTakenEffect == false)
             case .decided(place, let decision):
@@ -60,6 +62,10 @@ package enum ClaimStanding: Sendable, Hashable {
             case .finished: isRunOver = true
             // Resuming a run may repeat a call that has ended.
             case .reopened: (hasEnded, isRunOver) = (false, false)
+            // The claims of the failed attempt stay over, so that a parked run holds nobody up.
+            case .parked(_, let places) where places.contains(place):
+                isRepeated = true
+                if claims.isEmpty { hasEnded = false }
             default: break
             }
         }

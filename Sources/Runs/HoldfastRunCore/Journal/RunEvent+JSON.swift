@@ -82,7 +82,8 @@ extension RunEvent {
         case .requested(let name, let data, let id, let by):
             ["name": .string(name), "data": data, "request": .string(id), "by": .string(by)]
         case .cancelled(let reason, let by): ["reason": .string(reason), "by": .string(by)]
-        case .parked(let reason): ["reason": .string(reason)]
+        case .parked(let reason, let places):
+            ["reason": .string(reason), "repeating": .texts(places.map(\.description))]
         case .waiting(let reason, let isOutage): ["for": .string(reason), "outage": .bool(isOutage)]
         case .forgot(let first, let count): ["first": .integer(Int64(first)), "count": .integer(Int64(count))]
         case .shortened(let bytes): ["results": .integer(Int64(bytes))]
@@ -150,7 +151,9 @@ extension RunEvent {
                 json["request"]?.string.map { .requested(name: name, data: data, id: $0, by: by) }
                 ?? .sent(name: name, data: data, by: by)
         case "cancelled": self = .cancelled(reason: try reader.string("reason"), by: try reader.string("by"))
-        case "parked": self = .parked(reason: try reader.string("reason"))
+        case "parked":
+            let places = json.texts("repeating").compactMap { CallPlace($0) }
+            self = .parked(reason: try reader.string("reason"), repeating: places)
         case "waiting": self = .waiting(try reader.string("for"), isOutage: json["outage"]?.bool ?? false)
         case "forgot": self = .forgot(first: try reader.int("first"), count: try reader.int("count"))
         case "shortened": self = .shortened(results: try reader.int("results"))

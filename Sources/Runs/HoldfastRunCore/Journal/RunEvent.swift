@@ -96,9 +96,8 @@ public indirect enum RunEvent: Sendable, Hashable {
     case cancelled(reason: String, by: String)
     /// The run waits without a worker. `isOutage` is true when it waits because the model does not answer.
     case waiting(String, isOutage: Bool)
-    /// The workflow's code has raised an error that is none of its refusals. Its last steps are made again if they
-    /// have failed without a refusal.
-    case parked(reason: String)
+    /// The workflow's code has raised an error that is none of its refusals. These steps are made again.
+    case parked(reason: String, repeating: [CallPlace])
     /// The model could not read the whole conversation, and the run forgot `count` messages of earlier runs of its
     /// thread, those from `first` on.
     case forgot(first: Int, count: Int)

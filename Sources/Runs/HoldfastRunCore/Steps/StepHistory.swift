@@ -62,9 +62,8 @@ package struct StepHistory: Sendable, Hashable {
         }
     }
 
-    /// Continues a run that has ended or is parked. The failures and cancellations on which no later step rests are
-    /// taken back.
-    mutating func reopen(_ table: inout CallTable, isParked: Bool = false) {
+    /// The steps whose failures and cancellations stay, because later steps rest on them.
+    var spared: Set<CallPlace> {
         var spared: Set<CallPlace> = []
         for (number, entry) in entries.enumerated() {
             switch entry {
@@ -73,7 +72,11 @@ package struct StepHistory: Sendable, Hashable {
             default: break
             }
         }
-        if isParked { table.takeBackFailures(sparing: spared) } else { table.reopen(sparing: spared) }
+        return spared
+    }
+
+    /// Continues a run that has ended or is parked, after its table has taken failures and cancellations back.
+    mutating func reopen(_ table: CallTable) {
         let before: [Entry] = entries
         entries = entries.enumerated().filter { number, entry in
             switch entry {

@@ -35,6 +35,27 @@ package struct StepState: RunProjection {
         Set(forward.joined().lazy.filter(\.wanted.refusesData).compactMap(\.wanted.repliedRequest))
     }
 
+    /// The steps that a parked run makes again: those that were cancelled or have failed without a decision, unless a
+    /// later step rests on that.
+    package var repeatable: [CallPlace] {
+        let spared = history.spared
+        return calls.current.indices.map(calls.place).filter {
+            !spared.contains($0) && (calls[$0].isWithdrawn || calls[$0].hasFailedUndecided)
+        }
+    }
+
+    /// The name of the last step that would fail again in a resumed run, because its failure or its stale read stays.
+    package var lastingFailure: String? {
+        let repeated = Set(repeatable)
+        for (position, steps) in forward.enumerated().reversed() {
+            for (index, call) in steps.enumerated() where call.hasFailedUndecided && !call.isWithdrawn {
+                let isRepeated = repeated.contains(CallPlace(step: position + 1, index: index))
+                if !isRepeated || call.refusal != nil { return call.wanted.tool }
+            }
+        }
+        return nil
+    }
+
     package var unread: [String] { mailbox.descriptions }
     package var progress: EmitLedger.Progress { .init(results: history.entries.count, revisions: history.revisions) }
 
@@ -46,8 +67,10 @@ package struct StepState: RunProjection {
 
     package mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails?) {
         account.apply(event, price: request?.inherited?.price)
-        if case .reopened = event, undoing == nil { return history.reopen(&calls) }
-        if case .parked = event, undoing == nil { return history.reopen(&calls, isParked: true) }
+        if case .reopened = event, undoing == nil {
+            calls.reopen(sparing: history.spared)
+            return history.reopen(calls)
+        }
         let open: Int = calls.open
         calls.apply(event, at: time, details: details)
         switch event {
@@ -69,6 +92,7 @@ package struct StepState: RunProjection {
                 mailbox.removeFirst(among: calls[place].wanted.awaitedEvents, for: place)
             }
         case .reported(let turn): if turns.insert(turn.key).inserted { count(turn) }
+        case .parked: history.reopen(calls)
         case .withdrawn(let place): history.withdrew(place)
         case .marked(let mark): history.apply(mark)
         case .said(let text, let by): mailbox.add(EventRules.message, .string(text), at: time, by: by)

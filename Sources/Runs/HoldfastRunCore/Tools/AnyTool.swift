@@ -57,7 +57,7 @@ public struct AnyTool: Tool {
         set { rules.undo = newValue }
     }
 
-    package static let missingRun: ToolError = .refused("the call's locks need a durable run")
+    package static let missingRun: ToolError = .notMade("the call's locks need a durable run")
     /// Stripe and others keep a key for 24 hours.
     static let usualKeyLifetime: Duration = .seconds(23 * 3600)
 
@@ -129,7 +129,7 @@ public struct AnyTool: Tool {
         do {
             return try json.decoded()
         } catch {
-            throw .refused("the arguments do not fit \(tool.name): \(error)")
+            throw .notMade("the arguments do not fit \(tool.name): \(error)")
         }
     }
 }

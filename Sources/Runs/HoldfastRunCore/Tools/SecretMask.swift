@@ -76,7 +76,10 @@ package struct SecretMask: Sendable {
             return ToolWait.until(time, because: masked(reason))
         }
         let text: String = "\(error)"
-        return error is ToolWait || masked(text) == text ? error : ToolError.outcomeUnknown(masked(text))
+        if error is ToolWait || masked(text) == text { return error }
+        var substitute = ToolError.outcomeUnknown(masked(text))
+        substitute.thrownType = ToolError.name(of: type(of: error))
+        return substitute
     }
 
     package func protect(_ tool: AnyTool) -> AnyTool {

@@ -10,6 +10,7 @@ package struct WaitResult: Sendable {
     package var conflict: Conflict?
     /// See ``CallDetails/isRefused``.
     package var isRefused: Bool = false
+    package var isCancelled: Bool = false
 }
 
 /// What the end of a job or of another run means for the call that waits for it. Without proof of the contrary, its
@@ -75,7 +76,7 @@ extension RunStore {
             }
             return WaitResult(
                 outcome: done.isEmpty ? .failed(message) : .partial(message), spent: record.usage,
-                isRefused: end.isDecided || end.status == .cancelled)
+                isRefused: end.isDecided, isCancelled: end.status == .cancelled)
         }
         let uncertain: String = effects.uncertain.joined(separator: "; ")
         return WaitResult(

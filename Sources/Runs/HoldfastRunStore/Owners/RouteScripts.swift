@@ -119,7 +119,7 @@ package enum RouteScripts {
     package static let refuse: RedisScript = RedisScript(
         name: "agent.refuse",
         passing + """
-            local own, refusers = record(run(id), 'refusers', 'slots', 'gate', 'entries'), { ARGV[6] }
+            local own, refusers = record(run(id), 'refusers', 'slots', 'gate', 'entries', 'stop'), { ARGV[6] }
             for _, worker in ipairs(decode(own.refusers)) do
               local isLive = call('SISMEMBER', P .. ':workers:' .. known.home, P .. ':worker:' .. worker) == 1
               if isLive and worker ~= ARGV[6] then refusers[#refusers + 1] = worker end
@@ -132,7 +132,7 @@ package enum RouteScripts {
             if own.slots and not own.gate then vacate(id) end
             local _, heir = activate(id, nil, target)
             call('HSET', run(id), 'unfit', heir, 'misfit', own.entries, 'refusers', cjson.encode(refusers))
-            if (tonumber(ARGV[7]) or 0) > NOW then alarm(id, tonumber(ARGV[7])) end
+            if ARGV[7] ~= '' and not own.stop then alarm(id, math.max(tonumber(ARGV[7]), NOW + 1)) end
             return { 'ok' }
             """)
 }

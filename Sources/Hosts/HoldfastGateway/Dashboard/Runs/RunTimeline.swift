@@ -129,7 +129,7 @@ struct RunTimeline: Sendable {
             say(.wait, "", reason, entry)
             steps[steps.count - 1].tone = isOutage ? .bad : .wait
             steps[steps.count - 1].ended = nil
-        case .parked(let reason): say(.worker, "", "parks the run: \(reason)", entry)
+        case .parked(let reason, _): say(.worker, "", "parks the run: \(reason)", entry)
         case .forgot(_, let count):
             say(.worker, "", "forgets \(count) messages of earlier runs: the model cannot read all", entry)
         case .shortened(let bytes):

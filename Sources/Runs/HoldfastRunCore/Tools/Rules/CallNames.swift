@@ -4,7 +4,7 @@ package import HoldfastValues
 package struct CallNames: Sendable {
     /// With more names a script would block a lock node for too long.
     static let most: Int = 256
-    static let excess: ToolError = .refused("a call has at most \(most) names")
+    static let excess: ToolError = .notMade("a call has at most \(most) names")
 
     /// The names that a pure call reads.
     package private(set) var reads: Set<LockName> = []
@@ -22,13 +22,13 @@ package struct CallNames: Sendable {
 
     /// - Throws: A refusal for rules that cannot be followed, and for a name that no lock can have.
     package init(_ rules: ToolRules, _ arguments: JSONValue, _ context: RunContext) throws(ToolError) {
-        if let mistake = rules.mistake { throw .refused(mistake) }
+        if let mistake = rules.mistake { throw .notMade(mistake) }
         let values: JSONValue = try rules.names.given.applied(to: arguments)
         func filled(_ templates: [NameTemplate]) throws(ToolError) -> Set<LockName> {
             var names: Set<LockName> = []
             for template in templates {
                 for text in try template.filled(with: values, context) {
-                    do { names.insert(try LockName(text)) } catch { throw .refused(error.description) }
+                    do { names.insert(try LockName(text)) } catch { throw .notMade(error.description) }
                 }
             }
             return names

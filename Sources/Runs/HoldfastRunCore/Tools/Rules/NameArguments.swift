@@ -32,7 +32,7 @@ package struct NameArguments: Sendable, Hashable {
     func applied(to arguments: JSONValue) throws(ToolError) -> JSONValue {
         guard !values.isEmpty || !formats.isEmpty, var members = arguments.object else { return arguments }
         if let changed = inputs.first(where: { arguments[$0] != asked[$0] }) {
-            throw .refused("a function gives the call's names from \(changed), so that argument cannot be changed")
+            throw .notMade("a function gives the call's names from \(changed), so that argument cannot be changed")
         }
         for (name, value) in values where arguments[name] == asked[name] { members[name] = value }
         for (name, format) in formats {

@@ -138,17 +138,17 @@ public struct NameTemplate: Sendable, Hashable, ExpressibleByStringInterpolation
         case .argument(let path):
             let steps: [Substring] = arguments[path] != nil ? [path[...]] : path.split(separator: ".")
             guard let words = arguments.words(at: steps[...]) else {
-                throw .refused("the argument \(path) must be a text or a number here")
+                throw .notMade("the argument \(path) must be a text or a number here")
             }
             return words
         case .context(let key):
             // Names are recorded and shown, so they hold no secrets.
             guard let value = context.values[key] else {
-                throw .refused("a name needs the context value \(key), which the run was not started with")
+                throw .notMade("a name needs the context value \(key), which the run was not started with")
             }
             return [segment(value)]
         case .function(let function):
-            do { return try function.names(arguments) } catch { throw .refused("its names are not known: \(error)") }
+            do { return try function.names(arguments) } catch { throw .notMade("its names are not known: \(error)") }
         }
     }
 }
@@ -159,7 +159,7 @@ extension JSONValue {
         switch self[name] {
         case .string(let text)?: text
         case .integer, .number, .bool: self[name]?.text ?? ""
-        default: throw .refused("the argument \(name) must be a text or a number here")
+        default: throw .notMade("the argument \(name) must be a text or a number here")
         }
     }
 
