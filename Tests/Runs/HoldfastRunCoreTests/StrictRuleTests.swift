@@ -66,6 +66,51 @@ import Testing
         #expect(run.rule(by: "agent").changed(results) == [Self.name("large"), Self.name("parents")])
     }
 
+    /// Tries each way to spread three reads over an earlier message, a supervisor, a finished subagent and the writer.
+    @Test(arguments: ["", "writer", "writer/inner"])
+    func oneMoreReadRemovesNoConflictUnlessItRepeatsTheStaleRead(writer: String) {
+        let places = ["thread", "", "finished", "finished/inner", "writer", writer]
+        for choice in 0..<places.count * places.count * places.count {
+            var set = ReadSet()
+            var order = AuthorOrder()
+            func author(_ path: String) -> Author {
+                var author = Author(path)
+                author.cohorts = path.split(separator: "/").map(String.init)
+                order.add(author)
+                return order.placed(author)
+            }
+            let chosen = [1, places.count, places.count * places.count].map { choice / $0 % places.count }.sorted()
+            for (number, place) in chosen.map({ places[$0] }).enumerated() {
+                var read = NameRead(by: "get \(number)")
+                read.source = read.tool
+                read.answer = "\(number)"
+                read.isByModel = true
+                read.report([Self.name(read.tool): "old arguments"])
+                var observation = CallObservation()
+                observation.reads = [ReadSet.tagKey: [read]]
+                if place == "thread" {
+                    set.recall([read.inherited(from: .thread)])
+                } else {
+                    set.apply(observation, by: author(place), hasSucceeded: true)
+                }
+            }
+            let counted = set.reads(of: ReadSet.tagKey, by: author(writer), before: "next")
+            #expect(StrictRule(counted).tags.count == 3, "\(chosen)")
+        }
+    }
+
+    @Test func aRepetitionByOneBranchDoesNotFreeTheBranchBesideIt() {
+        var run = Run()
+        run.read("order", by: "first")
+        run.read("account", by: "left")
+        run.set.apply(Conflict(staleTags: [Self.name("order")], among: run.rule().reads), by: .root, in: "write")
+        run.read("order", by: "right")
+        var left = Author("left")
+        left.predecessors = [Author("first")]
+        #expect(run.set.reads(of: ReadSet.tagKey, by: left, before: "next").contains { $0.answer == "1" })
+        #expect(!run.rule().reads.contains { $0.answer == "1" })
+    }
+
     @Test func readsBeyondTheBoundAllowNothing() {
         var run = Run()
         for number in 0...ReadSet.mostTaggedReads { run.read("get \(number)") }

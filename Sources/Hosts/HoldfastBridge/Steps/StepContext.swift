@@ -71,6 +71,7 @@ struct StepContext: Sendable {
         }
         if !step.isOfEarlierRun { order.author = try step.optionalText("author").map(Author.init) }
         order.author?.predecessors = try step.texts("follows").map(Author.init)
+        order.author?.cohorts = try step.texts("cohorts")
         if step.flag("repeats") { order.tool.rules.repeater = repeater { openRequest($0) ?? request } }
         order.readers = try readers(step, for: request)
         order.role = try step.optionalText("role").flatMap(StepRole.init(rawValue:))

@@ -260,6 +260,11 @@ extension CallExecutor {
         // An attempt that the worker has cut off stays recorded as begun. The next worker decides by its effect.
         if case .unknown = end.outcome, Task.isCancelled { return }
         observe(end, order)
+        if let verdict = end.attempt.context.access?.findings.withLock({ $0.verdict }),
+            try await escalate(verdict, end.attempt.context.index, order)
+        {
+            return
+        }
         if let excess = excess(of: end, order) {
             let index: Int = end.attempt.context.index
             return try await pause(index, with: state.calls.question(about: excess, index, order))

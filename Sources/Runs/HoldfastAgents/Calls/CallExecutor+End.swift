@@ -38,11 +38,7 @@ extension CallExecutor {
         let memory: String? = try await memory(finished)
         let questions = state.calls.openQuestions.map(EntryMark.closesQuestion)
         var events: [(event: RunEvent, marks: [EntryMark])] = [(last, questions + marks)]
-        if !state.calls.reads.isEmpty, state.request?.thread != nil || state.request?.parent != nil {
-            // The next run of the thread may not see the results of code that has failed, so older reads stay.
-            let isSeen: Bool = memory != nil || end.status == .completed
-            events.insert((.carried(try await carriedReads()), [.carriesReads(replacing: isSeen)]), at: 0)
-        }
+        if let carried = try await carriedReads(at: end, isRemembered: memory != nil) { events.insert(carried, at: 0) }
         let answer: RunJournal.Answer = try await journal.finish(
             events, as: end.status, memory: memory, successor: successor, summary: state.summary)
         guard case .written = answer else {

@@ -29,9 +29,8 @@ extension CallExecutor {
         if order.tool.effect != .pure {
             observation.write?.tags = found.tag.flatMap { $0.value.isEmpty ? nil : [$0] } ?? []
             observation.write?.digests = end.digests
-            observation.inherited.merge(found.inherited) { $1 }
             observation.writtenTags = masked(found.reported)
-            observation.refresh(found.refreshed)
+            observation.inherit(tagged: found.inherited, stale: found.conflict?.taggedSources ?? found.verdict.sources)
         } else if !order.tool.isDelegating || earlier.reads.isEmpty {
             let hasRead: Bool = order.tool.isDelegating || found.sighting != nil
             observation.reads = hasRead ? reads(of: end.attempt, order, found) : [:]
@@ -60,11 +59,21 @@ extension CallExecutor {
         record(.observed(state.calls.place(index), observation))
     }
 
-    /// The run's reads as its thread or its parent gets them.
-    func carriedReads() async throws(RunError) -> ReadSet {
+    /// The entry that gives the run's reads to its thread or its parent. Nil if there are none.
+    /// - Parameter isRemembered: Whether the thread keeps the run's messages.
+    func carriedReads(
+        at end: RunEnd, isRemembered: Bool
+    ) async throws(RunError) -> (event: RunEvent, marks: [EntryMark])? {
+        guard state.request?.thread != nil || state.request?.parent != nil else { return nil }
         var reads: ReadSet = state.calls.reads
-        reads.inherit(try await store.reads(reads.keysToMerge, ofThread: state.request?.thread))
-        return reads
+        // A run that can be resumed keeps the thread's reads as it has known them.
+        let isCompleted: Bool = end.status == .completed
+        let keys: Set<String> = Set(reads.keysToMerge + (isCompleted ? [] : [ReadSet.tagKey]))
+        reads.inherit(try await store.reads(Array(keys), ofThread: state.request?.thread))
+        guard !reads.isEmpty else { return nil }
+        let tagged: String? = isCompleted ? reads.separateThreadsTags() : nil
+        // The next run of the thread may not see the results of code that has failed, so older reads stay.
+        return (.carried(reads), [.carriesReads(replacing: isRemembered || isCompleted, tagged: tagged)])
     }
 
     private func masked(_ tags: [String: String]) -> [String: String] {
@@ -95,6 +104,7 @@ extension CallExecutor {
             var tagged: NameRead = read
             tagged.source = NameRead.source(of: order.tool.name, order.arguments)
             tagged.report(masked(found.reported))
+            tagged.isInState = tagged.isStrict && !tagged.isByModel && order.answer != nil
             reads[ReadSet.tagKey] = [tagged]
         }
         // A tag belongs to one resource.

@@ -41,7 +41,7 @@ extension CallExecutor {
             store: store, request: request, order: order,
             known: (state.calls[index].basis ?? state.calls.reads).restricted(to: [ReadSet.tagKey], author),
             author: author, answer: state.calls.answer(of: index, order.answer),
-            rechecker: rechecker(for: index, order, tagged: reads))
+            waived: state.calls.waivedReads(of: index), rechecker: rechecker(for: index, order, tagged: reads))
     }
 
     /// Like ``refuseEarly(_:_:)``, for tagged reads. After an outage the person is asked, and the attempt is checked.
@@ -52,16 +52,38 @@ extension CallExecutor {
             try await refuse(index, order, conflict)
             return true
         }
-        switch try? await basis.verdict(StrictRule(reads)) {
-        case _ where Task.isCancelled, .passes?, nil: return false
-        case .failed(let message)?: try await note(state.calls.end(index, order, .failed(message)), index)
-        case .refused(let conflict, let refreshed)?:
-            var observation = CallObservation(inherited: inherited)
-            observation.refresh(refreshed)
-            note(observation, index)
-            try await refuse(index, order, conflict)
+        guard let verdict = try? await basis.verdict(StrictRule(reads)), verdict != .passes, !Task.isCancelled else {
+            return false
+        }
+        var observation = CallObservation()
+        observation.inherit(tagged: inherited, stale: verdict.sources)
+        note(observation, index)
+        if try await escalate(verdict, index, order) { return true }
+        switch verdict {
+        case .passes: break
+        case .uncheckable(let obstacle): try await note(state.calls.end(index, order, .failed(obstacle.message)), index)
+        case .refused(let conflict, _): try await refuse(index, order, conflict)
         }
         return true
+    }
+
+    /// Asks an operator if the call's author cannot get past this verdict. Otherwise records the results that it shows.
+    /// - Returns: whether the call now waits for the operator.
+    mutating func escalate(
+        _ verdict: StrictRule.Verdict, _ index: Int, _ order: CallOrder
+    ) async throws(RunError) -> Bool {
+        if let (question, remedy) = state.calls.question(insteadOf: verdict, index, order) {
+            let message = "\(order.tool.name) waits for an operator, because a read stops it. \(remedy)"
+            UncheckedWrites.warn(of: "reads of \(order.tool.name)", message)
+            try await pause(index, with: question)
+            return true
+        }
+        if case .refused(_, let refreshed) = verdict {
+            var observation = CallObservation()
+            observation.refresh(refreshed)
+            note(observation, index)
+        }
+        return false
     }
 
     /// The order with the names that its function has given.

@@ -25,7 +25,7 @@ struct StoreCheckedWrite: Sendable {
     func attempt(_ planned: AgentLoop.PlannedCall, with runner: ToolRunner) async -> ToolOutcome {
         guard let access = planned.context.access else { return await runner.attempt(planned) }
         guard let basis else { return await attempt(planned, on: [], access, runner) }
-        let found: (reads: [NameRead], inherited: ReadSet.Reads)
+        let found: (reads: [NameRead], inherited: [NameRead])
         do throws(RunError) { found = try await basis.reads() } catch {
             return .later(.until(runner.runtime.wallTime.advanced(by: .seconds(1)), because: "\(error)"))
         }
@@ -92,7 +92,8 @@ struct StoreCheckedWrite: Sendable {
         guard let basis, let access = context.access else { return nil }
         let now = rechecker.runtime.wallTime
         let verdict: StrictRule.Verdict
-        do { verdict = try await basis.verdict(StrictRule(reads)) } catch {
+        let slow = access.findings.withLock { $0.slow }
+        do { verdict = try await basis.verdict(StrictRule(reads), slow: slow) } catch {
             if let refusal = error as? ToolError, refusal.outcome == .notApplied { return .failed(refusal.message) }
             let pause = Duration.seconds(Task.isCancelled ? 0 : 1 << min(context.attempt - 1, 5))
             let reason = rechecker.mask.masked("\(error)").prefix { $0 != "\n" }
@@ -101,11 +102,13 @@ struct StoreCheckedWrite: Sendable {
         switch verdict {
         case .passes: return nil
         case _ where Task.isCancelled: return .later(.until(now))
-        case .failed(let message): return .failed(message)
+        case .uncheckable(let obstacle):
+            access.findings.withLock { $0.verdict = verdict }
+            return .failed(obstacle.message)
         case .refused(let conflict, _) where order.tool.isDelegating && context.attempt > 1:
             return .diagnosed("an earlier try may have started its work, and \(conflict.summary)", .permanent)
-        case .refused(let conflict, let refreshed):
-            access.findings.withLock { $0.refreshed = refreshed }
+        case .refused(let conflict, _):
+            access.findings.withLock { $0.verdict = verdict }
             return access.refuse(conflict)
         }
     }

@@ -29,6 +29,7 @@ extension ToolContext {
             guard let rule = findings.strictRule else { return false }
             let isAllowed = rule.allowsCommit(results, isVerified: findings.isVerified)
             findings.changed = isAllowed ? nil : rule.changed(results)
+            findings.slow = Set(results.filter { $0.value == .slow }.keys)
             return isAllowed
         } ?? false
     }

@@ -24,7 +24,7 @@ package final class CallAccess: CallLocking {
         var expected: [[String: String]] = []
         var reported: [String: String] = [:]
         /// The tagged reads that the run has just got from its thread or its parent.
-        var inherited: ReadSet.Reads = [:]
+        var inherited: [NameRead] = []
         /// The conflict as the tool has thrown it, and as the engine has understood it.
         var refusal: ToolError?
         var conflict: Conflict?
@@ -35,8 +35,10 @@ package final class CallAccess: CallLocking {
         var isVerified: Bool = false
         /// Set if the transaction was told not to commit. It has the names of the reads that have changed.
         var changed: Set<String>?
-        /// The reads whose new results the conflict shows.
-        var refreshed: [NameRead] = []
+        /// The names of the reads that the transaction has found too slow to repeat.
+        var slow: Set<String> = []
+        /// Why strict reads have kept the attempt from having any effect.
+        var verdict: StrictRule.Verdict = .passes
         /// For the programmer: why the check may not cover what they have meant it to.
         var warning: String?
     }

@@ -147,11 +147,14 @@ extension CallTable {
         case .uncertain(let first)?: note = "An equal call (\(first)) of this run may have taken effect."
         case nil: break
         }
-        guard note != nil || order.isQuestion || order.tool.approval.isNeeded(for: order.arguments) else {
-            return start(index, order, now)
-        }
-        let expires: WallTime? = order.tool.approval.expires.map { now.advanced(by: $0) }
-        return .record(ask(index, order, .permission, note: note, expires: expires))
+        let hasApproval: Bool = self[index].history?.approvedDespite.isEmpty == false
+        guard note != nil || order.isQuestion || !hasApproval && order.tool.approval.isNeeded(for: order.arguments)
+        else { return start(index, order, now) }
+        var question: RunQuestion = question(index, order, .permission)
+        question.note = note
+        question.expires = order.tool.approval.expires.map { now.advanced(by: $0) }
+        explainChanges(in: &question, index, order)
+        return .record(JournalEvent(.asked(place(index), question)))
     }
 
     private func start(_ index: Int, _ order: CallOrder, _ now: WallTime) -> Action {
@@ -192,12 +195,8 @@ extension CallTable {
         return JournalEvent(end, details: details)
     }
 
-    private func ask(
-        _ index: Int, _ order: CallOrder, _ reason: RunQuestion.Reason, note: String? = nil, expires: WallTime? = nil
-    ) -> JournalEvent {
-        var question: RunQuestion = question(index, order, reason)
-        (question.note, question.expires) = (note, expires)
-        return JournalEvent(.asked(place(index), question))
+    private func ask(_ index: Int, _ order: CallOrder, _ reason: RunQuestion.Reason) -> JournalEvent {
+        JournalEvent(.asked(place(index), question(index, order, reason)))
     }
 
     /// The arguments of the call, which a person may have changed.

@@ -58,6 +58,12 @@ package struct CallTable: Sendable {
         var conflict: Conflict?
         /// Whether a person has allowed another attempt in spite of a conflict.
         package var isConflictAccepted: Bool = false
+        /// Nil until the table has the call.
+        var history: ConflictHistory.Record?
+        /// Whether the call had failed, and is made again because its run was resumed.
+        var isResumed: Bool = false
+        /// Whether the call's last question came before any other step of it, so that it may yet need its permission.
+        var wasAskedFirst: Bool = false
         /// The index of the first call that was asked for together with this one.
         var batch: Int = 0
         /// Whether the workflow's code no longer waits for the call.
@@ -125,6 +131,8 @@ package struct CallTable: Sendable {
     package private(set) var writes: OwnWrites = OwnWrites()
     private(set) var nearNames: NearNames = NearNames()
     private(set) var origins = CallOrigins()
+    private(set) var authors = AuthorOrder()
+    private var conflicts = ConflictHistory()
     /// The reservations that no call needs any more, and that may not have been given back yet.
     package private(set) var voidReservations: [CapReservation] = []
     /// Whether the store has lost calls of this run. A key may then have been used for two different calls.
@@ -175,6 +183,14 @@ package struct CallTable: Sendable {
         steps.append(calls)
         (openIndexes, fatal) = (calls.indices.filter { calls[$0].outcome == nil }, nil)
         hasGrown = calls.contains { $0.batch > 0 }
+        for index in openIndexes where calls[index].history == nil { register(index) }
+    }
+
+    private mutating func register(_ index: Int) {
+        let wanted: ToolCall = self[index].wanted
+        let author: Author = caller == .program ? wanted.author : .root
+        authors.add(author)
+        steps[steps.count - 1][index].history = conflicts.take(for: wanted, by: author)
     }
 
     private mutating func join(_ wanted: [ToolCall]) {
@@ -183,6 +199,7 @@ package struct CallTable: Sendable {
         keepBases()
         steps[last] += wanted.map { Call(wanted: $0, batch: first, basis: reads) }
         openIndexes += first..<first + wanted.count
+        for index in first..<first + wanted.count { register(index) }
     }
 
     private mutating func keepBases() {
@@ -228,7 +245,8 @@ package struct CallTable: Sendable {
             if !question.lostActivations.isEmpty { hasLostCalls = true }
             change(place) { call in
                 if case .unknownOutcome = question.reason { call.doubt() }
-                if question.control?.rows != nil { call.rollBack() }
+                if question.control?.followsRollback == true { call.rollBack() }
+                call.wasAskedFirst = call.stage == .ready
                 (call.stage, call.blockage) = (.asking(question), nil)
             }
             voidUnusedReservation(at: place)
@@ -236,10 +254,13 @@ package struct CallTable: Sendable {
             let author: Author = isOpen(place) ? author(of: place.index) : .root
             func learn(_ reads: inout ReadSet) {
                 reads.inherit(observation.inherited)
+                reads.recall(observation.recalled)
                 reads.confirm(observation.confirmed, for: author)
             }
             learn(&reads)
-            if !observation.inherited.isEmpty || !observation.confirmed.isEmpty { changeBases(learn) }
+            if !observation.inherited.isEmpty || !observation.confirmed.isEmpty || !observation.recalled.isEmpty {
+                changeBases(learn)
+            }
             change(place) { call in
                 (call.observation, call.blockage) = (observation, nil)
                 call.nameValues = observation.nameValues ?? call.nameValues
@@ -267,7 +288,10 @@ package struct CallTable: Sendable {
         case .created(let request):
             (areFailuresProven, reads) = (!request.isOfEarlierRelease, request.reads)
             origins = CallOrigins(request)
-        case .begun, .answered, .planned, .said, .waiting, .forgot, .shortened, .carried, .marked, .finished: break
+        case .carried(let carried):
+            reads.inherit(carried: carried)
+            changeBases { $0.inherit(carried: carried) }
+        case .begun, .answered, .planned, .said, .waiting, .forgot, .shortened, .marked, .finished: break
         case .reported, .sent, .requested: break
         }
     }
@@ -296,6 +320,10 @@ package struct CallTable: Sendable {
         // A step that is made again has its old arguments, and so still rests on the old reads.
         if case .succeeded = outcome { steps[last][place.index].basis = nil }
         voidUnusedReservation(at: place)
+        conflicts.add(ended: self[place])
+        if case .succeeded = outcome, let ended = self[place].history?.ended, !ended.isEmpty {
+            reads.end(ended, for: author(of: place.index))
+        }
         if let observation = self[place.index].observation {
             let hasSucceeded: Bool = if case .succeeded = outcome { true } else { false }
             let author: Author = author(of: place.index)
@@ -320,10 +348,16 @@ package struct CallTable: Sendable {
         for index in calls.indices {
             let isSpared: Bool = spared.contains(CallPlace(step: steps.count + 1, index: index))
             if isSpared, calls[index].outcome != nil { continue }
+            retractReads(of: calls[index])
             calls[index].reopen(repeatsFailures: caller == .program, anew: areFailuresProven)
             if !isSpared { calls[index].isWithdrawn = false }
         }
         append(calls)
+    }
+
+    private mutating func retractReads(of call: Call) {
+        guard caller == .program, case .failed? = call.outcome, let observation = call.observation else { return }
+        reads.retract(observation, by: call.wanted.author)
     }
 
     /// Like ``reopen(sparing:)``, for a run that is parked. It has not ended, so its other calls stay as they are.
@@ -331,6 +365,7 @@ package struct CallTable: Sendable {
         guard var calls = steps.popLast() else { return }
         for index in places.map(\.index) where calls.indices.contains(index) {
             let call = calls[index]
+            retractReads(of: call)
             calls[index].reopen(repeatsFailures: true, anew: areFailuresProven)
             calls[index].isWithdrawn = false
             // A cancellation may come before the next attempt, and must not report a doubt.
@@ -366,7 +401,11 @@ extension CallTable.Call {
         stage = .decided(decision)
         switch decision.verdict {
         case .approve(let arguments):
-            (edited, isApproved) = (arguments ?? edited, true)
+            edited = arguments ?? edited
+            history?.approve(question, with: arguments)
+            // The waiver of a read is no permission for the call.
+            if question.control?.reads != nil, wasAskedFirst { return stage = .ready }
+            isApproved = true
             if let control = question.control {
                 controls.waived.formUnion([control.waives].compactMap(\.self))
                 controls.approvedRows = control.rows ?? controls.approvedRows
@@ -396,6 +435,7 @@ extension CallTable.Call {
             // A person is asked anew, and about the arguments of the workflow.
             self = Self(
                 wanted: wanted, attempt: attempt, generation: generation + (anew ? 1 : 0), batch: batch, basis: basis)
+            isResumed = true
         case .ended(.unknown(let message)): stage = .uncertain(message)
         case .asking(let question):
             if case .unknownOutcome(let message) = question.reason {

@@ -1,5 +1,11 @@
 /// The conversation, or the branch of a workflow, that asks for a call. A write rests on the reads of its author.
 package struct Author: Sendable, Hashable {
+    /// How one author of a path has begun; see ``AuthorOrder``.
+    struct Start: Sendable {
+        var cohort = ""
+        var moment = 0
+    }
+
     /// The run's own conversation or code.
     package static let root: Author = Author("")
 
@@ -7,6 +13,12 @@ package struct Author: Sendable, Hashable {
     package let path: String
     /// The branches that had ended when this one began, so that it may have been given what they have read.
     package var predecessors: [Author] = []
+    /// A label for each name of the path. Authors that were started together have the same, and code has an empty one.
+    package var cohorts: [String] = []
+    /// One for each name of the path.
+    var starts: [Start] = []
+    /// How many authors had begun when this one read or wrote.
+    var moment = 0
 
     package init(_ path: String) { self.path = path }
 
@@ -31,6 +43,16 @@ package struct Author: Sendable, Hashable {
 
     /// Whether the other one is this author, or lies below it.
     func contains(_ other: Author) -> Bool { path.isEmpty || other == self || other.path.hasPrefix(path + "/") }
+
+    /// Whether this author has begun after the other one's read or write, so that it may have been told the result.
+    func follows(_ other: Author) -> Bool {
+        if predecessors.contains(where: { $0.contains(other) }) { return true }
+        let names = Array(zip(path.split(separator: "/"), other.path.split(separator: "/")))
+        guard let depth = names.firstIndex(where: { $0 != $1 }), let own = starts.dropFirst(depth).first else {
+            return false
+        }
+        return own.cohort != other.starts.dropFirst(depth).first?.cohort ?? "" && own.moment >= other.moment
+    }
 
     /// Whether the two are in different branches, so that neither has seen what the other has written.
     func isSibling(of other: Author) -> Bool {

@@ -31,6 +31,8 @@ public struct CallObservation: Sendable, Hashable {
     package var countsAfterFailure: Bool = false
     /// The reads of the thread or the parent against which the call was checked.
     package var inherited: ReadSet.Reads = [:]
+    /// Those tagged reads of the thread that the call has changed, or has found stale.
+    var recalled: [NameRead] = []
     /// The reads that the check has found to be true at a newer version.
     package var confirmed: ReadSet.Reads = [:]
     package var write: Write?

@@ -4,7 +4,9 @@ extension CallTable {
     private static let mostRefusals: Int = 3
 
     /// A model's server may put anything into the marks of a call.
-    package func author(of index: Int) -> Author { caller == .program ? self[index].wanted.author : .root }
+    package func author(of index: Int) -> Author {
+        caller == .program ? authors.placed(self[index].wanted.author) : .root
+    }
 
     /// The reads on which a call of the last position rests.
     package func reads(of name: String, before index: Int, _ order: CallOrder) -> [NameRead] {

@@ -15,8 +15,14 @@ extension Conflict {
                 return given.allSatisfy { name, value in spelling(arguments[name] ?? value) == spelling(value) }
             }
         }
-        let needsAny = rules.mustRead && rules.writes.isEmpty && rules.locks.isEmpty
-        guard !unread.isEmpty || needsAny && reads.isEmpty else { return nil }
+        guard !unread.isEmpty || rules.requiresAnyRead && reads.isEmpty else { return nil }
         self.init(.unread, names: [], readers: unread, writer: nil)
     }
+}
+
+extension SharedNames {
+    /// Whether the write must rest on some tagged read, and does not say on which.
+    var requiresAnyRead: Bool { mustRead && writes.isEmpty && locks.isEmpty }
+
+    func requires(_ read: NameRead) -> Bool { read.repetition.map { requiredReaders.contains($0.tool) } ?? false }
 }

@@ -31,6 +31,14 @@ public struct Conflict: Sendable, Hashable, CustomStringConvertible {
     var subjects: [String]
     /// The new results of stale reads, in words. Only the message of the call keeps them.
     var results: [String] = []
+    /// For a person: how each stale strict read has changed, by its source.
+    var changes: [String: String] = [:]
+
+    /// The sources of the stale reads under ``ReadSet/tagKey``.
+    package var taggedSources: [String] { sources[ReadSet.tagKey] ?? [] }
+
+    /// As much of a result as a question shows.
+    static func shortened(_ text: String) -> String { text.count > 500 ? text.prefix(500) + "…" : text }
 
     /// - Parameter names: Those to show, if they are not those of `stale`.
     package init(
@@ -57,7 +65,8 @@ public struct Conflict: Sendable, Hashable, CustomStringConvertible {
         }
         if !results.isEmpty {
             let next: String = calls.isEmpty ? "Decide again." : "Read the rest again\(tools), then decide again."
-            return (["Not done: the data changed after you read it."] + results + [next]).joined(separator: "\n")
+            let verb: String = cause == .unknown ? "may have changed" : "changed"
+            return (["Not done: the data \(verb) after you read it."] + results + [next]).joined(separator: "\n")
         }
         let fact: String = cause == .unknown ? "Holdfast cannot tell whether \(subject)" : subject
         return "Not done: \(fact) changed after you read \(them). Read \(them) again\(tools), then decide again."

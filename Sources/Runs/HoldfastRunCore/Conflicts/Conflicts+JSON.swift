@@ -53,7 +53,8 @@ extension NameRead {
     private static var flags: [(String, WritableKeyPath<NameRead, Bool>)] {
         [
             ("model", \.isByModel), ("error", \.isError), ("pinned", \.isPinned), ("late", \.isDigestLate),
-            ("strict", \.isStrict), ("partial", \.isPartial),
+            ("strict", \.isStrict), ("partial", \.isPartial), ("state", \.isInState), ("delegated", \.isDelegated),
+            ("unasked", \.isUnasked),
         ]
     }
 }
@@ -87,6 +88,7 @@ extension CallObservation {
         if !reads.isEmpty { members["reads"] = .object(reads.mapValues(\.json)) }
         if countsAfterFailure { members["absent"] = true }
         if !inherited.isEmpty { members["inherited"] = .object(inherited.mapValues(\.json)) }
+        if !recalled.isEmpty { members["recalled"] = recalled.json }
         if !confirmed.isEmpty { members["confirmed"] = .object(confirmed.mapValues(\.json)) }
         if !writtenTags.isEmpty { members["written_tags"] = JSONValue(texts: writtenTags) }
         members["name_values"] = nameValues.map(JSONValue.object)
@@ -108,6 +110,7 @@ extension CallObservation {
         reads = list("reads")
         countsAfterFailure = json["absent"]?.bool ?? false
         confirmed = list("confirmed")
+        recalled = json["recalled"].map([NameRead].init(reads:)) ?? []
         writtenTags = json["written_tags"]?.texts ?? [:]
         nameValues = json["name_values"]?.object
         // Earlier releases did not record the origin.
@@ -136,6 +139,7 @@ extension Conflict {
     var storedMembers: [String: JSONValue] {
         var members: [String: JSONValue] = members
         if !sources.isEmpty { members["sources"] = .object(sources.mapValues(JSONValue.texts)) }
+        if !changes.isEmpty { members["changes"] = JSONValue(texts: changes) }
         if calls != readers { members["calls"] = .texts(calls) }
         if subjects != names { members["subjects"] = .texts(subjects) }
         return members
@@ -149,6 +153,7 @@ extension Conflict {
             json["cause"]?.string.flatMap(Cause.init(rawValue:)) ?? .changed, names: json.texts("names"),
             readers: json.texts("readers"), writer: json["writer"]?.string)
         sources = (json["sources"]?.object ?? [:]).mapValues { ($0.array ?? []).compactMap(\.string) }
+        changes = json["changes"]?.texts ?? [:]
         if json["calls"] != nil { calls = json.texts("calls") }
         if json["subjects"] != nil { subjects = json.texts("subjects") }
     }

@@ -41,6 +41,12 @@ package struct NameRead: Sendable, Hashable {
     package var answer: String = ""
     package var origin: Origin = .own
     package var isByModel: Bool = false
+    /// Whether a framework's code has made the read, so that the conversation's state may keep its result.
+    package var isInState: Bool = false
+    /// Whether a subagent or a branch has made the read in an earlier run of the thread.
+    var isDelegated: Bool = false
+    /// Whether a conflict has shown the result to a model, which has not asked for it.
+    var isUnasked: Bool = false
     /// When the version was last known to be current.
     package var time: WallTime?
     /// Stands for the result. Nil if it is not known, as after the author's own write.
@@ -74,6 +80,8 @@ package struct NameRead: Sendable, Hashable {
     var parentsVersion: NameVersion?
     /// The answer whose read has replaced this one. The other calls of that answer still rest on this one.
     var replacedIn: String?
+    /// Set if another branch has replaced a strict read. The branches beside that one still rest on the old result.
+    var replacer: Author?
     /// For each written name, the answers whose calls were refused because of this read.
     var refusals: [String: Set<String>] = [:]
 
@@ -89,6 +97,7 @@ package struct NameRead: Sendable, Hashable {
         read.answer = ""
         read.branch = nil
         read.writer = nil
+        read.replacer = nil
         read.reported?.overwritten = [:]
         read.refusals = [:]
         return read
@@ -123,6 +132,9 @@ package struct NameRead: Sendable, Hashable {
         guard source == old.source else { return false }
         // A branch may yet write, which would bring its read up to date.
         if origin == .own || branch == nil && digest != nil && digest == old.digest { return true }
+        // A subagent has no reason to pass on what a conflict has told it about the reads of others.
+        if isUnasked, old.origin == .thread || branch != old.branch { return false }
+        if old.isDelegated, old.origin == .thread { return true }
         // The parent may not see what a child reads. But code that was told to read again may do so through a child.
         guard old.origin == .child else { return !old.refusals.isEmpty && !old.isByModel }
         return !old.refusals.isEmpty || old.isUsedUp || branch != nil && branch == old.branch
@@ -174,6 +186,7 @@ extension NameRead {
     /// The read as a run gets it from its thread or its parent.
     package func inherited(from origin: Origin) -> NameRead {
         var read: NameRead = detached
+        if origin == .thread, self.origin != .thread { read.isDelegated = isStrict && self.origin == .child }
         read.origin = origin
         read.replacedIn = nil
         read.parentsVersion = origin == .parent ? version : nil

@@ -11,26 +11,56 @@ extension ReadSet {
     /// - Parameter tools: Those with which the author can read again. Nil stands for all.
     func taggedReads(by author: Author, before answer: String, tools: Set<String>?) -> [NameRead] {
         var found: [NameRead] = []
-        // An author that reads for itself knows nothing of what its siblings have read.
+        // An author that reads for itself knows nothing of what the branches beside it read.
         var hasOwn: Bool = false
         for level in author.lineage {
-            let seen: [NameRead] = (reads[Self.tagKey]?[level] ?? []).filter { $0.isSeen(before: answer) }
-            let ofRun: [NameRead] = seen.filter { read in
-                guard hasOwn, let branch = read.branch else { return !read.origin.isInherited }
-                return read.isStrict && author.predecessors.contains { $0.contains(branch) }
+            let seen: [NameRead] = (reads[Self.tagKey]?[level] ?? []).filter { read in
+                read.isSeen(before: answer)
+                    || read.replacer.map { author.isSibling(of: $0) && !author.follows($0) } == true
             }
-            // Code begins each run of a thread anew, while a model remembers its conversation.
-            let isBlank: Bool = found.isEmpty && ofRun.isEmpty
+            var ofRun: [NameRead] = seen.filter { !$0.origin.isInherited && (!hasOwn || $0.branch == nil) }
+            if hasOwn { ofRun += Self.reads(ofBranchesBefore: author, among: seen) }
+            // A workflow's code begins each run of a thread anew, while a conversation remembers its results.
+            let isBlank: Bool = found.allSatisfy(\.isBrowsing) && ofRun.allSatisfy(\.isBrowsing)
             let ofThread: [NameRead] = seen.filter { read in
                 guard read.origin == .thread else { return false }
                 let canReadAgain: Bool = tools.map { read.isForgotten ? !$0.isEmpty : $0.contains(read.tool) } ?? true
-                return isBlank || read.isByModel && canReadAgain
+                return isBlank || read.isRemembered && (read.isStrict || canReadAgain)
             }
             found += Self.reads(ofThread + ofRun, beyond: found, for: level == author ? nil : author)
             found += Self.reads(seen.filter { $0.origin == .parent }, beyond: found, for: author)
-            if !level.isScope { hasOwn = !found.isEmpty }
+            if !level.isScope { hasOwn = !found.allSatisfy(\.isBrowsing) }
         }
         return found
+    }
+
+    /// The strict reads that other branches had made when the author began. A later subagent's repetition replaces one.
+    private static func reads(ofBranchesBefore author: Author, among seen: [NameRead]) -> [NameRead] {
+        var repeaters: [String: Author] = [:]
+        var found: [NameRead] = []
+        for var read in seen.reversed() where read.isStrict {
+            guard let branch = read.branch, author.follows(branch) else { continue }
+            if repeaters[read.source]?.follows(branch) == true { continue }
+            if !author.predecessors.contains(where: { $0.contains(branch) }) {
+                if !read.isError, !read.isUnasked { repeaters[read.source] = branch }
+                read.reported?.acceptWrites(before: author)
+            }
+            found.append(read)
+        }
+        return found.reversed()
+    }
+
+    /// Ends the reads that an operator has waived for good.
+    mutating func end(_ sources: Set<String>, for author: Author) {
+        let counted: [NameRead] = taggedReads(by: author, before: Self.tagKey, tools: nil)
+        for ended in counted where sources.contains(ended.source) {
+            for level in author.lineage {
+                guard let list = reads[Self.tagKey]?[level] else { continue }
+                reads[Self.tagKey]?[level] = list.map { read in
+                    read.source == ended.source && read.answer == ended.answer ? read.ended : read
+                }
+            }
+        }
     }
 
     func hasStrictReads(for author: Author) -> Bool {
@@ -110,14 +140,21 @@ extension NameRead {
 extension [NameRead] {
     mutating func addTagged(_ new: NameRead) {
         // Only the other calls of its answer rest on a read that was replaced.
-        removeAll { $0.replacedIn.map { $0 != new.answer } == true && ($0.isForgotten || $0.source == new.source) }
+        removeAll { old in
+            old.replacedIn.map { $0 != new.answer } == true && (old.isForgotten || old.source == new.source)
+                && (old.replacer == nil || new.branch == nil)
+        }
         for index in indices where self[index].replacedIn == nil && self[index].answer != new.answer {
             let old: NameRead = self[index]
             if old.isForgotten ? !old.refusals.isEmpty : old.source == new.source && new.replaces(old) {
-                self[index].replacedIn = new.answer
+                self[index].markReplaced(by: new)
             }
         }
         append(new)
+        keepWithinBounds()
+    }
+
+    mutating func keepWithinBounds() {
         let sizes: [Int] = compactMap { $0.replacedIn == nil ? $0.reported?.current.count : nil }
         if sizes.count > ReadSet.mostTaggedReads || sizes.reduce(0, +) > ReadSet.mostTags { forgetOldest() }
     }
@@ -131,6 +168,7 @@ extension [NameRead] {
         }
         var rest: NameRead = .forgotten(isByModel: contains(where: \.isByModel))
         rest.isStrict = contains(where: \.isStrict)
+        rest.isInState = contains(where: \.isInState)
         // The copies of what branches have read mean nothing to the other branches.
         if allSatisfy({ $0.branch != nil }) { rest.branch = first?.branch }
         self = (allSatisfy { $0.replacedIn != nil } ? [] : [rest]) + kept.reversed()

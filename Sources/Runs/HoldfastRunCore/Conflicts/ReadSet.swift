@@ -15,10 +15,14 @@ public struct ReadSet: Sendable, Hashable {
     var reads: [String: [Author: [NameRead]]]
     /// The keys for which the run has got the reads of its thread or its parent.
     private var inheritedKeys: Set<String>
+    /// The sources of the thread's tagged reads that the run has got singly.
+    var recalledSources: Set<String>
 
     package init(_ reads: Reads = [:]) {
         self.reads = reads.mapValues { [.root: $0] }
         inheritedKeys = Set(reads.filter { $0.value.contains(where: \.origin.isInherited) }.keys)
+        recalledSources = Set((reads[Self.tagKey] ?? []).filter { $0.origin == .thread }.map(\.source))
+        if !recalledSources.isEmpty { inheritedKeys.remove(Self.tagKey) }
     }
 
     /// The names that were read. A prefix ends in a star.
@@ -50,15 +54,17 @@ public struct ReadSet: Sendable, Hashable {
         }
     }
 
-    /// The keys that a model has read in this run, and whose reads from its thread the run lacks.
+    /// The keys that the run has read, and under which its thread may remember reads that the run lacks.
     package var keysToMerge: [String] {
-        reads.filter { !inheritedKeys.contains($0.key) && $0.value[.root]?.contains(where: \.isByModel) == true }
-            .map(\.key)
+        reads.filter { key, lists in
+            !inheritedKeys.contains(key) && (key == Self.tagKey || lists[.root]?.contains(where: \.isByModel) == true)
+        }.map(\.key)
     }
 
     /// The part that a write of these names by this author needs.
     package func restricted(to names: [String], _ author: Author) -> ReadSet {
         var part: ReadSet = ReadSet()
+        part.recalledSources = recalledSources
         for key in names.flatMap(Self.keys(of:)) {
             if inheritedKeys.contains(key) { part.inheritedKeys.insert(key) }
             for level in author.lineage {
@@ -99,15 +105,35 @@ public struct ReadSet: Sendable, Hashable {
 
     /// Takes over reads of the thread or the parent, which are older than all of this run.
     package mutating func inherit(_ inherited: Reads) {
-        for (key, older) in inherited where inheritedKeys.insert(key).inserted {
-            let own: [NameRead] = reads[key]?[.root] ?? []
-            let kept: [NameRead] = older.compactMap { given in
-                if own.contains(where: { $0.origin == .parent && $0.source == given.source }) { return nil }
-                var read: NameRead = given
-                read.replacedIn = own.first { $0.replaces(given) && (key != Self.tagKey || !given.isForgotten) }?.answer
-                return read
+        for (key, older) in inherited where inheritedKeys.insert(key).inserted { prepend(older, under: key) }
+    }
+
+    mutating func prepend(_ older: [NameRead], under key: String) {
+        let own: [NameRead] = reads[key]?[.root] ?? []
+        let kept: [NameRead] = older.compactMap { given in
+            if key == Self.tagKey, recalledSources.contains(given.source) { return nil }
+            if own.contains(where: { $0.origin == .parent && $0.source == given.source }) { return nil }
+            var read: NameRead = given
+            let newer: [NameRead] = own.filter { $0.replaces(given) && (key != Self.tagKey || !given.isForgotten) }
+            if let first = newer.first(where: { $0.branch == nil }) ?? newer.first { read.markReplaced(by: first) }
+            return read
+        }
+        reads[key, default: [:]][.root] = kept + own
+    }
+
+    /// Drops the reads of a failed call that is made again. Its code will see only the new outcome.
+    mutating func retract(_ observation: CallObservation, by author: Author) {
+        for (key, failed) in observation.reads {
+            for read in failed where read.isError {
+                for level in author.audience {
+                    guard var list = reads[key]?[level] else { continue }
+                    list.removeAll { $0.isError && $0.source == read.source && $0.answer == read.answer }
+                    for index in list.indices where list[index].source == read.source {
+                        if list[index].replacedIn == read.answer { list[index].replacedIn = nil }
+                    }
+                    reads[key]?[level] = list
+                }
             }
-            reads[key, default: [:]][.root] = kept + own
         }
     }
 
@@ -243,7 +269,12 @@ public struct ReadSet: Sendable, Hashable {
 
 extension NameRead {
     /// Whether the read is in the conversation that the run goes on with.
-    fileprivate var isRemembered: Bool { origin == .thread && isByModel }
+    var isRemembered: Bool { origin == .thread && (isByModel || isInState) }
+
+    mutating func markReplaced(by newer: NameRead) {
+        replacedIn = newer.answer
+        replacer = isStrict && newer.branch != branch ? newer.branch : nil
+    }
 
     fileprivate func isOfSameList(as other: NameRead) -> Bool {
         prefix != nil && prefix == other.prefix && source == other.source

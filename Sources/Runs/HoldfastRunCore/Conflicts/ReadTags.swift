@@ -30,6 +30,11 @@ package struct ReadTags: Sendable, Hashable {
         return tags
     }
 
+    /// Lets an author know the writes that had ended before it began.
+    mutating func acceptWrites(before author: Author) {
+        overwritten = overwritten.filter { !author.follows($0.value.writer) }
+    }
+
     /// - Parameter branch: The writer, unless that is the holder of the read.
     mutating func replace(_ name: String, with tag: String, by branch: Author?, isOfParent: Bool) {
         guard let old = current.updateValue(tag, forKey: name) else { return }

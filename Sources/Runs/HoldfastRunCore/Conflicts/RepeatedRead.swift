@@ -6,6 +6,8 @@ package enum RepeatedRead: Sendable, Hashable {
     case unstable(field: String)
     /// The read belongs to another database than the transaction that was to repeat it.
     case elsewhere
+    /// Repeating the read takes longer than a transaction may hold its locks for that.
+    case slow
 
     /// Repeats the reads with these tags on committed data, and leaves out those that it cannot repeat. With
     /// `explains`, it gives texts and looks for unstable results. It throws if the database does not answer.
@@ -16,6 +18,7 @@ package enum RepeatedRead: Sendable, Hashable {
     package static func all(_ json: JSONValue?) -> [String: RepeatedRead] {
         (json?.object ?? [:]).compactMapValues { one in
             if one["elsewhere"] == true { return .elsewhere }
+            if one["slow"] == true { return .slow }
             if let field = one["unstable"]?.string { return .unstable(field: field) }
             return one["digest"]?.string.map { .result(digest: $0, text: one["text"]?.string) }
         }

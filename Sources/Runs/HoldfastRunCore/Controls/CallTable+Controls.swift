@@ -8,19 +8,30 @@ package struct ControlFacts: Sendable, Hashable {
     package internal(set) var reservation: CapReservation?
 }
 
-/// The part of a question that comes from a switch or a cap.
+/// The part of a question that comes from a switch, a cap or a strict read.
 package struct ControlQuestion: Sendable, Hashable {
     /// The switch or the cap that an approval sets aside for this call.
     var waives: String?
     /// The rows that an approval allows.
     var rows: RowCounts?
+    var reads: ReadWaiver?
 
-    var json: JSONValue { ["waives": waives.map(JSONValue.string) ?? .null, "rows": rows?.json ?? .null] }
+    /// Whether no attempt of the call has had an effect.
+    var followsRollback: Bool { rows != nil || reads != nil }
+
+    var json: JSONValue {
+        var members: [String: JSONValue] = [
+            "waives": waives.map(JSONValue.string) ?? .null, "rows": rows?.json ?? .null,
+        ]
+        members["reads"] = reads?.json
+        return .object(members)
+    }
 }
 
 extension ControlQuestion {
     init(stored json: JSONValue) {
         self.init(waives: json["waives"]?.string, rows: json.given("rows").map(RowCounts.init))
+        reads = json.given("reads").map(ReadWaiver.init(stored:))
     }
 }
 

@@ -106,7 +106,8 @@ extension RecordedEffect {
                     doubted.remove(place)
                 }
             case .asked(let place, let question):
-                if question.control?.rows != nil { effects[place] = nil } else { effects[place]?.state = .unknown }
+                effects[place]?.state = .unknown
+                if question.control?.followsRollback == true { effects[place] = nil }
             case .deferred(let place, .until, _) where !doubted.contains(place): effects[place] = nil
             case .finished(let end):
                 isCompleted = end.status == .completed

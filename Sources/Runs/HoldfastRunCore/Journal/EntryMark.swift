@@ -9,8 +9,8 @@ package enum EntryMark: Sendable, Hashable {
     case awaitsRun(String)
     /// The entry is a model's answer that begins no position, so the run keeps the jobs of its open calls.
     case keepsJobs
-    /// The conversation gets the reads of the entry.
-    case carriesReads(replacing: Bool)
+    /// The conversation gets the reads of the entry. `tagged` takes the place of those under ``ReadSet/tagKey``.
+    case carriesReads(replacing: Bool, tagged: String? = nil)
     /// The run returns to the process that keeps its execution.
     case returnsTo(lane: String, worker: String)
     /// The entry has the newest value of this name.
@@ -28,7 +28,11 @@ package enum EntryMark: Sendable, Hashable {
         case .ownsJob(let job): ["ownsJob": .string(job)]
         case .awaitsRun(let run): ["awaitsRun": .string(run)]
         case .keepsJobs: ["keepsJobs": true]
-        case .carriesReads(let replacing): ["carriesReads": true, "replacing": .bool(replacing)]
+        case .carriesReads(let replacing, let tagged):
+            [
+                "carriesReads": true, "replacing": .bool(replacing),
+                "whole": JSONValue(texts: tagged.map { [ReadSet.tagKey: $0] } ?? [:]),
+            ]
         case .returnsTo(let lane, let worker): ["returnsTo": .string("\(lane) \(worker)")]
         case .publishes(let name): ["publishes": .string(name)]
         case .repliesTo(let request): ["repliesTo": .string(request)]

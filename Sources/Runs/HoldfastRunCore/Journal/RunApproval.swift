@@ -36,8 +36,10 @@ public struct RunQuestion: Sendable, Hashable {
     /// The activations whose calls the store has lost, if the question is about those; see ``LostCalls``.
     package var lostActivations: [WallTime] = []
     package var control: ControlQuestion?
+    /// The sources of the reads whose changes an approval outlasts, as ``note`` tells the person.
+    var standsDespite: [String] = []
 
-    /// Whether a switch or a cap has caused the question. The customer of the run must not answer it.
+    /// Whether a switch, a cap or a strict read has caused the question. The customer of the run must not answer it.
     public var isForOperator: Bool { control != nil }
 
     /// The reason for clients. One that lets a customer give permissions must not take an operator's question for one.

@@ -387,6 +387,7 @@ extension RunQuestion {
         members["description"] = description.map { .string($0) }
         members["parameters"] = parameters
         members["control"] = control?.json
+        if !standsDespite.isEmpty { members["standsDespite"] = .texts(standsDespite) }
         if approvers != 1 { members["approvers"] = .integer(Int64(approvers)) }
         if excludesStarter { members["excludesStarter"] = true }
         if reason != .permission { members["lost"] = .array(lostActivations.map { .integer($0.microseconds) }) }
@@ -401,6 +402,7 @@ extension RunQuestion {
         (note, description) = (reader.json["note"]?.string, reader.json["description"]?.string)
         parameters = reader.json["parameters"]
         control = reader.json["control"].map(ControlQuestion.init(stored:))
+        standsDespite = reader.json.texts("standsDespite")
         approvers = Int(reader.json["approvers"]?.integer ?? 1)
         excludesStarter = reader.json["excludesStarter"]?.bool ?? false
         lostActivations = (reader.json["lost"]?.array ?? []).compactMap(\.integer).map { WallTime(microseconds: $0) }

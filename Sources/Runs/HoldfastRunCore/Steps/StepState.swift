@@ -50,7 +50,7 @@ package struct StepState: RunProjection {
         for (position, steps) in forward.enumerated().reversed() {
             for (index, call) in steps.enumerated() where call.hasFailedUndecided && !call.isWithdrawn {
                 let isRepeated = repeated.contains(CallPlace(step: position + 1, index: index))
-                if !isRepeated || call.refusal != nil { return call.wanted.tool }
+                if !isRepeated || call.refusal.map(\.changes.isEmpty) == true { return call.wanted.tool }
             }
         }
         return nil

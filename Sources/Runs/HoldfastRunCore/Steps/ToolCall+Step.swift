@@ -44,11 +44,13 @@ extension ToolCall {
         get {
             var author = Author(echo?["author"]?.string ?? "")
             author.predecessors = echo?.texts("follows").map(Author.init) ?? []
+            author.cohorts = echo?.texts("cohorts") ?? []
             return author
         }
         set {
             mark("author", newValue == .root ? .none : .string(newValue.path))
             if !newValue.predecessors.isEmpty { mark("follows", .texts(newValue.predecessors.map(\.path))) }
+            if !newValue.cohorts.isEmpty { mark("cohorts", .texts(newValue.cohorts)) }
         }
     }
 

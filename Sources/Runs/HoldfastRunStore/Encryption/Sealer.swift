@@ -79,6 +79,11 @@ package struct Sealer: Sendable {
         return Array(rest.prefix(rest.length(before: "\"")))
     }
 
+    func mark(_ mark: EntryMark) -> JSONValue {
+        guard case .carriesReads(let replacing, let tagged?) = mark else { return mark.json }
+        return EntryMark.carriesReads(replacing: replacing, tagged: read(tagged, key: ReadSet.tagKey)).json
+    }
+
     /// What a thread keeps of a name that its runs have read. The store sorts these by their time.
     func read(_ text: String, key: String) -> String {
         guard let ring else { return text }

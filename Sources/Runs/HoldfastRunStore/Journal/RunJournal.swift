@@ -310,7 +310,7 @@ package struct RunJournal: Sendable {
                 case .kind: RedisArgument(kind)
                 case .data: RedisArgument(sealer.entry(data, kind, of: run, entry.json))
                 case .whole: sealer.seal(text: whole, for: .file(of: run), as: .binary)
-                case .marks: marks.isEmpty ? "" : RedisArgument(JSONValue.array(marks.map(\.json)).text)
+                case .marks: marks.isEmpty ? "" : RedisArgument(JSONValue.array(marks.map(sealer.mark)).text)
                 }
             }
         }

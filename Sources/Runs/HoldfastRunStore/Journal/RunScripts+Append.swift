@@ -54,7 +54,9 @@ extension RunScripts {
             beginsPosition = false
           elseif mark.carriesReads then
             local name = field(run(id), 'forget') == '' and field(run(id), 'thread') or ''
-            for one, read in pairs(name ~= '' and cjson.decode(data).reads or {}) do
+            local reads = name ~= '' and cjson.decode(data).reads or {}
+            for one, read in pairs(name ~= '' and mark.whole or {}) do reads[one] = read end
+            for one, read in pairs(reads) do
               call(mark.replacing and 'HSET' or 'HSETNX', thread(name), '\(RunStore.readField)' .. one, read)
             end
             \(RunStore.boundReads)

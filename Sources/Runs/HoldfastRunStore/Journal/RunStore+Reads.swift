@@ -117,6 +117,15 @@ extension RunStore {
             let key: String = String(field.trimmingPrefix(Self.readField))
             reads[key] = reads[key] ?? [Self.lostRead(of: key)]
         }
+        if let own = table.reads.detached[ReadSet.tagKey], table.reads.lacksThreadsTags,
+            fields?.contains(Self.readField + ReadSet.tagKey) == true
+        {
+            let known: Set<String> = Set(own.map(\.source))
+            let all: [NameRead]? = try await self.reads([ReadSet.tagKey], ofThread: thread)[ReadSet.tagKey]
+            if all?.allSatisfy({ known.contains($0.source) }) != true {
+                reads[ReadSet.tagKey] = [Self.lostRead(of: ReadSet.tagKey)] + own
+            }
+        }
         return ReadSet(reads)
     }
 }

@@ -33,24 +33,43 @@ def test_a_refusal_in_a_transaction_undoes(open_shop, name, error):
         assert (shop.buy.start().wait(PATIENCE).status, shop.books) == ("failed", ["paid", "paid back"])
 
 
-def test_resuming_does_not_let_a_stale_write_pass(client, open_shop, name):
+@pytest.mark.parametrize(
+    ("answer", "end"), [("approve", ("completed", 200)), ("deny", ("failed", 300)), ("cancel", ("cancelled", 300))]
+)
+def test_resuming_lets_a_stale_write_pass_only_if_an_operator_says_so(client, open_shop, name, answer, end):
     tables = open_shop("psycopg", strict=True)
 
     async def double(shop, run):
         cents = await run.step(tables.get, 1)
-        tables.sql("UPDATE orders SET cents = 300")
+        await run.step(lambda: tables.sql("UPDATE orders SET cents = 300"), effect="pure")
         await run.step(tables.put, 1, 2 * cents)
+        await run.step(tables.put, 2, 0)
 
-    def parkings():
-        return [entry["kind"] for entry in client.journal(handle.id)].count("parked")
+    shop = Shop(name, double)
+    with worker(shop.buy):
+        assert "does not mend" not in until_parked(handle := shop.buy.start())
+        client.reopen(handle.id)
+        eventually(lambda: client.questions(handle.id))
+        [question] = client.questions(handle.id)
+        assert question.is_for_operator and "get(id=1) now gives: 300\nThe run had read: 100" in question.message
+        assert (shop.books, tables.cents()) == (["paid"], 300)
+        {"approve": client.approve, "deny": lambda one: client.deny(one, "stale"), "cancel": lambda _: handle.cancel()}[
+            answer
+        ](question)
+        assert (handle.wait(PATIENCE).status, tables.cents()) == end
+        assert shop.books == ["paid"] + ["paid back"] * (answer != "approve")
+
+
+def test_a_read_that_has_parked_its_run_counts_only_with_its_repetition(client, open_shop, name):
+    tables = open_shop("psycopg", strict=True)
+
+    async def double(shop, run):
+        await run.step(tables.put, 9, 2 * await run.step(tables.get, 9))
 
     shop = Shop(name, double)
     with worker(shop.buy):
         until_parked(handle := shop.buy.start())
-        for count in range(2, 7):
-            client.reopen(handle.id)
-            eventually(lambda count=count: parkings() == count)
-            until_parked(handle)
-        assert (shop.books, tables.cents()) == (["paid"], 300)
-        handle.cancel()
-        assert (handle.wait(PATIENCE).status, shop.books) == ("cancelled", ["paid", "paid back"])
+        tables.sql("INSERT INTO orders VALUES (9, 4)")
+        client.reopen(handle.id)
+        handle.result(PATIENCE)
+    assert tables.cents(9) == 8
