@@ -66,7 +66,17 @@ public final class Database: Sendable {
         _ name: String, description: String = "", compare: [String] = [], timeLimit: Duration = .seconds(60),
         _ function: @escaping @Sendable (Transaction, Input) async throws -> Output
     ) -> TransactionTool<Input, Output> {
-        let reader = Reader(function: Self.erased(function), compared: compare)
+        read(name, description: description, compare: compare, browsing: false, timeLimit: timeLimit, function)
+    }
+
+    /// Declares a read that may be one that only browses, such as a list, a search or a report.
+    ///
+    /// - Parameter browsing: Whether the read counts only for the writes that name it in `mustRead`.
+    public func read<Input, Output>(
+        _ name: String, description: String = "", compare: [String] = [], browsing: Bool,
+        timeLimit: Duration = .seconds(60), _ function: @escaping @Sendable (Transaction, Input) async throws -> Output
+    ) -> TransactionTool<Input, Output> {
+        let reader = Reader(function: Self.erased(function), compared: compare, isBrowsing: browsing)
         let isNew: Bool = reads.add(reader, named: name)
         precondition(isNew, "this database has two reads named \(name)")
         return TransactionTool(name, description: description, effect: .pure, timeLimit: timeLimit) { [reads] in

@@ -8,6 +8,7 @@ struct Reader: Sendable {
     let function: Database.Function
     /// The paths of the fields that count. If there are none, the whole result does.
     let compared: [String]
+    let isBrowsing: Bool
 
     func call(_ link: Link, _ input: JSONValue) async throws -> Outcome {
         let (outcome, findings): (Result<JSONValue, any Error>, Transaction.Findings) = try await link.call {

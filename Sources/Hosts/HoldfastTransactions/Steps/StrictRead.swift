@@ -38,10 +38,11 @@ struct StrictRead {
     static func tag(_ tag: String, withResult digest: String) -> String { digest + tag.drop { $0 != " " } }
 
     /// People and models see only what follows the last tab.
-    var name: String {
+    func name(isBrowsing: Bool) -> String {
         let arguments: [String] =
             input.object?.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.text)" } ?? [input.text]
-        return "\(Self.prefix)\(id)\t\(tool)(\(arguments.joined(separator: ", ").prefix(150)))"
+        let prefix: String = isBrowsing ? StrictRule.browsingPrefix : Self.prefix
+        return "\(prefix)\(id)\t\(tool)(\(arguments.joined(separator: ", ").prefix(150)))"
     }
 
     func tag(withResult digest: String) -> String {

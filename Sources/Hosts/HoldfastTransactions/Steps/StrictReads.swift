@@ -41,7 +41,7 @@ final class StrictReads: Sendable {
             throw ToolError.permanent("\(error)")
         }
         let read = StrictRead(database: database, tool: name, input: input)
-        try step.report(tag: read.tag(withResult: reader.digest(outcome)), of: read.name)
+        try step.report(tag: read.tag(withResult: reader.digest(outcome)), of: read.name(isBrowsing: reader.isBrowsing))
         do { return try outcome.get() } catch { throw ToolError.rolledBack(after: error) }
     }
 
@@ -52,7 +52,7 @@ final class StrictReads: Sendable {
     }
 
     /// Repeats reads on committed data, in a transaction of their own.
-    private func repeated(
+    func repeated(
         _ tags: [String: String], explains: Bool, step: ToolContext
     ) async throws -> [String: RepeatedRead] {
         guard tags.values.contains(where: { known($0) != nil }) else { return [:] }

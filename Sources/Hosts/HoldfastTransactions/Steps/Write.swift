@@ -8,10 +8,7 @@ import Synchronization
 /// Its statements, keys and advisory locks are those of Python's `_writes.py`, so steps of both languages are serial.
 final class Write {
     /// The function must run again, at another level or with a newer snapshot.
-    private struct Unprepared: Error {}
-
-    /// The engine does not let the transaction commit. It finds out why, and may then ask for this attempt again.
-    private struct Unconfirmed: Error { let names: [String] }
+    struct Unprepared: Error {}
 
     /// The function has thrown this, so it is no verdict of the server on one of Holdfast's statements.
     private struct Refusal: Error { let cause: any Error }
@@ -29,8 +26,8 @@ final class Write {
     private let input: JSONValue
     private let step: ToolContext
     private let connections: Connections
-    private let reads: StrictReads
-    private let tags: [String: String]
+    /// Nil if the author has no strict reads.
+    private let validation: Validation?
     private var origin: WriteOrigin
     private var choice: IsolationChoice
     /// Is set when a try has reached the database.
@@ -43,8 +40,7 @@ final class Write {
         self.input = input
         self.step = step
         connections = database.connections
-        reads = database.reads
-        tags = StrictRead.tags(of: step)
+        validation = Validation(step, reads: database.reads, runtime: database.connections.runs.client.runtime)
         origin = WriteOrigin(step, store: store)
         choice = IsolationChoice(given: writer.isolation, tookLocks: writer.tookLocks.load(ordering: .relaxed))
     }
@@ -69,10 +65,16 @@ final class Write {
             do {
                 return try await connections.retrying {
                     let mode = Connections.Mode.writing(choice.level)
-                    if tags.isEmpty {
+                    guard let validation else {
                         return try await connections.transaction(mode, step: step) { try await make($0) }
                     }
-                    return try await connections.transaction(mode, step: step) { try await make($0, checker: $1) }
+                    try await validation.beforeTransaction()
+                    do {
+                        return try await connections.transaction(mode, step: step) { try await make($0, checker: $1) }
+                    } catch let error as SQLError where error.meaning == .race {
+                        validation.noteLostRace()
+                        throw error
+                    }
                 }
             } catch is Unprepared {
                 continue
@@ -98,21 +100,15 @@ final class Write {
         }
         try await origin.begin(link, database: database)
 
-        // A stale decision does not reach the function. At SERIALIZABLE, PostgreSQL also learns of the reads here.
-        let own: [String: String] = tags.filter { StrictRead.database(of: $0.value) == database }
-        if checker != nil { try confirm(try await reads.digests(of: own, on: link), of: own) }
+        try await validation?.beforeFunction(link, database: database)
         let value: JSONValue = try await countingRows(link) { try await callFunction(link) }
-        // Deferred triggers may change what was read, and the commit must not wait for a row after the last check.
-        if checker != nil { try await link.run("SET CONSTRAINTS ALL IMMEDIATE") }
-        let committed = Committed(value: value, tags: changed(try await reads.digests(of: own, on: link)))
+        let committed = Committed(value: value, tags: try await validation?.afterFunction(link) ?? [:])
         try await store(committed, link, transaction: began["transaction"]?.integer)
 
-        if let checker {
-            // The second connection sees what others have committed while the function ran or waited for a lock.
-            try await link.ask("lock_commit()")
+        if let checker, let validation {
+            try await validation.lockCommit(link)
             try await connections.setUp(checker)
-            try await checker.ask("begin_check()")
-            try confirm(try await reads.digests(of: own, on: checker), of: own)
+            try await validation.beforeCommit(checker)
         }
         hasStored = true
         return committed
@@ -139,25 +135,15 @@ final class Write {
             if choice.mayExplain(findings) { throw Unprepared() }
             throw Refusal(cause: error)
         }
+        // Deferred triggers may take locks or change what was read, and the commit must not wait for a row after the
+        // last check.
+        if validation != nil || !choice.isFinal { try await link.run("SET CONSTRAINTS ALL IMMEDIATE") }
         if choice.isFinal { return value }
         var takesLocks: Bool = findings.takesLocks
         if !takesLocks { takesLocks = try await link.ask("has_own_locks()") == true }
         writer.tookLocks.store(takesLocks, ordering: .relaxed)
         guard choice.fits(takesLocks: takesLocks) else { throw Unprepared() }
         return value
-    }
-
-    private func confirm(_ digests: [String: String], of own: [String: String]) throws(Unconfirmed) {
-        var results: [String: RepeatedRead] = digests.mapValues { RepeatedRead.result(digest: $0) }
-        for name in tags.keys where own[name] == nil { results[name] = .elsewhere }
-        guard step.allowsCommit(results) else { throw Unconfirmed(names: Array(changed(digests).keys)) }
-    }
-
-    private func changed(_ digests: [String: String]) -> [String: String] {
-        tags.reduce(into: [:]) { changed, read in
-            let tag: String? = digests[read.key].map { StrictRead.tag(read.value, withResult: $0) }
-            if tag != read.value { changed[read.key] = tag }
-        }
     }
 
     private func store(_ committed: Committed, _ link: Link, transaction: Int64?) async throws {
@@ -187,10 +173,10 @@ final class Write {
         if error is Contended { return .none }
         // An earlier attempt, or a try whose connection was lost, may still be under way.
         let key: String? = step.attempt > 1 || hasStored ? origin.key : nil
-        let names: [String] = (error as? Unconfirmed)?.names ?? []
+        let names: [String] = (error as? Validation.Unconfirmed)?.names ?? []
         if key == nil, names.isEmpty { return .none }
         // The engine may ask for this attempt again, so only the earlier ones end here.
-        let attempt: Int = error is Unconfirmed ? step.attempt - 1 : step.attempt
+        let attempt: Int = error is Validation.Unconfirmed ? step.attempt - 1 : step.attempt
         let stored: JSONValue = try await connections.retrying {
             try await connections.transaction(.writing(.readCommitted), step: step) { link in
                 try await link.ask("refuse_step(\(key), \(writer.name), \(attempt), \(Self.digests(names)))")
@@ -207,7 +193,8 @@ final class Write {
         }
         let cause: any Error = (error as? Refusal)?.cause ?? error
         var verdict: ToolError =
-            (error as? Unconfirmed).map { .stale($0.names) } ?? cause as? ToolError ?? .rolledBack(after: cause)
+            (error as? Validation.Unconfirmed).map { .stale($0.names) } ?? cause as? ToolError
+            ?? .rolledBack(after: cause)
         if verdict.outcome == .unknown { verdict.isUndeclared = true }
         verdict.outcome = .notApplied
         verdict.coversAllAttempts = true

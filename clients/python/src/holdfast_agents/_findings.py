@@ -39,6 +39,8 @@ class Findings:
     ruling: dict[str, Any] | None = None
     """The `error` of the answer, if PostgreSQL has shown how the attempt has ended. A framework may wrap the
     exception, so its class could not tell that."""
+    note: str = ""
+    """A model reads this together with the result."""
     endings: list[Ending] = field(default_factory=list)
 
     @classmethod

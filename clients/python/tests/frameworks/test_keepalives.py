@@ -1,5 +1,6 @@
 """A transaction step does not wait for a connection whose packets vanish."""
 
+import asyncio
 import ctypes
 import os
 import socket
@@ -11,6 +12,7 @@ import pytest
 import sqlalchemy as sa
 from postgres_server import PostgresServer
 from releases import free_port
+from sqlalchemy.ext.asyncio import create_async_engine
 
 import holdfast_agents as hf
 from holdfast_agents import postgres
@@ -67,3 +69,16 @@ def test_the_users_own_settings_stay(url, query, limit):
             return link.getsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT)
 
     assert option() == limit
+
+
+def test_asyncpg_gets_the_bound_too(url):
+    engine = create_async_engine(url.replace(":", "+asyncpg:", 1), poolclass=sa.NullPool)
+
+    @postgres.Database(engine, strict=True).read
+    async def options(db) -> list[int]:
+        raw = await (await db.connection()).get_raw_connection()
+        link = raw.driver_connection._transport.get_extra_info("socket")
+        names = [(socket.SOL_SOCKET, socket.SO_KEEPALIVE), (socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT)]
+        return [link.getsockopt(*name) for name in names]
+
+    assert asyncio.run(options()) == [1, 15_000]

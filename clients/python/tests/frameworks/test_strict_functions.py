@@ -14,8 +14,7 @@ from sqlalchemy import orm
 from support import PATIENCE, eventually, store, worker
 
 import holdfast_agents as hf
-from holdfast_agents import postgres
-from holdfast_agents.postgres import _statements
+from holdfast_agents import _logs, postgres
 
 LIBRARIES = ["psycopg", "sqlalchemy", "sqlalchemy_async", "django"]
 LEVEL = "SHOW transaction_isolation"
@@ -27,7 +26,7 @@ CENTS = "SELECT cents FROM orders WHERE id = 1"
 
 @pytest.fixture(autouse=True)
 def fresh_warnings():
-    _statements.warn_once.cache_clear()
+    _logs.warn_once.cache_clear()
 
 
 def step(tool, *arguments, **options):

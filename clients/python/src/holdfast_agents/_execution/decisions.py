@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import functools
-import logging
-
+from .._logs import warn_once
 from ..errors import RequestRefused, StepFailed, is_refused
 from ..retries import Exceptions
 
@@ -19,10 +17,8 @@ def is_decision(error: BaseException, refusals: Exceptions) -> bool:
     return isinstance(members, tuple) and len(members) > 0 and all(is_decision(one, refusals) for one in members)
 
 
-@functools.lru_cache(1000)
 def warn_of_missing_refusals(workflow: str) -> None:
-    logging.getLogger("holdfast_agents").warning(
-        "any exception undoes the steps of the workflow %r, also a bug or a missing package. Name those that should, "
-        "as in @hf.workflow(refusals=OutOfStock) or refusals=(); refusals=Exception keeps this rule",
-        workflow,
+    warn_once(
+        f"any exception undoes the steps of the workflow {workflow!r}, also a bug or a missing package. Name those "
+        "that should, as in @hf.workflow(refusals=OutOfStock) or refusals=(); refusals=Exception keeps this rule"
     )

@@ -15,7 +15,6 @@ from ..calls import current_call
 from ..errors import Unavailable
 from ._drivers import Statement
 from ._errors import Progress, is_outage, is_race, was_cut_off
-from ._keepalives import bound_silence
 from ._links import Driver, Link, Mode
 
 T = TypeVar("T")
@@ -23,7 +22,11 @@ _log: logging.Logger = logging.getLogger("holdfast_agents")
 # After these tries the engine repeats the step, with longer pauses.
 _MOST_TRIES: int = 12
 _IDLE: str = "idle_in_transaction_session_timeout"
-_BOUND_WAIT = Statement(f"SELECT set_config('{_IDLE}', '10s', true) WHERE current_setting('{_IDLE}') = '0'")
+_BOUND_WAIT = Statement(
+    f"SELECT extract(epoch FROM CAST(set_config('{_IDLE}', coalesce(nullif(current_setting('{_IDLE}'), '0'), '10s'), "
+    "true) AS interval))",
+    {},
+)
 # The second connection has no snapshot and no lock while it waits for the function.
 _ALLOW_WAIT = Statement(f"SET LOCAL {_IDLE} = 0")
 
@@ -46,10 +49,19 @@ class Connections:
         """A plain call, a job and a test's transaction get the error itself."""
         return self.joined is None and (call := current_call()) is not None and call._connect is not None
 
-    async def transact(self, mode: Mode, make: Callable[[Link], Awaitable[T]], has_checker: bool = False) -> T:
+    async def transact(
+        self,
+        mode: Mode,
+        make: Callable[[Link], Awaitable[T]],
+        has_checker: bool = False,
+        after_race: Callable[[], Awaitable[None]] | None = None,
+    ) -> T:
         """Raises `Unavailable` if another attempt may succeed. Then it is not known whether this one has committed."""
         has_reconnected = False
+        has_lost_race = False
         for tries in range(1, _MOST_TRIES + 1):
+            if has_lost_race and after_race is not None:
+                await after_race()
             link: Link | None = None
             is_made = False
             try:
@@ -65,6 +77,7 @@ class Connections:
                     return value
                 if is_race(error):
                     await pause(random.uniform(0, min(0.2, 0.001 * 2**tries)), self.blocks)
+                    has_lost_race = True
                 elif is_made and was_cut_off(error):
                     continue  # The worker was paused just before its commit.
                 elif self._can_wait and (link.progress if link else Progress()).must_wait(error):
@@ -93,14 +106,12 @@ class Connections:
                     # Steps that each held one connection and waited for another could use up the pool between them.
                     await opening.enter_async_context(self._alone())
                 link = await stack.enter_async_context(self._driver.transaction(mode))
-                bound_silence(link.driver_connection)
             await hooks.enter_async_context(link.commit_hooks())
             await self.set_up(link)
             if has_checker and link is not self.joined:
                 # These statements also make PgBouncer assign its connections now.
-                await link.query(_BOUND_WAIT)
+                link.idle_limit = float(await link.query(_BOUND_WAIT))
                 link.checker = await stack.enter_async_context(self._driver.transaction("read"))
-                bound_silence(link.checker.driver_connection)
                 await link.checker.query(_ALLOW_WAIT)
             await opening.aclose()
             yield link

@@ -122,19 +122,23 @@ class BaseDatabase:
         if inspect.iscoroutinefunction(setup):
             self._require_kind(setup, "setup")
 
-    def _read(self, function: Any, name: str | None, compare: Sequence[str], strict: bool | None, **rules: Any) -> Any:
+    def _read(
+        self, function: Any, name: str | None, compare: Sequence[str], strict: bool | None, browsing: bool, **rules: Any
+    ) -> Any:
         if function is None:
-            return functools.partial(self._read, name=name, compare=compare, strict=strict, **rules)
+            return functools.partial(self._read, name=name, compare=compare, strict=strict, browsing=browsing, **rules)
         name = name or function.__name__
         if strict and not self._strict:
             raise Invalid(f"the read {name} can be strict only if its database has strict=True")
+        if browsing and (strict is False or not self._strict):
+            raise Invalid(f"the read {name} has browsing=True, which needs a strict database and replaces strict=False")
         declared = self._declared(function, name)
         known = self._readers.get(name)
         if known is not None and _origin(known.function) != _origin(function):
             raise Invalid(f"this database has two reads named {name}: give one of them another name=…")
         compared = [compare] if isinstance(compare, str) else list(compare)
         is_strict = bool(self._strict) and strict is not False
-        reader = self._readers[name] = Reader(name, function, declared.invoke, compared, is_strict)
+        reader = self._readers[name] = Reader(name, function, declared.invoke, compared, is_strict, browsing)
         declared.transact = functools.partial(self._transactions.read, reader)
         if rules["timeout"] is None:  # Any policy would also repeat the attempts that exceed the user's own limit.
             rules["retry"] = Retry(total_time=_THIRTY_DAYS, on=Unavailable)
@@ -231,6 +235,7 @@ class Database(BaseDatabase):
         reads: Names = (),
         recheck: Recheck = False,
         strict: bool | None = None,
+        browsing: bool = False,
     ) -> _Declares: ...
     def read(
         self,
@@ -242,6 +247,7 @@ class Database(BaseDatabase):
         reads: Names = (),
         recheck: Recheck = False,
         strict: bool | None = None,
+        browsing: bool = False,
     ) -> Any:
         """Declare a pure tool that reads in one snapshot. A later write commits only if that is still true.
 
@@ -253,10 +259,11 @@ class Database(BaseDatabase):
             timeout: The seconds after which an attempt is given up; 600 as a step.
             reads: Declared names, for a write of other stores that rests on this read.
             recheck: Repeats this read before each write of those names. A strict read needs no such option.
-            strict: False for a read that only browses, such as a busy list. It is then checked only by a write that
-                touches the same rows or tables.
+            strict: False has the read checked only by a write that touches the same rows or tables.
+            browsing: True for a list, a search or a report. The read then counts only for the writes that name it in
+                `must_read`.
         """
-        return self._read(function, name, compare, strict, timeout=timeout, reads=reads, recheck=recheck)
+        return self._read(function, name, compare, strict, browsing, timeout=timeout, reads=reads, recheck=recheck)
 
     @overload
     def write(self, function: Callable[Concatenate[Any, P], T], /) -> Tool[P, T]: ...
@@ -301,7 +308,7 @@ class Database(BaseDatabase):
             turn: The seconds for which a run keeps the rows after a conflict, to read and write again; 60 by default.
             writes: Declared names that the call changes too, for tools that read them in another way.
             must_read: The reads that the author must have made, with the write's values for the arguments that they
-                share. True accepts any read, or with `writes` a read of those names.
+                share. True accepts any read that is not browsing, or with `writes` a read of those names.
             isolation: The level of the transaction; "serializable" by default. In a strict database, a function that
                 takes locks runs at the connection's own level.
             undo: Takes a call back, as for `hf.tool`. It is usually another function with this decorator.
@@ -358,6 +365,7 @@ class DjangoDatabase(BaseDatabase):
         reads: Names = (),
         recheck: Recheck = False,
         strict: bool | None = None,
+        browsing: bool = False,
     ) -> _DeclaresPlain: ...
     def read(
         self,
@@ -369,9 +377,10 @@ class DjangoDatabase(BaseDatabase):
         reads: Names = (),
         recheck: Recheck = False,
         strict: bool | None = None,
+        browsing: bool = False,
     ) -> Any:
         """Like `Database.read`."""
-        return self._read(function, name, compare, strict, timeout=timeout, reads=reads, recheck=recheck)
+        return self._read(function, name, compare, strict, browsing, timeout=timeout, reads=reads, recheck=recheck)
 
     @overload
     def write(self, function: Callable[P, T], /) -> Tool[P, T]: ...

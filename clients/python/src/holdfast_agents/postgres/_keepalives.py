@@ -19,18 +19,29 @@ _known: weakref.WeakSet[Any] = weakref.WeakSet()
 
 
 def bound_silence(connection: Any) -> None:
-    """For a connection of psycopg 2 or 3. It stays as it is if the user has set any of these parameters."""
-    if not hasattr(connection, "fileno") or connection in _known:
+    """For a connection of psycopg or asyncpg. It stays as it is if the user has set any of these parameters."""
+    if connection in _known:
         return
     _known.add(connection)
-    info = connection.info
-    given: Mapping[str, str] = info.get_parameters() if hasattr(info, "get_parameters") else info.dsn_parameters
-    if given.keys() & {*_OPTIONS, "keepalives_count"} or given.get("keepalives") == "0":
+    if (descriptor := _descriptor(connection)) is None:
         return
-    link = socket.socket(fileno=connection.fileno())
+    link = socket.socket(fileno=descriptor)
     try:
         with suppress(OSError):  # A socket file has no such options.
+            link.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
             for option, value in _OPTIONS.values():
                 link.setsockopt(socket.IPPROTO_TCP, option, value)
     finally:
         link.detach()
+
+
+def _descriptor(connection: Any) -> int | None:
+    if not hasattr(connection, "fileno"):
+        # asyncpg has neither these parameters nor a public way to its socket.
+        transport = getattr(connection, "_transport", None)
+        link = transport and transport.get_extra_info("socket")
+        return link.fileno() if link and not transport.is_closing() else None
+    info = connection.info
+    given: Mapping[str, str] = info.get_parameters() if hasattr(info, "get_parameters") else info.dsn_parameters
+    is_set = given.keys() & {*_OPTIONS, "keepalives_count"} or given.get("keepalives") == "0"
+    return None if is_set else int(connection.fileno())

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import json
+import math
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext, suppress
@@ -11,6 +12,7 @@ from typing import Any, Literal
 
 from ._drivers import Statement, call_of, querying
 from ._errors import Progress
+from ._keepalives import bound_silence
 from ._watch import Watch
 
 Mode = Literal["read", "write", "snapshot", "plain", "own"]
@@ -34,6 +36,8 @@ class Link(ABC):
         self.progress = Progress()
         self.checker: Link | None = None
         """A second connection in a reading transaction, which has no snapshot until its first query."""
+        self.idle_limit: float = math.inf
+        """The seconds for which the server lets this transaction wait for its checker."""
         self.has_committed: bool = False
         """Is set before the application's commit hooks are called."""
 
@@ -86,9 +90,15 @@ class Driver(ABC):
     blocks: bool | None = None
     """None if the library could do both, and the first tool decides."""
 
-    @abstractmethod
-    def transaction(self, mode: Mode) -> AbstractAsyncContextManager[Link]:
+    @asynccontextmanager
+    async def transaction(self, mode: Mode) -> AsyncIterator[Link]:
         """A transaction on a connection that is in no other one. It commits unless the block raises."""
+        async with self._transaction(mode) as link:
+            bound_silence(link.driver_connection)
+            yield link
+
+    @abstractmethod
+    def _transaction(self, mode: Mode) -> AbstractAsyncContextManager[Link]: ...
 
     @abstractmethod
     def link(self, connection: Any) -> Link:

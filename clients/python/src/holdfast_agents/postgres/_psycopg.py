@@ -43,7 +43,7 @@ class PsycopgDriver(Driver):
             self.blocks = not is_of(source, "psycopg_pool", "AsyncConnectionPool")
 
     @asynccontextmanager
-    async def transaction(self, mode: Mode) -> AsyncIterator[Link]:
+    async def _transaction(self, mode: Mode) -> AsyncIterator[Link]:
         own = self._connection() if isinstance(self._source, str) else entered(self._source.connection())
         async with own as connection:
             try:

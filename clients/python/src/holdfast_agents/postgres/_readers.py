@@ -13,7 +13,9 @@ from typing import Any
 
 from .._values.encoding import Mismatch, hints, signature_of, to_json
 from .._values.results import record, replay
+from ..calls import current_call
 from ..errors import Invalid, NotStorable, storable
+from ._arguments import fresh
 from ._check import Sighting
 from ._comparing import compared, differing_field, has_unnamed_items
 from ._drivers import is_of, sqlstate
@@ -34,23 +36,28 @@ Invoke = Callable[[Any, Mapping[str, Any]], Any]
 class Outcome:
     value: Any = None
     error: Exception | None = None
+    is_volatile: bool = False
 
 
 class Reader:
     def __init__(
-        self, name: str, function: Callable[..., Any], invoke: Invoke, paths: list[str], is_strict: bool
+        self, name: str, function: Callable[..., Any], invoke: Invoke, paths: list[str], is_strict: bool, browses: bool
     ) -> None:
         self.name, self.function, self._invoke, self._paths = name, function, invoke, paths
         self.is_strict = is_strict
+        self.browses = browses
         self._kept: OrderedDict[str, Mapping[str, Any]] = OrderedDict()
         self._lock: threading.Lock = threading.Lock()
 
     async def call(self, link: Link, arguments: Mapping[str, Any], watch: Watch | None) -> Outcome:
         """An error such as "not found" is something that the caller learns. An outage is not."""
         link.progress.has_called = True
+        statements = Statements(self.name, link.driver_connection, is_strict=self.is_strict, writes=False)
+        given = arguments if current_call() is None else fresh(arguments)
         try:
-            with Statements(self.name, link.driver_connection, is_strict=self.is_strict, writes=False).watched():
-                return Outcome(await link.call(lambda handle: self._invoke(handle, arguments), watch, writes=False))
+            with statements.watched():
+                value = await link.call(lambda handle: self._invoke(handle, given), watch, writes=False)
+            return Outcome(value, is_volatile=statements.is_volatile)
         except Exception as error:
             if is_outage(error) or is_race(error) or link.progress.must_wait(error) or isinstance(error, Escaped):
                 raise

@@ -15,7 +15,6 @@ from .._blocking import finish, pause
 from .._bridge.connection import Connection
 from .._execution.threads import in_thread
 from ..errors import Invalid, NotFound, OtherRequest, ThreadBusy, VersionMismatch, WrongState, storable
-from ._keepalives import bound_silence
 from ._links import Driver
 from ._outbox import LATE
 from ._sent_rows import SentRows, erase, expire
@@ -63,7 +62,6 @@ class Relay:
 
     async def send_batch(self) -> int:
         async with self._driver.transaction("plain") as link:
-            bound_silence(link.driver_connection)
             rows = await link.ask("take_outbox", most=_BATCH)
             sent = await SentRows.open(link, self._request)
             if sent is not None and (lost := await sent.lost()):

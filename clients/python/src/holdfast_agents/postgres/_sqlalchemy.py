@@ -118,7 +118,7 @@ class SQLAlchemyDriver(Driver):
             self._sessions = AsyncSession
 
     @asynccontextmanager
-    async def transaction(self, mode: Mode) -> AsyncIterator[Link]:
+    async def _transaction(self, mode: Mode) -> AsyncIterator[Link]:
         async with entered(self._engine.connect()) as connection:
             link = self.link(connection)
             level = LEVELS.get(mode) or _own_level(connection if self.blocks else connection.sync_connection)

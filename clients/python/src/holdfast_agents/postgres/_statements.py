@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import functools
-import logging
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -11,11 +9,12 @@ from contextvars import ContextVar
 from typing import Any
 
 from .._execution.recording import setting
+from .._logs import warn_once
 from .._strict_reads import open_transaction
 from ..errors import Error, Invalid
 from ._errors import sqlstates
+from ._sql_text import ends_transaction
 
-_log: logging.Logger = logging.getLogger("holdfast_agents")
 _current: ContextVar[Statements | None] = ContextVar("holdfast_statements", default=None)
 
 _QUOTED: re.Pattern[str] = re.compile(r"""\b[Ee]'(?:[^'\\]|\\.|'')*'|'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/""", re.DOTALL)
@@ -25,6 +24,10 @@ _LOCK: re.Pattern[str] = re.compile(
     re.IGNORECASE,
 )
 _SESSION_LOCK: re.Pattern[str] = re.compile(r"\bpg_(?:try_)?advisory_lock", re.IGNORECASE)
+_VOLATILE: re.Pattern[str] = re.compile(
+    r"\b(?:(?:now|random|timeofday|(?:clock|statement|transaction)_timestamp)\s*\(|current_time|localtime)",
+    re.IGNORECASE,
+)
 _REFUSED_COMMIT: str = "HF004"
 
 
@@ -44,6 +47,8 @@ class Statements:
 
     def __init__(self, name: str, connection: Any, *, is_strict: bool, writes: bool) -> None:
         self.takes_locks: bool = False
+        self.is_volatile: bool = False
+        """Whether a read has used the server's clock or random numbers."""
         self._name = name
         self._connection = connection
         self._is_strict = is_strict
@@ -72,7 +77,11 @@ class Statements:
             )
         elif self._has_ended:
             raise TransactionEnded(self._name)
-        elif self._writes and _LOCK.search(code := _QUOTED.sub(" ", text)):
+        elif not self._writes:
+            self.is_volatile |= _VOLATILE.search(text) is not None
+            if ends_transaction(text):
+                self._report("is a read, and must not end its transaction: remove COMMIT and ROLLBACK from its SQL")
+        elif _LOCK.search(code := _QUOTED.sub(" ", text)):
             self.takes_locks = True
             if _SESSION_LOCK.search(code):
                 self._report("would release its advisory lock before the commit: use pg_advisory_xact_lock")
@@ -117,8 +126,3 @@ def _text(query: Any, connection: Any) -> str:
     if hasattr(query, "as_string"):
         return str(query.as_string(connection))
     return " ".join(getattr(query, "strings", [str(query)]))
-
-
-@functools.lru_cache(1000)
-def warn_once(message: str) -> None:
-    _log.warning("%s", message)

@@ -19,6 +19,7 @@ from ._readers import Outcome, Reader
 from ._reads import digest
 
 _PREFIX: str = "strict\t"
+_BROWSING: str = _PREFIX + "browsing\t"
 _LONGEST_ARGUMENTS: int = 8192
 _LONGEST_SHOWN: int = 32 << 10
 
@@ -54,11 +55,12 @@ class StrictRead:
     def parse(cls, tag: str) -> StrictRead:
         return cls(**json.loads(tag.partition(" ")[2]))
 
-    def tags(self, call: Call, result: str) -> dict[str, str]:
+    def tags(self, call: Call, result: str, browses: bool) -> dict[str, str]:
         """People and models see only what follows the last tab of the name."""
         given = call.arguments if isinstance(call.arguments, dict) else {}
         shown = textwrap.shorten(", ".join(f"{name}={json.dumps(value)}" for name, value in given.items()), 150)
-        return {f"{_PREFIX}{self.id}\t{call.name}({shown})": f"{result} {json.dumps(vars(self))}"}
+        prefix = _BROWSING if browses else _PREFIX
+        return {f"{prefix}{self.id}\t{call.name}({shown})": f"{result} {json.dumps(vars(self))}"}
 
     def restored(self, reader: Reader) -> Mapping[str, Any] | None:
         """None if the arguments are lost."""
@@ -92,6 +94,19 @@ class StrictReads:
 
         with timeouts_as_outages():
             return await self._connections.transact("read", make, has_checker=explains)
+
+    async def unstable_field(self, tags: Mapping[str, str], outcome: Outcome) -> str | None:
+        """The field in which a read differs twice more at once. It is empty for the result as a whole."""
+        for _ in range(2):
+            repeated = await self._connections.transact("read", lambda link: self._outcomes(link, tags))
+            if not repeated:
+                return None
+            [(reader, newer)] = repeated.values()
+            if reader.digest(newer) == reader.digest(outcome):
+                return None
+            field = reader.difference(outcome, newer)
+            outcome = newer
+        return field
 
     async def results(self, link: Link, tags: Mapping[str, str]) -> Results:
         outcomes = await self._outcomes(link, tags)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NoReturn
 
+from .._logs import warn_once
 from ..calls import Call, current_call
 from ..errors import Conflict, Invalid, Unavailable, to_answer
 from ._connections import Connections
@@ -15,7 +16,7 @@ from ._origins import Origin, Superseded, Undecided
 from ._readers import Outcome, Reader
 from ._reads import Read, digest
 from ._row_caps import RowCount
-from ._statements import TransactionEnded, warn_once
+from ._statements import TransactionEnded
 from ._strict import StrictRead, StrictReads, strict_tags
 from ._validation import Unconfirmed, Validation
 from ._watch import Watch
@@ -44,7 +45,7 @@ class Transactions:
                 # The engine repeats a whole call to have its arguments kept again.
                 read = StrictRead.of(seen, reader, arguments, await link.ask("identity"))
                 outcome = await reader.call(link, arguments, None)
-                tags = read.tags(seen, reader.digest(outcome))
+                tags = read.tags(seen, reader.digest(outcome), reader.browses)
             else:
                 outcome = await reader.call(link, arguments, watch := Watch())
                 if seen is not None and not seen._is_repeat:
@@ -59,6 +60,8 @@ class Transactions:
             seen._findings.reported.update(tags)
             if outcome.error is not None:
                 seen._findings.ruling = to_answer(outcome.error) | {"code": "refused"}
+            elif outcome.is_volatile and reader.is_strict and not reader.browses:
+                _note_instability(seen, reader, await self._strict_reads.unstable_field(tags, outcome))
         if outcome.error is not None:
             raise outcome.error
         return outcome.value
@@ -135,6 +138,19 @@ class _Finished(Exception):
     def __init__(self, outcome: Outcome, tags: dict[str, str]) -> None:
         self.outcome = outcome
         self.tags = tags
+
+
+def _note_instability(call: Call, reader: Reader, field: str | None) -> None:
+    """A run that only reads is right, so the read is not refused."""
+    if field is None:
+        return
+    part = f"the field {field}" if field else "the result"
+    warn_once(
+        f"{part} of the read {reader.name} differs each time, so no effect can rest on it: name the fields that count "
+        "with compare=[…], or give it browsing=True"
+    )
+    if call._findings.is_by_model:
+        call._findings.note = f"No later change can rest on this read, because {part} differs each time."
 
 
 def _check_place(call: Call, writer: Writer, number: int) -> None:

@@ -2,13 +2,23 @@
 
 from __future__ import annotations
 
+import math
+import time
 from collections.abc import Mapping
 
 from .._findings import Check
 from .._strict_reads import Results, is_known
 from ..errors import Conflict, Invalid
+from ._drivers import Statement, sqlstate
 from ._links import Link
 from ._strict import StrictRead, StrictReads
+
+_LOCK_TIMEOUT: str = "55P03"
+_COMMIT_ALONE: Statement = Statement("SELECT pg_advisory_xact_lock(hashtext('holdfast.commit'))")
+
+
+class Unprepared(Exception):
+    """The function must run again: at another level, or after further reads were repeated."""
 
 
 class Unconfirmed(Conflict):
@@ -22,9 +32,21 @@ class Validation:
         self._tags = tags
         self._check = check
         self._own: dict[str, str] = {}
+        self._checks_ahead = False
+        self._limit = math.inf
+        self._has_overrun = False
+
+    async def after_race(self) -> None:
+        """Make the next try's first check before its snapshot, which slow reads would otherwise let grow old."""
+        if self._own:
+            self._checks_ahead = True
+            await self._confirm(await self._reads.repeat(self._own, explains=False), self._reads.blocks)
 
     async def before_function(self, link: Link, database: str) -> None:
         """A stale decision does not reach the function. At SERIALIZABLE, PostgreSQL also learns of the reads here."""
+        if self._checks_ahead:
+            return
+        self._limit = link.idle_limit
         self._own = {name: tag for name, tag in self._tags.items() if StrictRead.parse(tag).database == database}
         for name, tag in self._own.items():
             if not self._reads.knows({name: tag}) and is_known({name: tag}):
@@ -38,13 +60,40 @@ class Validation:
         """Return the tags that the write has changed, so that they are no conflict for its own author."""
         return self._changed(await self._inside(link))
 
+    async def lock_commit(self, link: Link) -> None:
+        """PostgreSQL can put only those writes in order that have made their first check inside."""
+        await (link.query(_COMMIT_ALONE) if self._checks_ahead else link.ask("lock_commit"))
+
     async def before_commit(self, checker: Link) -> None:
         """The second connection sees what others have committed while the function ran or waited for a lock."""
-        await self._confirm(await self._reads.results(checker, self._own), checker.blocks)
+        await self._confirm(await self._round(checker), checker.blocks)
 
     async def _inside(self, link: Link) -> Results:
         async with link.read_only():
-            return await self._reads.results(link, self._own)
+            return await self._round(link)
+
+    async def _round(self, link: Link) -> Results:
+        """Repeat each read once. A round that overruns ends the try, and the second one ends the attempt."""
+        results: Results = {}
+        times: dict[str, float] = {}
+        end = time.monotonic() + self._limit
+        for name, tag in self._own.items():
+            start = time.monotonic()
+            try:
+                results |= await self._reads.results(link, {name: tag})
+            except Exception as error:
+                # PostgreSQL also ends a transaction in which a function computes for that long.
+                if sqlstate(error) == _LOCK_TIMEOUT or time.monotonic() < end:
+                    raise
+            times[name] = time.monotonic() - start
+            if time.monotonic() < end:
+                continue
+            slowest = max(times, key=times.__getitem__)
+            if self._has_overrun and not await self._check(link.blocks, results={slowest: {"slow": True}}):
+                raise Unconfirmed("a read is too slow to repeat")
+            self._has_overrun = True  # The worker may only have been paused.
+            raise Unprepared
+        return results
 
     async def _confirm(self, results: Results, blocks: bool) -> None:
         elsewhere = {name: {"elsewhere": True} for name in self._tags if name not in self._own}

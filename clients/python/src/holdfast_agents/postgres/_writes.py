@@ -9,9 +9,11 @@ from contextlib import nullcontext
 from dataclasses import dataclass, field
 from typing import Any
 
+from .._logs import warn_once
 from .._values.encoding import hints
 from .._values.results import record, replay
 from ..errors import Conflict, Invalid
+from ._arguments import fresh
 from ._check import Check, Footprint, Sighting
 from ._connections import Connections
 from ._drivers import KeyReused, Statement, sqlstate
@@ -23,8 +25,8 @@ from ._origins import Origin, OtherCall, Superseded
 from ._readers import Invoke, Reader
 from ._reads import Read, digest
 from ._row_caps import RowCount
-from ._statements import Escaped, Statements, TransactionEnded, warn_once
-from ._validation import Validation
+from ._statements import Escaped, Statements, TransactionEnded
+from ._validation import Unprepared, Validation
 from ._watch import Watch
 
 _OTHER_TRANSACTION: str = "2D000"
@@ -64,10 +66,6 @@ class Writer:
         return replay(data, shape, hints(self.function).get("return", Any)), tags
 
 
-class Unprepared(Exception):
-    """The function must run again: at another level, or after further reads were repeated."""
-
-
 class Contended(Conflict):
     """Another run may have its turn for these names."""
 
@@ -98,10 +96,13 @@ class Write:
         """Return the result, and the tags that the write has changed."""
         level = self.writer.first_level()
         level.is_final |= self.connections.joined is not None
+        after_race = self.validation.after_race if self.validation else None
         while True:
             has_checker = self.validation is not None or bool(self.reads) and level.mode != "write"
             try:
-                return await self.connections.transact(level.mode, lambda link: self._try(link, level), has_checker)
+                return await self.connections.transact(
+                    level.mode, lambda link: self._try(link, level), has_checker, after_race
+                )
             except Unprepared:
                 continue
             except (OtherCall, KeyReused):
@@ -142,9 +143,6 @@ class Write:
             await self.row_count.before_function(link)
         value = await self._call(link, level, watch)
         data, shape = record(value, hints(self.writer.function).get("return", Any), f"the result of {self.writer.name}")
-        if link.checker is not None:
-            # Deferred triggers may change what was read, and the commit must not wait for a row after the last check.
-            await link.query(Statement("SET CONSTRAINTS ALL IMMEDIATE"))
 
         tags: dict[str, str] = {}
         write = Footprint()
@@ -160,7 +158,7 @@ class Write:
             # As a text, the result keeps the order of its keys and the spelling of its numbers.
             await self._store(link, began["transaction"], json.dumps([data, shape, tags]), tags)
             if link.checker is not None:
-                await link.ask("lock_commit")
+                await (self.validation.lock_commit(link) if self.validation else link.ask("lock_commit"))
                 await self._check_committed(link.checker, check, None if level.mode == "write" else write)
         self.has_stored = True
         return value, tags
@@ -169,15 +167,23 @@ class Write:
         writer = self.writer
         link.progress.has_called = True
         statements = Statements(writer.name, link.driver_connection, is_strict=writer.is_strict, writes=True)
+        arguments: Mapping[str, Any] = fresh(self.arguments)
+        if self.key is None:
+            # The caller of a plain transaction sees what the first try does to its objects.
+            arguments, self.arguments = self.arguments, arguments
         try:
             with statements.watched():
-                value = await link.call(lambda handle: writer.invoke(handle, self.arguments), watch, writes=True)
+                value = await link.call(lambda handle: writer.invoke(handle, arguments), watch, writes=True)
         except (Escaped, TransactionEnded):
             raise
         except Exception as error:
             if not level.may_explain(sqlstates(error), statements.takes_locks):
                 raise
         else:
+            if link.checker is not None or not level.is_final:
+                # Deferred triggers may take locks or change what was read, and the commit must not wait for a row
+                # after the last check.
+                await link.query(Statement("SET CONSTRAINTS ALL IMMEDIATE"))
             if await self._fits(link, level, statements.takes_locks):
                 return value
         raise Unprepared

@@ -119,6 +119,26 @@ CREATE OR REPLACE FUNCTION holdfast.identity() RETURNS jsonb LANGUAGE sql STABLE
     SELECT to_jsonb(concat_ws('/', holdfast.store(), current_database(), current_schema()))
 $$;
 
+-- Hides the results of steps, and the outbox's sent rows, from the functions of reads and writes. Only a database that
+-- has row-level security already gets this, because pg_dump then needs a role that bypasses it.
+IF EXISTS (SELECT FROM pg_class WHERE relrowsecurity)
+    AND NOT (SELECT relrowsecurity FROM pg_class WHERE oid = 'holdfast.keys'::regclass)
+THEN
+    DROP POLICY IF EXISTS outside_steps ON holdfast.keys;
+    CREATE POLICY outside_steps ON holdfast.keys USING (
+        (result ?& '{returned,origin}' OR result ?& '{run,row}' OR result ? 'returned' AND key ~ '/transaction \d')
+            IS NOT TRUE
+        OR current_setting('transaction_read_only') = 'off'
+            AND NOT EXISTS (SELECT FROM pg_cursor() c WHERE c.name = 'holdfast_step')
+    ) WITH CHECK (true);
+    ALTER TABLE holdfast.keys ENABLE ROW LEVEL SECURITY;
+END IF;
+IF EXISTS (SELECT FROM pg_class WHERE relrowsecurity AND relforcerowsecurity)
+    AND NOT (SELECT relforcerowsecurity FROM pg_class WHERE oid = 'holdfast.keys'::regclass)
+THEN
+    ALTER TABLE holdfast.keys FORCE ROW LEVEL SECURITY;
+END IF;
+
 -- The digests of names that have had a conflict lately. Their writers take turns.
 CREATE UNLOGGED TABLE IF NOT EXISTS holdfast.contended (
     name text COLLATE "C" PRIMARY KEY,
@@ -294,7 +314,7 @@ END $$;
 
 -- Whether this transaction holds a lock that its function has asked for. The check of a foreign key leaves the same
 -- RowShareLock as FOR UPDATE. Where a foreign key explains that lock, the client reads its statements, and this looks
--- for a stored function that locks rows and names the table.
+-- for a stored function or a view that locks rows and names the table.
 CREATE OR REPLACE FUNCTION holdfast.has_own_locks() RETURNS jsonb LANGUAGE plpgsql SET jit = off AS $$
 DECLARE
     held record;
@@ -329,6 +349,10 @@ BEGIN
             WHERE p.oid >= 16384 AND p.pronamespace <> 'holdfast'::regnamespace
                 AND CASE WHEN p.prosrc = '' THEN pg_get_functiondef(p.oid) ELSE p.prosrc END
                     ~* ALL (ARRAY['***=' || c.relname, '\mFOR\s+(NO\s+KEY\s+|KEY\s+)?(UPDATE|SHARE)\M'])
+        ) OR EXISTS (
+            SELECT FROM pg_depend d JOIN pg_rewrite r ON r.oid = d.objid
+            WHERE d.classid = 'pg_rewrite'::regclass AND d.refclassid = 'pg_class'::regclass AND d.refobjid = root
+                AND strpos(r.ev_action::text, 'hasForUpdate true') > 0
         ) THEN
             RETURN 'true';
         END IF;
