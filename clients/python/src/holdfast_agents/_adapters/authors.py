@@ -15,6 +15,7 @@ import holdfast_agents as hf
 from .._execution.branches import below
 from .._rules import CallRules
 from .._values.encoding import hints, signature_of
+from .cohorts import Cohorts
 
 
 @dataclass(frozen=True)
@@ -63,9 +64,9 @@ def conversation_path(run: hf.Run, name: str, outer: str | None) -> str:
 
     The agent of an adapter's own run is the run's first author, because it goes on in the thread's next run.
     """
-    if outer is not None:
-        return below(outer, name)
-    return "" if run._execution.event.get("framework") else below(run._execution.branches.path(name), name)
+    if outer is None and run._execution.event.get("framework"):
+        return ""
+    return Cohorts.of(run).begin(below(run._execution.branches.path(name) if outer is None else outer, name))
 
 
 def validated(function: Any, arguments: Mapping[str, Any], names: list[str]) -> dict[str, Any]:

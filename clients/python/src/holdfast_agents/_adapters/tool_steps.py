@@ -23,6 +23,7 @@ from .._values.encoding import to_json
 from . import answers
 from .answers import Place
 from .authors import SharedState
+from .cohorts import Cohorts
 from .kept_state import STATE, KeptState
 from .masks import masked
 
@@ -46,7 +47,7 @@ class Outcome:
     value: Any
     """What the adapter's function returned; why the call had no effect; or what a person has said about it."""
     note: str = ""
-    """Tells the model that a person has changed the arguments."""
+    """Tells the model that a person has changed the arguments, or that its read cannot be checked."""
     conflict: dict[str, Any] | None = None
     """The attributes of the `hf.Conflict` for which the call has failed."""
     is_unknown: bool = False
@@ -82,7 +83,7 @@ class ToolStep:
 
         try:
             self._follow_answer(run)
-            return self._ended(run, await run.perform(self._step(call)))
+            return self._ended(run, await run.perform(self._step(run, call)))
         except hf.StepFailed as failure:
             return _failure(failure)
 
@@ -97,7 +98,7 @@ class ToolStep:
             # The other calls of an event loop get nowhere while this one blocks it.
             if asyncio._get_running_loop() is None:
                 self._follow_answer(run)
-            return self._ended(run, run.sync.perform(self._step(call)))
+            return self._ended(run, run.sync.perform(self._step(run, call)))
         except hf.StepFailed as failure:
             return _failure(failure)
 
@@ -113,11 +114,13 @@ class ToolStep:
             self.state.restore(run, result[STATE])
         return _outcome(result)
 
-    def _step(self, call: Callable[[], Any]) -> hf.Step:
+    def _step(self, run: hf.Run, call: Callable[[], Any]) -> hf.Step:
         step = hf.Step(call).options(name=self.name, key=self.key, arguments=self.arguments)
         step._rules, step._wrap_found = self.rules, _found
         if self.rules.shares_state or self.rules.effect != "pure" and _strict_reads.can_repeat():
             step = self._with_names(step)
+            if _strict_reads.can_repeat() and (cohorts := Cohorts.of(run).note_call(self.shared.author.path, self.key)):
+                step = step._with_fields(cohorts=cohorts)
         place = {"answer_index": self.place.index, "answer_size": len(self.place.ids)} if self.place else {}
         return step._with_fields(answer=self.answer, **place)
 
@@ -169,6 +172,8 @@ class ToolStep:
         envelope = {_ENVELOPE: json.dumps(value)}
         if self.readable is not None and (readable := self.readable(value)) is not value:
             envelope["shown"] = beginning(as_text(readable))
+        if note := hf.call()._findings.note:
+            envelope["note"] = note
         return envelope if edited is None else {**envelope, "edited": edited}
 
 
@@ -195,7 +200,7 @@ def _outcome(result: Any) -> Outcome:
     if not isinstance(result, dict) or _ENVELOPE not in result:
         return Outcome("settled", result)
     note = f"A person changed the arguments to {as_text(result['edited'])}." if "edited" in result else ""
-    return Outcome("returned", json.loads(result[_ENVELOPE]), note)
+    return Outcome("returned", json.loads(result[_ENVELOPE]), note or result.get("note", ""))
 
 
 def recording_run() -> hf.Run | None:

@@ -9,11 +9,15 @@ from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any
+from weakref import WeakKeyDictionary
 
 from langchain_core.messages import AIMessage, ToolCall
 from langgraph.pregel import Pregel
 from langgraph.types import PregelExecutableTask
 
+import holdfast_agents as hf
+
+from .._adapters.cohorts import Cohorts
 from .._adapters.tool_steps import digest
 from .._execution.branches import below
 from .._values.encoding import to_json
@@ -25,6 +29,7 @@ ANSWERED: str = "answer."
 
 current_task: ContextVar[Task | None] = ContextVar("holdfast_langgraph_task", default=None)
 """The innermost task that is in the thread's checkpoints. The tasks of other graphs count as its code."""
+_call_labels: WeakKeyDictionary[PregelLoop, dict[str, str]] = WeakKeyDictionary()
 
 
 @dataclass(frozen=True)
@@ -39,10 +44,10 @@ class CallKey:
 class Task:
     """One attempt of a node, or of a task of the functional API."""
 
-    def __init__(self, task: PregelExecutableTask, loop: PregelLoop, parent: Task | None, part: Part) -> None:
+    def __init__(self, task: PregelExecutableTask, loop: PregelLoop, parent: Task | None, run: hf.Run) -> None:
         self.task: PregelExecutableTask = task
         self.loop: PregelLoop = loop
-        self.part: Part = part
+        self.part: Part = Part(run, task.id)
         """Its place in the run's stream. The next attempt voids what this one has written there."""
         # The input of a functional task is in no checkpoint, so it may come from an answer that its caller got.
         inherited = parent.unrecorded_answers if parent is not None and parent.loop is loop else []
@@ -52,11 +57,13 @@ class Task:
         """Whether the task belongs to the outermost graph, or to a graph that is a node of it."""
         self.keys: set[str] = set()
         """The keys of the calls that code has made in this attempt."""
-        self.graph_author: str = _graph_author(loop, parent)
+        self.graph_author: str = _graph_author(loop, parent, Cohorts.of(run))
         """The path of the conversation that the task's graph has."""
         is_alone = not is_functional(task) and sum(not is_functional(each) for each in list(loop.tasks.values())) == 1
         self.author: str = self.graph_author if is_alone else below(self.graph_author, task.id)
         """The path of the task's own code. Tasks that run side by side do not see each other's reads."""
+        if not is_alone:
+            Cohorts.of(run).begin(self.author, _cohort(task, loop))
         self._variants: dict[str, list[str]] = {}
         self._counts: Counter[str] = Counter()
         self._lock: threading.Lock = threading.Lock()
@@ -124,13 +131,33 @@ def is_functional(task: PregelExecutableTask) -> bool:
     return task.path[-1] is True
 
 
-def _graph_author(loop: PregelLoop, parent: Task | None) -> str:
+def label_calls(loop: PregelLoop) -> dict[str, str]:
+    """Note for each new functional task how many tasks have ended. Call this before another one ends."""
+    labels = _call_labels.setdefault(loop, {})
+    if new := set(loop.tasks) - labels.keys():
+        ended = {id for id, _, _ in list(loop.checkpoint_pending_writes)}
+        for id in new:
+            labels.setdefault(id, f"{loop.checkpoint['id']} after {len(ended)}")
+    return labels
+
+
+def _cohort(task: PregelExecutableTask, loop: PregelLoop) -> str:
+    """A task may begin long after those that were started with it, if it has waited for a thread."""
+    return label_calls(loop).get(task.id, task.id) if is_functional(task) else loop.checkpoint["id"]
+
+
+def _graph_author(loop: PregelLoop, parent: Task | None, cohorts: Cohorts) -> str:
     """A graph that is a node shares the state of the outer one. A graph that code calls has its own conversation."""
     if parent is None:
         return ""
     if parent.loop is loop:
         return parent.graph_author
-    return parent.author if parent.is_graph else below(parent.graph_author, "|".join(loop.checkpoint_ns))
+    if parent.is_graph:
+        return parent.author
+    # LangGraph numbers the further graphs that one task calls.
+    number = "".join(filter(str.isdigit, loop.checkpoint_ns[-1:]))
+    path = below(parent.graph_author, "|".join(loop.checkpoint_ns))
+    return cohorts.begin(path, f"{_cohort(parent.task, parent.loop)} graph {number}")
 
 
 def answered_key(answer: AIMessage, call: ToolCall, variant: int, mask: Callable[[str], str]) -> str:

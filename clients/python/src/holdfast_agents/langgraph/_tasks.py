@@ -26,12 +26,11 @@ from .._adapters.tool_steps import Outcome, shown
 from .._execution import recording
 from .._execution.recording import setting
 from .._rules import NO_RULES, CallRules
-from ..emitting import Part
 from ._calls import Call, current_call
 from ._descriptions import readable
 from ._direct_calls import NodeCode
 from ._invocation import Invocation, current_invocation
-from ._keys import Task, current_task, is_functional
+from ._keys import Task, current_task, is_functional, label_calls
 from ._marks import shown_run
 from ._page_updates import EventWriter, show_update
 from ._private import (
@@ -146,7 +145,7 @@ class _RunningTask:
         rules = node_rules(task.name)
         code = task.proc if rules is None else _with_step(invocation, task, rules)
         if self.is_recorded:
-            code = _Attempts(code, lambda: Task(task, self._loop, self._parent, Part(invocation.run, task.id)))
+            code = _Attempts(code, lambda: Task(task, self._loop, self._parent, invocation.run))
         # An inner graph without a checkpointer breaks if it inherits "sync". Each task waits for its checkpoint anyway.
         configurable = self._configurable | {CONFIG_KEY_SEND: self._send, CONFIG_KEY_DURABILITY: "async"}
         if shown_run.get() is invocation.run:
@@ -169,6 +168,7 @@ class _RunningTask:
     def store_result(self) -> None:
         """LangGraph stores it in the background, while the caller may already act on it."""
         task, loop = self._task, self._loop
+        label_calls(loop)
         address = {
             "thread_id": self._invocation.thread,
             "checkpoint_ns": loop.config["configurable"].get("checkpoint_ns", ""),

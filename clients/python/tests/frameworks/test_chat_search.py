@@ -1,0 +1,114 @@
+"""Plays generated conversations on a busy database. HOLDFAST_SEEDS says how many.
+
+Each order is owed 100 cents. The staff and the agents refund what they believe is left, so in every serial order
+nobody pays too much. An agent knows only what it has read, or has been told.
+"""
+
+import os
+import random
+import re
+
+import pytest
+from desks import OWED, REFUND, SALE, Desk, calling
+from test_transaction_agents import FRAMEWORKS, call
+
+import holdfast_agents as hf
+from holdfast_agents._adapters.cohorts import Cohorts
+
+COUNT = int(os.environ.get("HOLDFAST_SEEDS", "12"))
+SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
+ORDERS = (1, 2, 3)
+
+
+class Conversation:
+    def __init__(self, desk, seed):
+        self.desk = desk
+        self.chance = random.Random(seed)
+        self.beliefs = {}
+        self.faults = []
+
+    def play(self):
+        desk, chance = self.desk, self.chance
+        desk.shop.sql("DELETE FROM refunds; DELETE FROM orders WHERE id > 3")
+        desk.begin_conversation()
+        pace = chance.choice([0, 0.5, 1])
+        desk.on_request = lambda: chance.random() < pace and desk.shop.sql(SALE)
+        desk.on_question = lambda question: (self.let_staff_refund(), hf.default_client().approve(question))
+        for _ in range(chance.randint(1, 3)):
+            # The conversation may have been handed to an agent that cannot read what is owed.
+            tools = [name for name in desk.tools if name != "owed" or chance.random() < 0.5]
+            desk.say(self.message(tools), *tools)
+            if chance.random() < 0.5:
+                desk.remove("legacy")
+        return self.faults + [f"order {id} was refunded too much" for id in ORDERS if self.owed(id) < 0]
+
+    def owed(self, id):
+        return self.desk.shop.sql(OWED, id)[0][0]
+
+    def let_staff_refund(self):
+        for id in ORDERS:
+            if self.chance.random() < 0.3 and self.owed(id) > 0:
+                self.desk.shop.sql(REFUND, id, 50)
+
+    def message(self, tools):
+        chance = self.chance
+        aside = chance.choice([name for name in ("sales", "browse", "clock", "legacy", "account") if name in tools])
+        yield from self.read(tools, aside, **({"id": 1} if aside in ("legacy", "account") else {}))
+        yield from self.look(tools, chance.choice(ORDERS))
+        self.let_staff_refund()
+        if chance.random() < 0.7:
+            yield from self.settle(tools, chance.choice(sorted(self.beliefs)))
+
+    def read(self, tools, tool, **arguments):
+        is_own = tool in tools and self.chance.random() < 0.5
+        return (yield call(tool, **arguments) if is_own else self.desk.subagent(calling(call(tool, **arguments)), tool))
+
+    def look(self, tools, id):
+        self.beliefs[id] = int((yield from self.read(tools, "owed", id=id)))
+
+    def settle(self, tools, id):
+        tool = self.chance.choice(["pay", "ask"])
+        for _ in range(8):
+            if self.chance.random() < 0.4:
+                stale = yield from self.pay(tool, id, self.beliefs)
+            else:
+                stale = yield self.desk.subagent(self.pay(tool, id, self.beliefs.copy()), "account", tool)
+            if stale == "none":
+                break
+            for order in stale.split():
+                yield from self.look(tools, int(order))
+        if self.owed(id) > 0:
+            self.faults.append(f"the refund of order {id} has not got through")
+        self.beliefs[id] = 0
+
+    def pay(self, tool, id, beliefs):
+        """Returns the orders that must be read again."""
+        if self.chance.random() < 0.7:
+            yield call("account", id=id)
+        for _ in range(12):
+            if beliefs[id] <= 0 or (result := (yield call(tool, id=id, cents=beliefs[id]))) == "paid":
+                break
+            beliefs |= {int(one): int(cents) for one, cents in re.findall(r"owed\(id=(\d)\) now gives: (\d+)", result)}
+            if stale := re.findall(r"owed\(\{\W+id\W+(\d)", result):
+                return " ".join(stale)
+        return "none"
+
+
+@pytest.fixture
+def faults(open_shop, scripted):
+    def search(framework, seeds):
+        desk = Desk(open_shop("psycopg", strict=True), framework, scripted)
+        return (f"seed {seed}: {fault}" for seed in seeds for fault in Conversation(desk, seed).play())
+
+    return search
+
+
+@pytest.mark.parametrize("framework", FRAMEWORKS)
+def test_each_conversation_is_serial_and_gets_its_writes_through(faults, framework):
+    seeds = range(SEED + FRAMEWORKS.index(framework), SEED + COUNT, len(FRAMEWORKS))
+    assert list(faults(framework, seeds)) == []
+
+
+def test_the_search_finds_a_subagent_that_ignores_those_before_it(faults, monkeypatch):
+    monkeypatch.setattr(Cohorts, "note_call", lambda *_: [])
+    assert any("too much" in fault for fault in faults("pydantic_ai", range(1, 200)))
