@@ -16,6 +16,12 @@ extension Workflow {
         return workflow
     }
 
+    func warnOfMissingRefusals() {
+        OneTimeWarning.log(
+            "the workflow \(name) has an undo and no refusals, so any error undoes its steps, also that of a bug. Add "
+                + ".refusals(…) with the errors that should do so")
+    }
+
     /// The end of a run whose code has thrown.
     func end(after error: any Error) -> RunEnd {
         let failure = error as? StepFailure

@@ -46,9 +46,11 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
 
     package var program: RunProgram {
         var program = RunProgram(limits: limits) { driver, request in
-            await CodeExecution.run(on: driver, around: aroundSteps) { execution in
+            let result = await CodeExecution.run(on: driver, around: aroundSteps) { execution in
                 await end(of: WorkflowRun(execution, context: request.context), request.input)
             }
+            if refusalNames == nil, await driver.hasUndos { warnOfMissingRefusals() }
+            return result
         }
         program.kind.cleansUp = true
         return program

@@ -77,6 +77,9 @@ package actor StepDriver {
     /// See ``RunJournal/token``. The code must read it before its first step.
     package var token: Int64 { runner?.executor.journal.token ?? 0 }
 
+    /// Whether the code has given a step an undo. Read it after the code has ended.
+    package var hasUndos: Bool { runner?.source.undos.isEmpty == false }
+
     /// Opens the way by which the code asks for its steps.
     /// - Parameters:
     ///   - isIndependent: Whether the code takes each result by itself, in the order of the replies.
