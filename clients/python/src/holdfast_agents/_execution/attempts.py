@@ -16,7 +16,7 @@ from ..calls import call
 from ..errors import Error, LeaseLost
 from ..locks import admit_step
 from ..steps import Step
-from . import threads
+from . import hanging, threads
 
 _log: logging.Logger = logging.getLogger("holdfast_agents")
 
@@ -36,11 +36,15 @@ class Attempt:
                 raise LeaseLost("the attempt has ended, so its function must not begin")
             # A later attempt must settle the outcome of an earlier one.
             admit_step(may_refuse=self._step._rules.effect != "pure" and call().attempt == 1)
+            blocking = hanging.current.get().blocking if blocks else {}
+            blocking[self._number] = self._request
             try:
                 value = await self._step._call(blocks, self._in_thread)
             except Exception as error:
                 await findings.end(error, blocks)
                 raise
+            finally:
+                blocking.pop(self._number, None)
             await findings.end(None, blocks)
         except BaseException:
             if self._thread is None:
@@ -61,10 +65,13 @@ class Attempt:
             raise
 
     def _await_thread(self, thread: Future[Any]) -> None:
+        abandoned = hanging.current.get().abandoned
+        abandoned.add(thread)
         try:
             has_returned = thread.exception() is None
         except CancelledError:  # The function has not begun.
             has_returned = False
+        abandoned.discard(thread)
         self._kept.end(self._number)
         if has_returned:
             finish(self._settle(thread.result(), blocks=True))

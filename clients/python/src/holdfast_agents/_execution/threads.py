@@ -13,25 +13,31 @@ import functools
 import os
 import queue
 import threading
+import time
 from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any, NoReturn, TypeVar
 
 from .._process import close_connections, close_old_connections
+from . import hanging
 
 T = TypeVar("T")
-_Work = tuple[Callable[[], Any], Future[Any]]
+_Work = tuple[Callable[[], Any], Future[Any], hanging.WorkerThreads]
 
 _LONGEST_IDLE: float = 30.0
 
 
 class _Pool:
-    """Python's exit waits for the threads that are busy, so that no function is cut off, but not for parked ones."""
+    """Python's exit waits for the threads that are busy, so that no function is cut off, but not for parked ones.
+
+    Nor does it wait for those of a worker beyond that worker's grace.
+    """
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._idle: list[queue.SimpleQueue[_Work | None]] = []
         self._threads: set[threading.Thread] = set()
+        self._owners: dict[threading.Thread, hanging.WorkerThreads] = {}
         self._has_ended = threading.Condition(self._lock)
         self._is_watching = False
         self._is_exiting = False
@@ -68,8 +74,11 @@ class _Pool:
             self.forget(threading.current_thread())
 
     def _work(self, inbox: queue.SimpleQueue[_Work | None]) -> None:
+        thread = threading.current_thread()
         while (work := self._next(inbox)) is not None:
-            report = _call(*work)
+            self._owners[thread] = work[2]
+            report = _call(*work[:2])
+            del self._owners[thread]
             # The caller's next step should find this thread, with its connections.
             with self._lock:
                 if self._is_exiting:
@@ -96,8 +105,12 @@ class _Pool:
             self._is_exiting = True
             while self._idle:
                 self._idle.pop().put(None)
-            self._has_ended.wait_for(lambda: not self._threads)
+            while not all(map(self._is_overdue, self._threads)):
+                self._has_ended.wait(0.1)
             self._is_watching = False
+
+    def _is_overdue(self, thread: threading.Thread) -> bool:
+        return (owner := self._owners.get(thread)) is not None and owner.grace_end <= time.monotonic()
 
 
 def _start_outside_run(thread: threading.Thread) -> None:
@@ -131,7 +144,7 @@ _pool: _Pool = _Pool()
 def start(function: Callable[[], T]) -> Future[T]:
     """Call the function at once in another thread, with the caller's context variables."""
     future: Future[T] = Future()
-    _pool.start((functools.partial(contextvars.copy_context().run, function), future))
+    _pool.start((functools.partial(contextvars.copy_context().run, function), future, hanging.current.get()))
     return future
 
 

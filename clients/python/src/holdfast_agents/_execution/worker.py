@@ -24,7 +24,7 @@ from ..postgres._databases import BaseDatabase
 from ..postgres._relay import relay
 from ..runs import Run
 from ..tools import Tool
-from . import slots
+from . import hanging, slots
 from .execution import Execution
 from .threads import in_thread
 from .undos import undo_workflows
@@ -103,17 +103,23 @@ class Worker:
         self, request: Request, client: Client, stop: asyncio.Event, started: Callable[[], None]
     ) -> Message:
         tasks: set[asyncio.Task[None]] = set()
+        threads = hanging.WorkerThreads()
+
+        def begin_grace(_: object) -> None:
+            threads.grace_end = time.monotonic() + self._fields["grace"]
+            request.stop()
+
         stopping = asyncio.ensure_future(stop.wait())
-        stopping.add_done_callback(lambda _: request.stop())
+        stopping.add_done_callback(begin_grace)
         home: int = threading.get_ident()
         request.listen(0, lambda _: _log_frozen(home))
         try:
             while "event" in (message := await request.receive(False)):
                 if message["event"] == "execute":
-                    tasks.add(task := asyncio.create_task(self._execute(request, client, message)))
+                    tasks.add(task := asyncio.create_task(self._execute(request, client, message, threads)))
                     task.add_done_callback(tasks.discard)
                 elif message["event"] == "ping":
-                    request.connection.send({"op": "pong", "id": request.id})
+                    request.connection.send({"op": "pong", "id": request.id, **threads.counts()})
                 elif message["event"] == "ended":
                     _log_end(message)
                 elif message["event"] == "trouble":
@@ -133,11 +139,12 @@ class Worker:
                 task.cancel()
             await asyncio.gather(stopping, *tasks, return_exceptions=True)
 
-    async def _execute(self, request: Request, client: Client, event: Message) -> None:
+    async def _execute(self, request: Request, client: Client, event: Message, threads: hanging.WorkerThreads) -> None:
         workflow = self._workflows[event["name"]]
         run = Run(Execution(request, event, False, workflow.width), client, workflow.checkpoints)
         log.info("run %r of %r: executing", run.id, workflow.name, extra=_extra(event))
         slots.current.set((request.connection, event["execution"]))
+        hanging.current.set(threads)
         with tracing.continued(event.get("trace")):
             if workflow._blocks:
                 await in_thread(lambda: finish(execute(run, workflow._code, blocks=True)))
