@@ -35,6 +35,33 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No worker's code of {{ $labels.agent }} fits some of its runs. The dashboard names them."
+      - alert: HoldfastRunsWaitForServer
+        expr: max by (agent) (holdfast_runs_parked_oldest_seconds{obstacle="outage"}) > 300
+        labels: {severity: critical}
+        annotations:
+          summary: "Runs of {{ $labels.agent }} have waited for a server for five minutes. The dashboard says why."
+      - alert: HoldfastRunsHeld
+        expr: max by (agent) (holdfast_runs_parked_oldest_seconds{obstacle="hold"}) > 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "A switch has held runs of {{ $labels.agent }} for more than an hour."
+      - alert: HoldfastCapNearlyUsed
+        expr: max by (cap) (holdfast_cap_used_ratio) > 0.9
+        labels: {severity: warning}
+        annotations:
+          summary: "The cap {{ $labels.cap }} is nearly used up. Each call beyond it needs an operator."
+      - alert: HoldfastQueueDelay
+        expr: max by (queue) (holdfast_job_queue_latency_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Work waits in the queue {{ $labels.queue }} for more than a minute. Add workers."
+      - alert: HoldfastStoreNearlyFull
+        expr: max(holdfast_store_memory_ratio) > 0.85
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The store is nearly full. Raise its maxmemory, shorten the retention, or add an archive."
       - alert: HoldfastApprovalWaits
         expr: max(holdfast_approval_oldest_seconds) > 3600
         labels: {severity: warning}

@@ -18,7 +18,8 @@ enum Scripts {
     static let all = runs + jobs + locks + others
 
     static let runs: [RedisScript] = [
-        AgentRuns.sendScript, AgentRuns.parkedScript, RunStore.jumpScript, AgentRuns.recipientScript,
+        AgentRuns.sendScript, RunStore.jumpScript, AgentRuns.recipientScript,
+        ParkingScripts.park, ParkingScripts.unpark, ParkingScripts.list,
         AgentRuns.voteScript, ArchiveGate.locate,
         ArchiveGate.describe, CheckpointScripts.use, CheckpointScripts.schedule, CheckpointScripts.due,
         CheckpointScripts.expire, CheckpointScripts.unlist, CheckpointScripts.export, CapLedgers.reserve,

@@ -166,6 +166,19 @@ def test_the_operator_sees_the_parked_runs_and_resumes_them_together(client, nam
         assert f"{name} has 3 parked runs" in doctor.stdout
         assert {name, "Resume 3 runs"} <= set(texts(page("/")))
         shop.is_broken = False
-        page("/parked-runs", form=f"agent={name}".encode())
+        page("/parked-runs", form=f"agent={name}&obstacle=code".encode())
         assert [handle.result(PATIENCE) for handle in handles] == ["shipped"] * 3
+        assert name not in texts(page("/"))
+
+
+def test_a_held_run_is_parked_until_its_switch_is_lifted(controls, name):
+    shop = Shop(name, in_code)
+    shop.is_broken = False
+    controls.switch("hold", agent=name)
+    with worker(shop.buy), dashboard() as page:
+        handle = shop.buy.start()
+        eventually(lambda: f"Allow the agent {name}" in texts(page("/")))
+        assert f'holdfast_runs_parked{{agent="{name}",obstacle="hold"}} 1' in page("/metrics")
+        controls.switch("allow", agent=name)
+        assert handle.result(PATIENCE) == "shipped"
         assert name not in texts(page("/"))

@@ -5,17 +5,22 @@ import HoldfastRedis
 import HoldfastRuntime
 
 extension StoreDiagnosis {
-    /// Adds the runs that get no further without new code or an operator.
+    /// Adds the runs that are parked.
     mutating func examineParkedRuns(in store: RedisConfiguration, transport: any ByteTransport) async {
         guard failure == nil else { return }
         let client = Self.reader(of: store, transport: transport)
         for group in (try? await AgentRuns(client, keys: .configured()).parked()) ?? [] {
             guard let oldest = group.first.first else { continue }
-            let seconds = Int(max(0, client.runtime.wallTime.seconds - oldest.since.seconds))
-            add(
-                warning: "\(group.name.visible) has \(group.count.counted("parked run")), the oldest for \(seconds) s",
-                "'holdfast agent show \(oldest.id.visible.shellWord)' says why; remove the cause, and start a worker "
-                    + "or resume the runs in the dashboard")
+            let seconds = Int(group.age(at: client.runtime.wallTime))
+            let show = "'holdfast agent show \(oldest.id.visible.shellWord)' says why"
+            let remedy =
+                switch group.obstacle.kind {
+                case .outage: "\(show); the runs go on by themselves when the server answers"
+                case .code: "\(show); remove the cause, and start a worker or resume the runs in the dashboard"
+                case .hold: "\(show); allow the effects in the dashboard"
+                }
+            let runs = "\(group.name.visible) has \(group.count.counted("parked run")), the oldest for \(seconds) s"
+            add(warning: "\(runs): \(group.cause.visible)", remedy)
         }
         await client.close(grace: .zero)
     }

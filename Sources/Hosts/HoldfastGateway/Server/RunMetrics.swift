@@ -17,10 +17,7 @@ struct RunMetrics: Sendable {
         add("holdfast_runs", "gauge", "Runs in the store.", agents) { agent in
             RunStatus.allCases.map { (",state=\"\($0.rawValue)\"", Double(counts[agent]?[$0] ?? 0)) }
         }
-        let misfits = Dictionary(uniqueKeysWithValues: try await runs.parked().map { ($0.name, $0.count) })
-        add("holdfast_runs_unfit", "gauge", "Runs that wait for a worker whose code fits them.", agents) { agent in
-            [("", Double(misfits[agent] ?? 0))]
-        }
+        add(try await runs.parked(), of: agents, now: now)
         add("holdfast_runs_ended_total", "counter", "Runs that have ended.", agents) { agent in
             RunStatus.allCases.filter(\.isOver).map {
                 (",state=\"\($0.rawValue)\"", Double(totals[agent]?.ended[$0] ?? 0))
@@ -39,8 +36,39 @@ struct RunMetrics: Sendable {
         describe("holdfast_approval_oldest_seconds", "gauge", "How long the oldest question has waited.")
         text += "holdfast_approval_oldest_seconds \(age)\n"
         add(try await runs.outboxes(at: now), now: now)
+        add(try await runs.effects.status())
+        if let share = await runs.memoryShare() {
+            describe("holdfast_store_memory_ratio", "gauge", "The used share of maxmemory on the fullest shard.")
+            text += "holdfast_store_memory_ratio \(share)\n"
+        }
         // Prometheus gives up after 10 s.
         if let archive = try await runs.archiveStatus(patience: .seconds(5)) { add(archive) }
+    }
+
+    private mutating func add(_ parked: [ParkedRuns], of agents: [String], now: WallTime) {
+        let named = Dictionary(grouping: parked, by: \.name)
+        func groups(_ agent: String, _ kind: Obstacle.Kind) -> [ParkedRuns] {
+            named[agent]?.filter { $0.obstacle.kind == kind } ?? []
+        }
+        func count(_ groups: [ParkedRuns]) -> Double { Double(groups.map(\.count).reduce(0, +)) }
+        func series(_ agent: String, _ value: ([ParkedRuns]) -> Double) -> [(String, Double)] {
+            Obstacle.Kind.allCases.map { (",obstacle=\"\($0.rawValue)\"", value(groups(agent, $0))) }
+        }
+        add("holdfast_runs_parked", "gauge", "Parked runs.", agents) { series($0, count) }
+        add("holdfast_runs_parked_oldest_seconds", "gauge", "How long the oldest has been parked.", agents) { agent in
+            series(agent) { groups in groups.map { $0.age(at: now) }.max() ?? 0 }
+        }
+        add("holdfast_runs_unfit", "gauge", "Runs that wait for a worker whose code fits them.", agents) { agent in
+            [("", count(groups(agent, .code)))]
+        }
+    }
+
+    private mutating func add(_ controls: ControlStatus) {
+        describe("holdfast_cap_used_ratio", "gauge", "The used share of each cap that has one total.")
+        for cap in controls.caps where cap.most > 0 {
+            guard let total = controls.totals[cap.name] else { continue }
+            text += "holdfast_cap_used_ratio{cap=\"\(Self.label(cap.name))\"} \(total / cap.most)\n"
+        }
     }
 
     private mutating func add(_ archive: ArchiveStatus) {

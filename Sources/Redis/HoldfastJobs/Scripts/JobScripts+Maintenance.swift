@@ -18,7 +18,7 @@ extension JobScripts {
     /// its entry. If a queue's key has the wrong type, its jobs stay scheduled until it can take jobs again.
     package static let promote = RedisScript(
         name: "promote",
-        Lua.prelude + Lua.lenient + Lua.push + """
+        Lua.prelude + Lua.lenient + Lua.push + Lua.takeTurn + """
             forgive()
             local moved, left = 0, tonumber(ARGV[2])
             local function move(queue, registry, from)
@@ -37,6 +37,8 @@ extension JobScripts {
                   revive(job, queue, status)
                   local again = field(hash, 'ended_at') ~= '' and field(hash, 'enqueue_at_front_on_retry') == '1'
                   push(queue, job, again or field(hash, 'enqueue_at_front') == '1')
+                  local name = call('HGET', hash, 'hf_name')
+                  if name and call('LINDEX', P .. ':queue:' .. queue, -1) == job then takeTurn(queue, job, name) end
                   startTTL(hash)
                   moved = moved + 1
                 end

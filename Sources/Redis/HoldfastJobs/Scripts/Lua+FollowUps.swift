@@ -2,7 +2,7 @@ extension Lua {
     /// - `spawn(queue, id, name, arguments, description, timeout, retries, intervals, jitter, due)` creates a job that
     ///   runs now, or at `due` (Unix seconds). It has two halves:
     /// - `writeJob(…, jitter, status, field, value, …)` writes the record, and returns whether it could.
-    /// - `offerJob(queue, id, due)` passes it to the workers.
+    /// - `offerJob(queue, id, due)` passes it to the workers, and returns whether it is queued behind others.
     package static let spawn = """
         local function writeJob(
           queue, id, name, arguments, description, timeout, retries, intervals, jitter, status, ...)
@@ -22,6 +22,8 @@ extension Lua {
             call('ZADD', P .. ':scheduled:' .. queue, string.format('%.3f', due), id)
           elseif call('RPUSH', P .. ':queue:' .. queue, id) == 1 then
             ring(queue)
+          else
+            return true
           end
         end
         local function spawn(queue, id, name, arguments, description, timeout, retries, intervals, jitter, due)

@@ -18,6 +18,9 @@ package struct ServerMemory: Sendable, Hashable {
     /// Whether it refuses writes for lack of memory. A write's own buffers count, so that begins just below the limit.
     package var isFull: Bool { limit > 0 && used >= limit / 100 * 98 && evictionPolicy == nil }
 
+    /// The used share of the limit. Nil without a limit.
+    package var usedShare: Double? { limit > 0 ? Double(used) / Double(limit) : nil }
+
     /// A server that evicts stays just below its limit.
     var isNearLimit: Bool { limit > 0 && used >= limit / 10 * 9 }
 }

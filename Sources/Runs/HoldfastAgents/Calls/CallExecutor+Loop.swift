@@ -28,6 +28,7 @@ extension CallExecutor {
     mutating func execute(_ source: inout some CallSource<State>) async throws(RunError) -> Progress {
         await host.locks.endTurn(before: state.calls.steps.count)
         code = CodeStatus()
+        isSlotWanted = false
         while true {
             if hasCodeLeft {
                 try await commit()
@@ -46,11 +47,14 @@ extension CallExecutor {
             if state.calls.open == 0 || mustStop { continue }
             try await returnReservations()
             source.prepareWait(&self)
+            // A kept execution would return by its lane, ahead of the runs that wait.
+            if yieldsSlot(source.orders) { journal.keeper = nil }
             try await commit()
             if state.calls.open == 0 || mustStop { continue }
             let waits: OpenWaits = state.calls.waits
             let due: WallTime? = [waits.due, code.due].compactMap(\.self).min()
-            if try await suspend(.waiting(waits.reason, isOutage: false), until: due, after: polled.wakes) {
+            let event = RunEvent.waiting(waits.reason, isOutage: false)
+            if try await suspend(event, until: due, after: polled.wakes, parking: parking(source.orders)) {
                 return .left(.waiting)
             }
         }
@@ -119,7 +123,7 @@ extension CallExecutor {
                         hasCodeLeft = source.unwindBlockedCode(state.calls, running: running)
                     }
                     // The last outcome is written together with the next event, which saves a round trip.
-                    if running.isEmpty, choice.retry == nil, !mustStay { return nil }
+                    if running.isEmpty, !mustStay, choice.retry == nil || yieldsSlot(source.orders) { return nil }
                     if journal.hasPending, writeTime <= runtime.now {
                         try await commit()
                         continue
@@ -156,12 +160,15 @@ extension CallExecutor {
                     case .ended(let end)?:
                         guard running.remove(end.attempt.context.index) != nil else { break }
                         try await ended(end, source.orders[end.attempt.context.index])
+                        // After a failure, the run's next result, wait or end does this.
+                        if case .succeeded = end.outcome { try? await unpark() }
                     case .lookedUp(let end)?:
                         running.remove(end.index)
                         try await lookedUp(end, source.orders[end.index])
                     case .news?: isListening = false
                     case .timer?, nil:
                         timer = nil
+                        if running.isEmpty, choice.retry != nil { isSlotWanted = await host.hasBacklog?() == true }
                         if Task.isCancelled { try await commit() } else { try await poll(&agenda) }
                     }
                 }

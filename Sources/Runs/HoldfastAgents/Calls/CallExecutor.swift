@@ -25,6 +25,10 @@ struct RunHost: Sendable {
     var stop: RunStop = RunStop()
     /// Logs the error of a call. Nil for a caller that executes the run itself.
     var report: (@Sendable (ToolCall, any Error) -> Void)?
+    /// Whether the run is in a group of parked runs.
+    var isParked: Bool = false
+    /// Whether other runs wait for a worker. Nil for a caller that executes the run itself.
+    var hasBacklog: (@Sendable () async -> Bool)?
 }
 
 /// Executes the calls of a run in a worker, and writes what happens to the journal. Nothing else starts an effect.
@@ -49,6 +53,8 @@ struct CallExecutor<State: RunProjection>: Sendable {
     var code: CodeStatus = CodeStatus()
     /// Whether the code has unwound while attempts ran, so that only another execution can go on.
     var hasCodeLeft: Bool = false
+    /// Whether the run pauses between attempts, and others want its slot.
+    var isSlotWanted: Bool = false
     var repeats: RepeatGuard = RepeatGuard()
     var schedule: CallSchedule
     var witness: WitnessedRun?
@@ -143,10 +149,13 @@ struct CallExecutor<State: RunProjection>: Sendable {
     /// - Parameter known: See ``RunJournal/suspend(_:until:after:summary:)``.
     /// - Returns: false if the run was woken meanwhile, and goes on.
     mutating func suspend(
-        _ event: RunEvent, until due: WallTime?, after known: Int? = nil
+        _ event: RunEvent, until due: WallTime?, after known: Int? = nil, parking: Parking? = nil
     ) async throws(RunError) -> Bool {
         await flushOutput()
+        // The run's group may be waiting for its attempt, so the run must not sleep as a member.
+        if parking == nil { try await unpark() }
         if case .written = try await journal.suspend(event, until: due, after: known, summary: state.summary) {
+            if let parking { await journal.park(parking) }
             return true
         }
         apply(try await journal.news())

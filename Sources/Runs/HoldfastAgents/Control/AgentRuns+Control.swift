@@ -20,7 +20,7 @@ extension AgentRuns {
 
     /// Continues a run that failed, was cancelled, or reached a limit, and the runs that it was waiting for. If an
     /// undo has failed, the run only continues to undo its steps. A run that waits for code that fits is offered to all
-    /// workers again.
+    /// workers again, and one that is parked for a server no longer waits for its turn to try.
     ///
     /// - Parameter turns: How many more answers the model may give.
     /// - Throws: ``RunError``: `notFound`, `threadBusy`, `store`; `wrongState`, also for a run that was undone.

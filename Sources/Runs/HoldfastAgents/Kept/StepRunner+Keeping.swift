@@ -22,6 +22,7 @@ extension CallExecutor {
     fileprivate mutating func adopt(_ next: KeptExecution.Resumption, after pause: Duration) async throws(RunError) {
         host.isStopping = next.owner.isStopping
         journal.adopt(next.owner.activation, wakes: next.record.wakes, after: pause)
+        host.isParked = next.record.isParked
         apply(try await journal.look())
     }
 

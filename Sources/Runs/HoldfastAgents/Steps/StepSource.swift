@@ -14,8 +14,6 @@ struct StepSource: CallSource {
     var channel: StepChannel?
     /// Set if the execution may stay in memory while its run waits.
     var kept: KeptExecution?
-    /// The open steps around which the code holds a lock. It must unwind at a wait, so that the lock is released.
-    private var lockHolders: Set<CallPlace> = []
     /// Whether all steps with a name were pure, as far as the code has asked for them here.
     private(set) var purity: [String: Bool] = [:]
     /// Makes the steps that undo those at these places.
@@ -43,13 +41,12 @@ struct StepSource: CallSource {
         guard place.step == executor.state.calls.steps.count else { return }
         if place.step != position {
             (orders, pauses, receivers, hasAnswers, position) = ([], [], [], false, place.step)
-            lockHolders = []
         }
         let call: CallTable.Call = executor.state.calls[place]
-        if order.isInsideLock || !order.heldLocks.isEmpty { lockHolders.insert(place) }
         if order.blocksCode, call.outcome == nil { blocker = place }
         hasAnswers = hasAnswers || call.wanted.answerPlace != nil
         var own: CallOrder = order.order(for: call.wanted)
+        own.isInsideBlock = order.isInsideLock || !order.heldLocks.isEmpty
         own.mistake = own.deadlock(executor.host.context) ?? executor.state.publications.mistake(of: call.wanted)
         // The child may have no other process, so each execution of this code goes on with it.
         if order.executesChild, case .deferred(.run) = call.stage, !call.isAbandoned {
@@ -167,7 +164,8 @@ struct StepSource: CallSource {
     }
 
     func prepareWait(_ executor: inout CallExecutor<StepState>) {
-        let holdsLocks: Bool = lockHolders.contains { executor.state.calls[$0].outcome == nil }
+        // Such code must unwind at a wait, so that its lock is released.
+        let holdsLocks: Bool = executor.isInsideBlock(orders)
         let worker: String = executor.host.name
         executor.journal.keeper = holdsLocks ? nil : kept?.lane.mark(for: worker)
         for (name, due) in channel?.timers ?? [:] where executor.state.history.timers[name] != due {

@@ -88,8 +88,7 @@ extension AgentRuns.Service {
     ) async throws -> RunExit {
         guard let job = owner.job, let router else { throw Misfit(parent: setting.request.parent, description: reason) }
         try await router.refuse(record.run, by: owner, deadline: setting.admission.deadline, in: store)
-        let advice: String = AgentRuns.advice(onMisfit: record.run, of: record.agent, reason)
-        if let warn { warn(advice) } else { job.logger.warning("\(advice)") }
+        log(AgentRuns.advice(onMisfit: record.run, of: record.agent, reason), job)
         return .interrupted
     }
 
@@ -148,7 +147,7 @@ extension AgentRuns.Service {
                 guard let reason = JournalKind(entries).stated.flatMap(known.mismatch) else { return (known, nil) }
                 let refusal: String = "the run \(record.run) of \(request.agent) is left alone: \(reason)"
                 guard let job = owner.job else { throw OtherCode(refusal: refusal) }
-                if let warn { warn(refusal) } else { job.logger.warning("\(refusal)") }
+                log(refusal, job)
                 throw RetryLater(after: .seconds(2), maximum: .max, refusal)
             }
             isUnknown = true
@@ -182,10 +181,11 @@ extension AgentRuns.Service {
     }
 
     private func reporter(of run: String, _ job: JobContext) -> @Sendable (ToolCall, any Error) -> Void {
-        { [warn] call, error in
-            let line = "the call \(call.tool) of the run \(run) has failed: \(error)"
-            if let warn { warn(line) } else { job.logger.warning("\(line)") }
-        }
+        { call, error in log("the call \(call.tool) of the run \(run) has failed: \(error)", job) }
+    }
+
+    private func log(_ warning: String, _ job: JobContext) {
+        if let warn { warn(warning) } else { job.logger.warning("\(warning)") }
     }
 
     private func explain(_ delay: any Error, to run: String, in store: RunStore) async {
@@ -231,7 +231,8 @@ extension AgentRuns.Service {
                 workWitness: runs.witness?.work(of: record, in: store, workersLocks: owner.job?.locks),
                 nodes: runs.locks ?? runs.witness?.locks ?? owner.job?.locks, locks: locks, context: request.context,
                 processes: runs.processes, stream: StreamWriter.Settings(journal.retention, record), newKind: newKind,
-                stop: setting.stop, report: owner.job.map { reporter(of: run, $0) })
+                stop: setting.stop, report: owner.job.map { reporter(of: run, $0) }, isParked: record.isParked,
+                hasBacklog: router.map { router in { @Sendable in await router.hasBacklog(in: store) } })
         }
         switch performer {
         case .agent(let agent):

@@ -95,6 +95,12 @@ final class RunRouter: Subqueues {
             != "unserved"
     }
 
+    /// Whether runs that this worker could execute are queued in a partition.
+    func hasBacklog(in store: RunStore) async -> Bool {
+        let lists = ([parent] + watched).map { RedisArgument(store.keys.queue($0)) }
+        return (try? await store.send(RedisCommand("EXISTS", arguments: lists)))?.integer ?? 0 > 0
+    }
+
     func absentKey(in partition: RedisClient) -> String? {
         let store: RunStore = runs.store.part(in: partition)
         return state.withLock { $0.routes[store.keys.prefix] }?.isEmpty == true ? store.key("routes", parent.text) : nil

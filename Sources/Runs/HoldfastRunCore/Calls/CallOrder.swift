@@ -24,6 +24,8 @@ package struct CallOrder: Sendable {
     package var undoneStep: CallPlace?
     /// See ``StepOrder/heldLocks``.
     var heldLocks: Set<String> = []
+    /// Whether the code holds a lock, a transaction or a thread around the call, which a wait would end.
+    package var isInsideBlock: Bool = false
     /// See ``StepOrder/blocksCode``.
     package var blocksCode: Bool = false
     /// Gives the attempts the task-local values of the Swift code that has asked for the call.

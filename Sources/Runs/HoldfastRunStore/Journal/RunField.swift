@@ -89,6 +89,8 @@ package enum RunField: String, Sendable, CaseIterable {
     case waiters, blocked
     /// Set if a switch has held the run; see ``ControlScripts``.
     case held
+    /// The run's group in ``ParkingScripts``.
+    case parked
     /// See ``RunConcurrency/lua`` and ``SharedGates``.
     case slots, gate, member
 

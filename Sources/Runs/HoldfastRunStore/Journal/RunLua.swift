@@ -22,6 +22,7 @@ package enum RunLua {
     /// - `wakeRemote(id, queue)`: see ``RunStore/remoteLua``. `wakeAll(waiters)`: wakes the runs in a JSON object,
     ///   which has a queue for each run of another partition.
     /// - `grant(gate, limit, except)`, `vacate(id)`: see ``RunConcurrency/lua``. `current(id)`: see ``RunChain/lua``.
+    /// - `park`, `unpark`, `wakeBy`: see ``ParkingScripts/lua``.
     /// - `finish(id, status, memory, most, rule)`: ends a run, and wakes the runs that wait for it. See also
     ///   ``RunRetention/lua``.
     static let prelude = basics + lifeCycle
@@ -80,7 +81,7 @@ package enum RunLua {
             """
 
     private static let lifeCycle =
-        Lua.jobBasics + Lua.spawn + Lua.notify + """
+        Lua.jobBasics + Lua.spawn + Lua.takeTurn + Lua.notify + """
             \(RunChain.lua)
             local function write(id, kind, data)
               local number = call('HINCRBY', run(id), 'entries', 1)
@@ -88,9 +89,12 @@ package enum RunLua {
               tell(id)
             end
             \(OwnerScripts.keeperLua)
+            local unpark
             local function activate(id, taker, queue)
               local known = record(run(id), 'home', 'stem', 'trace', 'activations', 'agent', 'status', 'stop',
-                'awaited', 'keeper')
+                'awaited', 'keeper', 'parked')
+              -- Only the result of an attempt shows that an outage is over.
+              if known.parked and decode(known.parked)[1] ~= 'outage' then unpark(id, known.parked) end
               if known.keeper then call('HDEL', run(id), 'keeper') end
               local keeper = not taker and not queue and known.keeper
               keeper = keeper and isKept(known.home, keeper) and keeper
@@ -105,7 +109,7 @@ package enum RunLua {
               -- So does the process that keeps its execution, unless it is busy or gone.
               if keeper then due = NOW + 1 end
               local more = taker and { 'started_at', ISO, 'worker_name', taker, 'hf_token', '1', 'hf_executions', '1',
-                'hf_execution', queue .. ':' .. taker } or {}
+                'hf_execution', queue .. ':' .. taker } or { 'hf_name', known.agent }
               if known.trace ~= '' then more = { 'hf_trace', known.trace, unpack(more) } end
               writeJob(queue, job, '\(RunScripts.function)', { run = id }, 'agent run ' .. id, '-1', '0', '[]', '0',
                 taker and 'started' or due and 'scheduled' or 'queued', 'result_ttl', '0', unpack(more))
@@ -114,7 +118,7 @@ package enum RunLua {
                 call('ZADD', P .. ':wip:' .. queue, int(math.ceil(ends) + \(WorkerConfiguration.margin)), member)
                 call('ZADD', P .. ':lease:' .. queue, string.format('%.6f', ends), member)
               else
-                offerJob(queue, job, due)
+                if offerJob(queue, job, due) then takeTurn(queue, job, known.agent) end
                 if keeper then recall(queue, job, keeper) end
               end
               move(id, 'queued', known.status or '', 'activations', number, 'job', job, 'queue', queue,
@@ -179,6 +183,7 @@ package enum RunLua {
                 'wakes agent run ' .. id, '60', '10', '[5]', '0', due)
               call('HSET', P .. ':job:' .. job, 'result_ttl', '0')
             end
+            \(ParkingScripts.lua)
             local function report(id, number, kind, data, place)
               local owner = id
               local url = field(run(id), 'webhook')
@@ -209,7 +214,8 @@ package enum RunLua {
             \(RunRetention.lua)
             local function finish(id, status, memory, most, rule)
               local known = record(run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
-                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm', 'first', 'latest', 'held')
+                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm', 'first', 'latest', 'held', 'parked')
+              if known.parked then unpark(id, known.parked) end
               if known.held then call('SREM', P .. ':hf:controls:held', id) end
               disarm(known.home, known.alarm)
               move(id, status, known.status)

@@ -8,7 +8,7 @@ package struct RunRecord: Sendable {
     /// The fields that it needs.
     static let names: [RunField] = [
         .status, .owned, .wakes, .agent, .created, .updated, .thread, .parent, .summary, .entries, .stop, .secrets,
-        .trace, .streams, .kept, .first, .latest,
+        .trace, .streams, .kept, .first, .latest, .parked,
     ]
     static let fields: [RedisArgument] = names.map(\.argument)
 
@@ -32,6 +32,7 @@ package struct RunRecord: Sendable {
     package let entries: Int
     /// Whether the run was asked to end.
     package let isCancelled: Bool
+    package let isParked: Bool
     /// See ``RunStore/secrets(of:)``.
     let storedSecrets: String?
     /// See ``EmitLedger``. Nil if the run has no stream.
@@ -69,6 +70,7 @@ package struct RunRecord: Sendable {
         summary = text(.summary).flatMap { try? JSONValue(text: $0) } ?? .null
         entries = Int(number(.entries))
         isCancelled = text(.stop) != nil
+        isParked = text(.parked) != nil
         storedSecrets = text(.secrets)
         emitLedger = text(.streams)
         keptBy = text(.kept)

@@ -175,6 +175,13 @@ package enum RunScripts {
               restart(id)
               return { 'ok' }
             end
+            local group = not generation and not over[status] and call('HGET', run(id), 'parked')
+            if group and decode(group)[1] == 'outage' then
+              local earliest = call('ZSCORE', members(group) .. ':due', id)
+              call('ZREM', members(group) .. ':due', id)
+              if earliest or field(P .. ':hf:parked', group) ~= id then wakeBy(id, tonumber(earliest) or NOW) end
+              return { 'ok' }
+            end
             if (status == 'queued' or status == 'running') and jobState(id) == 'failed' then
               restart(id)
               return { 'ok' }

@@ -132,6 +132,7 @@ package enum RouteScripts {
             if own.slots and not own.gate then vacate(id) end
             local _, heir = activate(id, nil, target)
             call('HSET', run(id), 'unfit', heir, 'misfit', own.entries, 'refusers', cjson.encode(refusers))
+            park(id, '\(Obstacle.Kind.code.rawValue)', '')
             if ARGV[7] ~= '' and not own.stop then alarm(id, math.max(tonumber(ARGV[7]), NOW + 1)) end
             return { 'ok' }
             """)

@@ -26,19 +26,21 @@ struct ControlsView: Sendable {
 
     private var switches: Markup {
         let rows = Markup(status.switches) { one in
-            let scope: String = JSONValue.object(one.scope.members).text
-            let allow: Markup = """
-                <form class="inline" method="post" action="/effects/switches">
-                <input type="hidden" name="scope" value="\(.editable(json: scope))">
-                <button class="small" name="setting" value="allow">Allow</button></form>
-                """
-            return """
-                <tr><th scope="row">\(one.scope)</th>\(.cell("Switch", Tone.wait.mark(one.setting.rawValue)))
-                \(.cell("Since", .date(one.time)))\(.cell("By", "\(one.by)"))\(.cell("Reason", "\(one.reason)"))
-                <td class="end">\(.when(mayChange, allow))</td></tr>
-                """
+            """
+            <tr><th scope="row">\(one.scope)</th>\(.cell("Switch", Tone.wait.mark(one.setting.rawValue)))
+            \(.cell("Since", .date(one.time)))\(.cell("By", "\(one.by)"))\(.cell("Reason", "\(one.reason)"))
+            <td class="end">\(.when(mayChange, Self.allowButton(one.scope, "Allow")))</td></tr>
+            """
         }
         return .table([.text("For"), .text("Switch"), .text("Since"), .text("By"), .text("Reason"), .actions], rows)
+    }
+
+    static func allowButton(_ scope: EffectScope, _ label: String) -> Markup {
+        """
+        <form class="inline" method="post" action="/effects/switches">
+        <input type="hidden" name="scope" value="\(.editable(json: JSONValue.object(scope.members).text))">
+        <button class="small" name="setting" value="allow">\(label)</button></form>
+        """
     }
 
     private var caps: Markup {

@@ -2,14 +2,17 @@ import HTTPTypes
 import HoldfastAgents
 import HoldfastRuntime
 
-/// The runs that get no further without new code or an operator.
+/// The parked runs by their obstacles, each with its way out.
 extension Dashboard {
     private static let mostParkedGroups: Int = 20
 
     var parkedEndpoint: Endpoint {
         form("/parked-runs", .operate, "Resumes the parked runs of a workflow.", back: "/") { call, form in
-            guard !form["agent"].isEmpty else { throw Refusal(.badRequest, "invalid", "the form names no agent") }
+            guard !form["agent"].isEmpty, let kind = Obstacle.Kind(rawValue: form["obstacle"]) else {
+                throw Refusal(.badRequest, "invalid", "the form must name an agent and an obstacle")
+            }
             let groups = try await services.runs.parked(listing: RunBatch.mostRuns, named: form["agent"])
+                .filter { $0.obstacle == Obstacle(kind, tool: form["tool"]) }
             let ids = try await services.reachable(groups.flatMap(\.first).map(\.id), for: call.caller)
             _ = try await services.runs.apply(.continue, to: ids, by: call.caller.name)
         }
@@ -18,21 +21,38 @@ extension Dashboard {
     func parkedGroups(_ groups: [ParkedRuns], _ caller: Caller) async throws -> Markup {
         var sections: [Markup] = []
         for group in groups.prefix(Self.mostParkedGroups) {
-            guard let oldest = group.first.first, let reason = try await services.runs.misfit(of: oldest.id) else {
-                continue
-            }
-            let label = "Resume \(min(group.count, RunBatch.mostRuns).of("run"))"
-            let button = Markup.button("/parked-runs", label, [("agent", group.name)])
+            guard let oldest = group.first.first else { continue }
+            let reason = try await services.runs.reason(ofParked: oldest.id) ?? ""
+            let (advice, button) = try await wayOut(of: group, oldest.id, caller)
             sections.append(
                 """
                 <section class="group"><div class="row"><span class="number bad">\(group.count.grouped)</span>
-                <div class="grow"><h3 class="reason">\(group.name)</h3>
+                <div class="grow"><h3 class="reason"><span>\(group.name)</span>: \(group.cause)</h3>
                 <p>\(.cut(reason, to: 400))</p>
                 <p class="quiet">The oldest is <a href="/runs/\(oldest.id.inPath)">\(oldest.id)</a>, parked
-                \(.date(oldest.since)). Each new worker tries these runs again.</p></div>
-                \(.when(caller.scopes.contains(.operate), button))</div></section>
+                \(.date(oldest.since)). \(advice)</p></div>\(button)</div></section>
                 """)
         }
+        if groups.count > Self.mostParkedGroups {
+            sections.append("<p class=\"quiet\"><code>holdfast cluster doctor</code> lists the other groups.</p>")
+        }
         return "<div id=\"parked\">\(.when(!sections.isEmpty, "<h2>Parked runs</h2>"))\(Markup(sections))</div>"
+    }
+
+    private func wayOut(
+        of group: ParkedRuns, _ run: String, _ caller: Caller
+    ) async throws -> (advice: String, button: Markup) {
+        let obstacle = group.obstacle
+        let fields = [("agent", group.name), ("obstacle", obstacle.kind.rawValue), ("tool", obstacle.tool)]
+        let label = "Resume \(min(group.count, RunBatch.mostRuns).of("run"))"
+        let resume = Markup.when(caller.scopes.contains(.operate), .button("/parked-runs", label, fields))
+        switch obstacle.kind {
+        case .outage: return ("These runs go on by themselves when the server answers.", resume)
+        case .code: return ("Each new worker tries these runs again.", resume)
+        case .hold:
+            let switches = try await services.runs.switches(holding: obstacle.tool, in: run)
+            let allow = Markup(switches) { ControlsView.allowButton($0.scope, "Allow \($0.scope)") }
+            return ("These runs go on when their switch is lifted.", .when(caller.controlsEffects, allow))
+        }
     }
 }

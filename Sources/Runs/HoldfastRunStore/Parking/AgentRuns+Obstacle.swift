@@ -20,6 +20,14 @@ extension AgentRuns {
         return try await recordedObstacle(of: run, withRetries: true)
     }
 
+    /// The used share of the memory of the store's fullest shard. Nil if none has a limit.
+    package func memoryShare() async -> Double? {
+        let shares: [Double?]? = try? await store.partitions.gather { part throws(RunError) in
+            await part.client.memory()?.usedShare
+        }
+        return shares?.compactMap(\.self).max()
+    }
+
     private func failedJob(of run: String) async throws(RunError) -> String? {
         let part = try await store.holding(run)
         let record = RedisArgument(part.recordKey(run))

@@ -1,0 +1,51 @@
+package import HoldfastRuntime
+
+/// How a run waits at an ``Obstacle``.
+package struct Parking: Sendable, Hashable {
+    /// Lets the runs of a group take turns with their attempts.
+    package struct Probe: Sendable, Hashable {
+        /// The run's next attempt must not begin before this time.
+        package let earliest: WallTime
+        /// The run is woken at this time, whatever its group does.
+        package var latest: WallTime
+    }
+
+    package let obstacle: Obstacle
+    /// Nil if the run keeps its own times.
+    package var probe: Probe?
+
+    package init(_ obstacle: Obstacle) { self.obstacle = obstacle }
+}
+
+extension CallTable {
+    /// The others of a group may fail for a cause that this run does not share, so it still tries this often.
+    private static let longestParking = Duration.seconds(3600)
+
+    /// How the run waits while none of its calls can begin. Nil if it waits only for what its code has asked for.
+    /// - Parameter codeDue: When the code must go on without a call.
+    package func parking(_ orders: [CallOrder], codeDue: WallTime?, now: WallTime) -> Parking? {
+        let away = openIndexes.filter { $0 < orders.count && waitsForServer($0, orders[$0]) }
+        guard let first = away.first, let earliest = away.compactMap({ self[$0].due }).min() else {
+            let held = openIndexes.first { self[$0].blockage?.isHeld == true }
+            return held.map { Parking(Obstacle(.hold, tool: self[$0].wanted.tool)) }
+        }
+        let others = Set(openIndexes).subtracting(away).map { self[$0].due } + [codeDue]
+        let latest = others.compactMap(\.self).reduce(now.advanced(by: Self.longestParking), min)
+        var parking = Parking(Obstacle(.outage, tool: self[first].wanted.tool))
+        parking.probe = Parking.Probe(earliest: earliest, latest: latest)
+        return parking
+    }
+
+    private func waitsForServer(_ index: Int, _ order: CallOrder) -> Bool {
+        let call = self[index]
+        guard case .retrying = call.stage, call.blockage == nil else { return false }
+        // One failure is often only a connection that has gone stale.
+        return call.failures > 1 && (order.tool.rules.retry ?? order.retry).waitsForServer
+    }
+}
+
+extension RetryPolicy {
+    /// Whether the call is tried until its server answers, as a transaction step is. Any other policy is a schedule
+    /// that its author has chosen, and its calls may go to different servers.
+    fileprivate var waitsForServer: Bool { self == .within(.seconds(30 * 86_400)) }
+}

@@ -1,0 +1,139 @@
+import HoldfastRedis
+
+/// Keeps the parked runs in groups, and lets one run of a group probe for all.
+///
+/// A group is the JSON array of an ``Obstacle``'s kind, the workers' queue, the runs' name, and the tool.
+///
+/// | key | content |
+/// |---|---|
+/// | `P:hf:parked` | for each group the run that makes the next attempt, or '' |
+/// | `P:hf:parked:DIGEST` | the runs of a group, by the time at which they were parked |
+/// | `P:hf:parked:DIGEST:due` | those that wait for their turn, by their ``Parking/Probe/earliest`` time |
+///
+/// While runs wait for their turn, another run of their group is awake or has an early alarm. If that run is parked
+/// again, it passes the turn on. If it leaves the group, it releases several others. So the number of attempts grows
+/// quickly when a server is back, and one lucky attempt does not wake thousands of runs.
+enum ParkingScripts {
+    private static let releasedByEach: Int = 4
+    /// The pause between two probes is an eighth of the outage's age, up to so many seconds.
+    private static let longestPause: Int = 10
+
+    /// A part of ``RunLua/prelude``, which declares `unpark` before it.
+    ///
+    /// - `park(id, kind, tool, earliest)` puts a run into its group. With `earliest` it waits for its turn.
+    /// - `unpark(id, group)` takes it out.
+    /// - `wakeBy(id, time)` wakes a waiting run at this time, unless its alarm is earlier.
+    static let lua: String = """
+        local function members(group) return P .. ':hf:parked:' .. redis.sha1hex(group) end
+        local function wakeBy(id, time)
+          if time <= NOW then return wake(id, '') end
+          local known = record(run(id), 'status', 'home', 'alarm')
+          local own = known.alarm and call('ZSCORE', P .. ':scheduled:' .. known.home .. '.callbacks', known.alarm)
+          if known.status == 'waiting' and own and tonumber(own) > time then alarm(id, time) end
+        end
+        local function giveTurn(group, pause)
+          while true do
+            local id, earliest = unpack(call('ZPOPMIN', members(group) .. ':due'))
+            if not id then return '' end
+            if live(id) then
+              wakeBy(id, math.max(tonumber(earliest), NOW + pause))
+              return id
+            end
+          end
+        end
+        function unpark(id, group)
+          local groups, key = P .. ':hf:parked', members(group)
+          if field(run(id), 'parked') == group then call('HDEL', run(id), 'parked') end
+          call('ZREM', key, id)
+          call('ZREM', key .. ':due', id)
+          if call('EXISTS', key) == 0 then return call('HDEL', groups, group) end
+          if field(groups, group) == id then call('HSET', groups, group, '') end
+          for _ = 1, \(releasedByEach) do giveTurn(group, 0) end
+        end
+        local function park(id, kind, tool, earliest)
+          local known = record(run(id), 'home', 'agent', 'parked')
+          local groups, group = P .. ':hf:parked', cjson.encode({ kind, known.home, known.agent, tool })
+          if known.parked and known.parked ~= group then unpark(id, known.parked) end
+          local key, prober = members(group), field(groups, group)
+          call('HSET', run(id), 'parked', group)
+          call('ZADD', key, 'NX', int(MS), id)
+          if earliest then call('ZADD', key .. ':due', earliest, id) end
+          if prober ~= id and live(prober) then return end
+          local age = NOW - call('ZRANGE', key, 0, 0, 'WITHSCORES')[2] / 1000
+          call('HSET', groups, group, giveTurn(group, math.min(age / 8, \(longestPause))))
+        end
+        """
+
+    enum Park: String, ScriptParameter {
+        case id
+        /// The job that has let the run wait.
+        case job
+        /// Those of the ``Obstacle``.
+        case kind, tool
+        /// Those of a ``Parking/Probe`` in Unix seconds, or ''.
+        case earliest, latest
+    }
+
+    /// Parks a run that has just begun to wait. Without this call, the run keeps its own alarm.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; ``Park``.
+    /// - Returns: nothing.
+    /// Atomic: a run that has been woken since stays awake, and a run gives up its alarm only for a turn.
+    static let park = RedisScript(
+        name: "agent.park",
+        RunLua.prelude + """
+            \(Park.lua)
+            local known = record(run(id), 'status', 'job')
+            if known.status ~= 'waiting' or known.job ~= job then return end
+            if latest ~= '' then alarm(id, tonumber(latest)) end
+            park(id, kind, tool, earliest ~= '' and earliest)
+            """)
+
+    /// Takes a run that has passed its obstacle out of its group.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id; queue, job and execution of the activation.
+    /// - Returns: nothing; `{'lost'}` the execution no longer has the run.
+    /// Atomic: the run leaves its group only together with the release of others.
+    static let unpark = RedisScript(
+        name: "agent.unpark",
+        RunLua.prelude + """
+            local id, queue, job, execution = unpack(ARGV, 2, 5)
+            local known = record(run(id), 'job', 'parked')
+            \(RunScripts.ownerGuard)
+            if known.parked then unpark(id, known.parked) end
+            """)
+
+    enum List: String, ScriptParameter {
+        /// The queue of the workers.
+        case home
+        /// The name of the runs, or '' for all.
+        case only
+        /// How many runs of each group to return.
+        case most
+    }
+
+    /// Reads the groups. It drops the runs that a worker of an earlier release has ended.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; ``List``.
+    /// - Returns: `{kind, name, tool, count, {id, milliseconds, …}}` for each group.
+    static let list = RedisScript(
+        name: "agent.parked",
+        RunLua.prelude + """
+            \(List.lua)
+            local found = {}
+            for _, group in ipairs(call('HKEYS', P .. ':hf:parked')) do
+              local kind, queue, name, tool = unpack(cjson.decode(group))
+              if queue == home and (only == '' or only == name) then
+                for _, id in ipairs(call('ZRANGE', members(group), 0, 19)) do
+                  if not live(id) then unpark(id, group) end
+                end
+                local first = call('ZRANGE', members(group), 0, most - 1, 'WITHSCORES')
+                if first[1] then found[#found + 1] = { kind, name, tool, call('ZCARD', members(group)), first } end
+              end
+            end
+            return found
+            """)
+}
