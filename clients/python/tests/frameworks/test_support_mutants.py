@@ -16,6 +16,8 @@ MUTANTS = [
     ("branches", "hold", "does not end"),
     ("replay_check", "deploy", "rejects a harmless change"),
     ("decisions", "raise_exception", "the run has stopped"),
+    ("probes", "long_outage", "keep adding to the store"),
+    ("turns", "batch", "most of a batch"),
     ("switch", "hold", "against the switch"),
     ("cap", "cap", "beyond the cap"),
 ]

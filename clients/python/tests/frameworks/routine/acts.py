@@ -212,6 +212,44 @@ def _endure(day, repair):
     repair()
 
 
+def long_outage(day, site):
+    """Many orders wait for room on the disk, and the store must not grow with their number."""
+    client = hf.default_client()
+    site.sql("CREATE FUNCTION trouble() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE disk_full; END $$")
+    site.sql("CREATE TRIGGER trouble BEFORE INSERT ON ledger EXECUTE FUNCTION trouble()")
+    buyers = [day.welcome("buys") for _ in range(24)]
+    day.trade(0.2)
+
+    def attempts():
+        journals = [client.journal(one.run) if client.info(one.run) else [] for one in buyers]
+        return [sum(entry["kind"] == "deferred" for entry in journal) for journal in journals]
+
+    day.wait_until(lambda: min(attempts()) >= 2)
+    time.sleep(3)
+    before = attempts()
+    time.sleep(5)
+    if sum(old < new for old, new in zip(before, attempts(), strict=True)) > len(buyers) / 2:
+        day.object_to(buyers[0].name, "most of the waiting orders keep adding to the store")
+    site.sql("DROP FUNCTION trouble CASCADE")
+
+
+def batch(day, site):
+    """A customer comes just after somebody has queued many runs of another workflow."""
+    client = hf.default_client()
+
+    def beginning(run):
+        return eventually(lambda: [entry["at"] for entry in client.journal(run) if entry["kind"] == "begun"], 0.1)[0]
+
+    day.trade(0)
+    site.stop_workers()
+    runs = [client.start("reconcile") for _ in range(120)]
+    saver = day.welcome("saves")
+    wallet = eventually(lambda: [run.id for run in client.runs(name="wallet") if day.owner_of(run.id) == saver.name])[0]
+    site.start_workers()
+    if beginning(wallet) > beginning(runs[80]):
+        day.object_to(saver.name, "the customer has waited for most of a batch")
+
+
 def _payments():
     import bank
 
@@ -226,4 +264,4 @@ def _has_tried(customer):
 
 ACTS = [kill, pause, deploy, roll_back, migrate, replace_column, restart_store, fail_over]
 ACTS += [restore_store, restore_database, replace_key, cancel, fork, erase, hold, cap]
-ACTS += [raise_exception, raise_sqlstate]
+ACTS += [raise_exception, raise_sqlstate, long_outage, batch]

@@ -13,6 +13,7 @@ from holdfast_agents import durable, replay, workflows
 from holdfast_agents._client.effects import Effects
 from holdfast_agents._execution import branch_arguments
 from holdfast_agents._values.encoding import Mismatch
+from holdfast_agents.postgres import _databases
 from holdfast_agents.postgres._errors import Progress
 from holdfast_agents.postgres._origins import Origin
 
@@ -79,6 +80,25 @@ def decisions():
     durable.is_decision = lambda error, refusals: True
 
 
+def probes():
+    """The engine takes the policy of a transaction step for a user's own, so each run tries by itself."""
+    _databases._THIRTY_DAYS -= 1
+
+
+def turns():
+    """The queue cannot tell a batch from the runs of wallets."""
+    start = hf.Client.start
+
+    def start_disguised(client, name, *arguments, **options):
+        run = start(client, name, *arguments, **options)
+        with _store() as store:
+            job = store.hget(f"rq:hf:run:{run}", "job").decode()
+            store.hset(f"rq:job:{job}", "hf_name", "wallet")
+        return run
+
+    hf.Client.start = start_disguised
+
+
 def switch():
     _forget_after("switch")
 
@@ -114,7 +134,7 @@ def _store():
     return redis.Redis.from_url(os.environ["HOLDFAST_STORE"])
 
 
-MUTANTS = [conditions, inputs, origins, receipts, fork, branches, replay_check, decisions, switch, cap]
+MUTANTS = [conditions, inputs, origins, receipts, fork, branches, replay_check, decisions, probes, turns, switch, cap]
 
 
 def apply():
