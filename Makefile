@@ -291,7 +291,7 @@ bench-python: setup-tools #: Python's tools, jobs and locks beside RQ and aiored
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/peers/python.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
 
-.PHONY: bench-runs bench-serving bench-archive bench-transactions
+.PHONY: bench-runs bench-serving bench-archive bench-transactions bench-trouble
 bench-runs: setup-tools #: steps and whole runs from Python beside DBOS, on one machine and with a delay of 1 ms
 	@scripts/setup.sh peers
 	$(SWIFT) build -c release --product holdfast
@@ -306,6 +306,12 @@ bench-transactions: setup-tools #: transaction steps beside those of DBOS, and t
 bench-serving: setup-tools #: how long a served run takes to start, to deliver a token, and to go on after a kill
 	$(SWIFT) build -c release --product holdfast
 	@Benchmarks/serving/run.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
+
+bench-trouble: setup-tools #: what runs that wait for PostgreSQL cost the store, and a chat behind a batch (25 minutes)
+	@scripts/setup.sh peers
+	$(SWIFT) build -c release --product holdfast
+	@Benchmarks/peers/beside-dbos.sh Benchmarks/trouble/measure_trouble.py \
+		"$$($(SWIFT) build -c release --show-bin-path)/holdfast"
 
 bench-archive: setup-tools #: the memory that the archive saves, and how quickly it moves and finds runs
 	@scripts/setup.sh peers
