@@ -278,6 +278,9 @@ extension CallExecutor {
             end.attempt.context.index, order, end.outcome, spent: TokenUsage(), type: type, stoppedBy: stop,
             isRefused: toolError?.isRefusal == true, thrownType: thrownType,
             conflict: end.attempt.context.access?.findings.withLock { $0.conflict })
+        if end.attempt.context.access?.findings.withLock({ $0.lacksDatabase }) == true {
+            recordOutage(of: end.attempt.context.index)
+        }
         // Without its outcome, an unprotected call would need a person, or happen again.
         if case .unprotected = order.tool.effect { writeTime = runtime.now }
         if state.calls.caller == .model { writeTime = runtime.now }

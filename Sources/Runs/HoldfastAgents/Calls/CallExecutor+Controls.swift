@@ -102,8 +102,8 @@ extension CallExecutor {
         case .begin: return false
         case .hold(let reason):
             guard try await journal.confirmControls(isHeld: true) else { return false }
-            var blockage = Blockage(reason: reason, run: nil, until: runtime.wallTime.advanced(by: Self.longestHold))
-            blockage.isHeld = true
+            let until = runtime.wallTime.advanced(by: Self.longestHold)
+            let blockage = Blockage(reason: reason, run: nil, until: until, obstacle: .hold)
             polled.markPolled(place)
             try await pause(index, with: JournalEvent(.blocked(place, blockage)))
         case .record(let entry):

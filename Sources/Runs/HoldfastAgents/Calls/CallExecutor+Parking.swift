@@ -10,6 +10,12 @@ extension CallExecutor {
         return parking
     }
 
+    /// Records that the call was just put off because a server is away.
+    mutating func recordOutage(of index: Int) {
+        guard case .deferred(.until(let time, let reason?)) = state.calls[index].stage else { return }
+        record(.blocked(state.calls.place(index), Blockage(reason: reason, run: nil, until: time, obstacle: .outage)))
+    }
+
     mutating func unpark() async throws(RunError) {
         if host.isParked { try await journal.unpark() }
         host.isParked = false

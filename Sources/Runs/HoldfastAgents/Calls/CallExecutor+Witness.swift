@@ -75,6 +75,7 @@ extension CallExecutor {
                 record(.asked(place, question), marks: [.opensQuestion(place)])
             } else {
                 record(.deferred(place, wait, attempt: context.attempt))
+                recordOutage(of: context.index)
             }
         }
         return false

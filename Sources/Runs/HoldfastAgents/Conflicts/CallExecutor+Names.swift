@@ -98,12 +98,12 @@ extension CallExecutor {
             note(observation, index)
             try await refuse(index, order, conflict)
             try await leave(index, order)
-        case .blocked(let reason, let other):
+        case .blocked(let reason, let other, let obstacle):
             await host.locks.release(place)
             // The end of another run's call wakes this run, so its time matters only if that is lost.
             let pause: Int = min(other == nil ? 60 : 3600, 1 << min(state.calls[index].blockages, 12))
             let until: WallTime = runtime.wallTime.advanced(by: .seconds(pause))
-            record(.blocked(place, Blockage(reason: reason, run: other, until: until)))
+            record(.blocked(place, Blockage(reason: reason, run: other, until: until, obstacle: obstacle)))
         }
         return nil
     }

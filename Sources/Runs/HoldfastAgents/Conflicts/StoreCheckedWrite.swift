@@ -96,6 +96,7 @@ struct StoreCheckedWrite: Sendable {
         do { verdict = try await basis.verdict(StrictRule(reads), slow: slow) } catch {
             if let refusal = error as? ToolError, refusal.outcome == .notApplied { return .failed(refusal.message) }
             let pause = Duration.seconds(Task.isCancelled ? 0 : 1 << min(context.attempt - 1, 5))
+            access.findings.withLock { $0.lacksDatabase = !Task.isCancelled }
             let reason = rechecker.mask.masked("\(error)").prefix { $0 != "\n" }
             return .later(.until(now.advanced(by: pause), because: "its reads cannot be repeated: \(reason)"))
         }

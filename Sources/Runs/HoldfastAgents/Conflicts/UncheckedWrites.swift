@@ -1,10 +1,5 @@
-import Logging
-import Synchronization
-
 /// Tells an operator once of each tool whose write is not checked as its programmer may think.
 enum UncheckedWrites {
-    private static let reported: Mutex<Set<String>> = Mutex([])
-
     static func warn(ofUnread tool: String) {
         warn(
             of: tool,
@@ -15,7 +10,6 @@ enum UncheckedWrites {
     }
 
     static func warn(of tool: String, _ message: String) {
-        guard reported.withLock({ $0.insert(tool).inserted }) else { return }
-        Logger(label: "holdfast.agents").warning("\(message)")
+        OneTimeWarning.log(message, about: tool)
     }
 }

@@ -15,7 +15,12 @@ struct WriteCheck: Sendable {
         case passed(CallObservation, CallAccess)
         /// The call's locks stay in ``RunLocks``, if it has any.
         case stale(Conflict, CallObservation)
-        case blocked(reason: String, by: String?)
+        case blocked(reason: String, by: String?, obstacle: Obstacle.Kind? = nil)
+
+        fileprivate static func blocked(after error: LockError) -> Verdict {
+            guard case .unavailable = error else { return .blocked(reason: error.sentence, by: nil) }
+            return .blocked(reason: error.sentence, by: nil, obstacle: .outage)
+        }
     }
 
     /// How often the claims of ended calls are closed before the call waits.
@@ -69,7 +74,7 @@ struct WriteCheck: Sendable {
         if !rule.listedNames.isEmpty { _ = await cluster.versions(of: rule.listedNames) }
         let lease: KeptLease
         do throws(LockError) { lease = try await self.lease(turn) } catch {
-            return .blocked(reason: error.sentence, by: nil)
+            return .blocked(after: error)
         }
         for _ in 0..<Self.mostRounds {
             if let verdict = try await claim(rule, observation, under: lease) { return verdict }
@@ -124,7 +129,7 @@ struct WriteCheck: Sendable {
         defer { if !hasPassed { cluster.close(claims: [claim.id], on: Array(names.locked), writer: nil) } }
         let states: NameStates
         do { states = try await cluster.open(claim, isExpected: rule.areCurrent) } catch {
-            return .blocked(reason: error.sentence, by: nil)
+            return .blocked(after: error)
         }
         var (own, hasClosed): ([String], Bool) = (earlierClaims, false)
         for rival in states.rivals where !earlierClaims.contains(rival.id) {

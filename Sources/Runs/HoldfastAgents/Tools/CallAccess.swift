@@ -39,6 +39,8 @@ package final class CallAccess: CallLocking {
         var slow: Set<String> = []
         /// Why strict reads have kept the attempt from having any effect.
         var verdict: StrictRule.Verdict = .passes
+        /// Whether the attempt was put off, because the database of its reads does not answer.
+        var lacksDatabase: Bool = false
         /// For the programmer: why the check may not cover what they have meant it to.
         var warning: String?
     }

@@ -94,9 +94,12 @@ public struct Blockage: Sendable, Hashable {
     /// When the call is checked again at the latest.
     public let until: WallTime
     /// Whether an operator's switch holds the call.
-    public package(set) var isHeld = false
+    public var isHeld: Bool { obstacle == .hold }
+    /// Nil if the call only waits for other calls.
+    package var obstacle: Obstacle.Kind?
 
-    package init(reason: String, run: String?, until: WallTime) {
+    package init(reason: String, run: String?, until: WallTime, obstacle: Obstacle.Kind? = nil) {
+        self.obstacle = obstacle
         self.reason = reason
         self.run = run
         self.until = until

@@ -164,6 +164,7 @@ extension Blockage {
         var members: [String: JSONValue] = ["reason": .string(reason), "until": .integer(until.microseconds)]
         members["run"] = run.map { .string($0) }
         if isHeld { members["held"] = true }
+        if obstacle == .outage { members["outage"] = true }
         return members
     }
 
@@ -171,7 +172,7 @@ extension Blockage {
         self.init(
             reason: try reader.string("reason"), run: reader.json["run"]?.string,
             until: WallTime(microseconds: Int64(try reader.int("until"))))
-        isHeld = reader.json["held"] == true
+        obstacle = reader.json["held"] == true ? .hold : reader.json["outage"] == true ? .outage : nil
     }
 }
 

@@ -38,7 +38,8 @@ extension CallTable {
 
     private func waitsForServer(_ index: Int, _ order: CallOrder) -> Bool {
         let call = self[index]
-        guard case .retrying = call.stage, call.blockage == nil else { return false }
+        if let blockage = call.blockage { return blockage.obstacle == .outage }
+        guard case .retrying = call.stage else { return false }
         // One failure is often only a connection that has gone stale.
         return call.failures > 1 && (order.tool.rules.retry ?? order.retry).waitsForServer
     }
