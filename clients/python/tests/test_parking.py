@@ -6,7 +6,7 @@ import sys
 
 import pytest
 from pages import dashboard, texts
-from support import PATIENCE, eventually, worker
+from support import PATIENCE, eventually, store, worker
 
 import holdfast_agents as hf
 from holdfast_agents._program import find_program
@@ -182,3 +182,16 @@ def test_a_held_run_is_parked_until_its_switch_is_lifted(controls, name):
         controls.switch("allow", agent=name)
         assert handle.result(PATIENCE) == "shipped"
         assert name not in texts(page("/"))
+
+
+def test_a_run_is_cancelled_and_undone_although_the_store_is_full(client, name):
+    shop = Shop(name, in_code)
+    with worker(shop.buy):
+        until_parked(handle := shop.buy.start())
+        store("CONFIG", "SET", "maxmemory", "1")
+        try:
+            handle.cancel()
+            assert (handle.wait(PATIENCE).status, shop.books) == ("cancelled", ["paid", "paid back"])
+        finally:
+            store("CONFIG", "SET", "maxmemory", "0")
+            store("DEL", "rq:hf:full")

@@ -47,7 +47,7 @@ extension JobScripts {
             for at = 10, #ARGV do pauses[at - 8] = P .. ':paused:' .. ARGV[at] end
             local waking, batches = P .. ':hf:wakes', P .. ':hf:batches'
             local postponed = P .. ':hf:postponed:' .. worker
-            local some = call('EXISTS', waking, batches, postponed, unpack(pauses)) > 0
+            local some = call('EXISTS', waking, batches, postponed, P .. ':hf:full', unpack(pauses)) > 0
             if some then
               if call('EXISTS', pauses[1]) == 1 then return { '*', 0, STAMP, '', 0 } end
               for at = 10, #ARGV do
@@ -65,6 +65,7 @@ extension JobScripts {
             local score, live = int(math.ceil(NOW + lease) + margin), math.ceil(lease) + margin + 60
             local mine = P .. ':claims:' .. worker
             if ARGV[9] ~= '' then want = math.min(want, tonumber(ARGV[9]) - (call('SCARD', mine) or 0)) end
+            \(Lua.takeUrgent)
             \(Lua.suspects)
             if some then recallSuspect() end
             local function look(queue, job, isLane)

@@ -96,7 +96,8 @@ package enum RunLua {
               -- Only the result of an attempt shows that an outage is over.
               if known.parked and decode(known.parked)[1] ~= 'outage' then unpark(id, known.parked) end
               if known.keeper then call('HDEL', run(id), 'keeper') end
-              local keeper = not taker and not queue and known.keeper
+              local isUrgent = known.stop and call('EXISTS', P .. ':hf:full') == 1
+              local keeper = not taker and not queue and not isUrgent and known.keeper
               keeper = keeper and isKept(known.home, keeper) and keeper
               if keeper then queue = known.home end
               -- Any worker can end a cancelled run.
@@ -117,6 +118,10 @@ package enum RunLua {
                 local ends, member = NOW + \(AgentRuns.attachedLease.seconds), job .. ':' .. taker
                 call('ZADD', P .. ':wip:' .. queue, int(math.ceil(ends) + \(WorkerConfiguration.margin)), member)
                 call('ZADD', P .. ':lease:' .. queue, string.format('%.6f', ends), member)
+              elseif isUrgent then
+                offerJob(queue, job)
+                call('HSET', P .. ':job:' .. job, 'hf_urgent', '1')
+                call('LMOVE', P .. ':queue:' .. queue, P .. ':queue:' .. queue, 'RIGHT', 'LEFT')
               else
                 if offerJob(queue, job, due) then takeTurn(queue, job, known.agent) end
                 if keeper then recall(queue, job, keeper) end
@@ -146,7 +151,8 @@ package enum RunLua {
               local state = jobState(id)
               -- The job may wait for a worker that knows the agent, but any worker can end a cancelled run.
               local known = record(run(id), 'stop', 'queue', 'home')
-              local isLate = known.stop and (state == 'scheduled' or state == 'queued' and known.queue ~= known.home)
+              local isLate = known.stop and (state == 'scheduled' or state == 'queued'
+                and (known.queue ~= known.home or call('EXISTS', P .. ':hf:full') == 1))
               if isLate or state == '' or state == 'canceled' or state == 'stopped' or state == 'failed' then
                 restart(id)
               end

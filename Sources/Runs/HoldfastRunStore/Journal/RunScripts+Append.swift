@@ -97,7 +97,9 @@ extension RunScripts {
             position = tonumber(position)
             local count = (#ARGV - \(Append.end - 1)) / \(Entry.allCases.count)
             local known = record(run(id), 'job', 'owned', 'entries', 'wakes', 'parent', 'below', 'jobs',
-              'slots', 'gate', 'blocked', 'status', 'taker', 'webhook')
+              'slots', 'gate', 'blocked', 'status', 'taker', 'webhook', 'stop')
+            -- A cancelled run must end even if the store is full.
+            if known.stop then call('DEL', P .. ':hf:nothing') end
             local owned, wakes = tonumber(known.owned or 0), tonumber(known.wakes or 0)
             local entries = tonumber(known.entries)
             local parent, jobs = known.parent, known.jobs or ''

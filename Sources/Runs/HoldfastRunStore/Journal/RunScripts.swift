@@ -100,6 +100,7 @@ package enum RunScripts {
             local status = field(run(id), 'status')
             if status == '' then return 'none' end
             if over[status] then return status end
+            \(Lua.passMemoryLimit)
             stop(id, data)
             if status == 'pending' then
               call('LREM', line(field(run(id), 'thread')), 1, id)

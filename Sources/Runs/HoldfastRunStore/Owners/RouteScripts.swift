@@ -70,8 +70,10 @@ package enum RouteScripts {
     private static let passing: String =
         RunLua.prelude + lua + """
             local id, queue, job, execution = unpack(ARGV, 2, 5)
-            local known = record(run(id), 'job', 'home', 'agent')
+            local known = record(run(id), 'job', 'home', 'agent', 'stop')
             \(RunScripts.ownerGuard)
+            -- A cancelled run must reach its code even if the store is full.
+            if known.stop then call('DEL', P .. ':hf:nothing') end
 
             """
 
