@@ -9,10 +9,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
+import holdfast_agents as hf
 import local_servers
 import psycopg
-
-import holdfast_agents as hf
 from holdfast_agents import postgres
 
 BATCH: int = 3000
@@ -21,10 +20,12 @@ CHATS: int = 20
 
 @contextmanager
 def new_store(program: str) -> Iterator[str]:
-    with local_servers.holdfast(program, "--nodes", "0") as cluster:
-        with hf.Client(directory=cluster.directory, program=program) as client:
-            hf.set_default_client(client)
-            yield cluster.store
+    with (
+        local_servers.holdfast(program, "--nodes", "0") as cluster,
+        hf.Client(directory=cluster.directory, program=program) as client,
+    ):
+        hf.set_default_client(client)
+        yield cluster.store
 
 
 def used_memory(store: str) -> int:
