@@ -42,6 +42,7 @@ extension AgentRuns {
         guard (0...state.step).contains(step) else {
             throw .invalid("the run \(run) has \(state.step) turns: it cannot be forked after turn \(step)")
         }
+        try await effects.checkFork(of: run, at: step)
         let store: RunStore = try await store.holding(run)
         for id in state.attachmentIDs.reversed() {
             guard let attachment = try await store.attachment(id, of: run, thread: request.thread) else { continue }

@@ -35,6 +35,7 @@ extension AgentRuns {
                 "the run \(run) cannot be forked after step \(step), because the copy would rely on steps that are "
                     + "undone or cleaned up: fork it before those steps, or start a new run")
         }
+        try await effects.checkFork(of: run, at: step)
         var copied = ended.prefix(step).map { $0.map(\.copy) }
         if !changes.isEmpty {
             guard let last = copied.last?.last, case .succeeded(.array(let own))? = last.outcome else {

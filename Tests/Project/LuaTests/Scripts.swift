@@ -19,7 +19,7 @@ enum Scripts {
 
     static let runs: [RedisScript] = [
         AgentRuns.sendScript, RunStore.jumpScript, AgentRuns.recipientScript,
-        ParkingScripts.park, ParkingScripts.unpark, ParkingScripts.list,
+        ParkingScripts.park, ParkingScripts.unpark, ParkingScripts.list, Effects.markScript,
         AgentRuns.voteScript, ArchiveGate.locate,
         ArchiveGate.describe, CheckpointScripts.use, CheckpointScripts.schedule, CheckpointScripts.due,
         CheckpointScripts.expire, CheckpointScripts.unlist, CheckpointScripts.export, CapLedgers.reserve,

@@ -5,7 +5,7 @@ import subprocess
 from datetime import datetime, timezone
 
 import pytest
-from support import PATIENCE, holdfast, until_waiting, worker
+from support import PATIENCE, holdfast, store, until_waiting, worker
 
 import holdfast_agents as hf
 
@@ -153,6 +153,59 @@ def test_another_run_with_the_id_of_an_undo_does_not_count_as_that_undo(controls
     undo(controls, shelf, agent=name)
     id = controls.list(tool=f"undo {shelf.mail.name}").effects[0].run
     client.delete(id)
+    store("HDEL", f"rq:hf:run:{controls.list(tool=shelf.mail.name).effects[0].run}", "undos")
     hf.run_sync("other", lambda run: None, id=id)
     assert controls.list(agent=name, tool=shelf.mail.name).effects[0].state == "done"
     assert f"delete {id}" in undo(controls, shelf, tool=shelf.mail.name)["skipped"][0]["reason"]
+
+
+def test_the_run_of_an_effect_knows_of_its_undo(controls, client, name, shelf):
+    act(name, (shelf.mail, "sorry"))
+    undo(controls, shelf, agent=name)
+    client.delete(controls.list(tool=f"undo {shelf.mail.name}").effects[0].run)
+    (item,) = controls.plan_undo(agent=name).items
+    assert item.reason == "it was undone already"
+    with pytest.raises(hf.WrongState, match="an operator has undone"):
+        client.fork(item.effect.run, at=1)
+    client.fork(item.effect.run, at=0).cancel()
+
+
+@pytest.mark.parametrize("how", ["delete", "erase"])
+def test_the_run_of_an_undo_goes_with_the_run_of_its_effect(controls, client, name, shelf, how):
+    hf.run_sync(name, lambda run: shelf.mail("private"), id=name, thread=name)
+    undo(controls, shelf, agent=name)
+    id = controls.list(tool=f"undo {shelf.mail.name}").effects[0].run
+    client.delete(name) if how == "delete" else holdfast("agent", "erase", "--thread", name)
+    assert client.info(id) is None
+
+
+def test_an_undo_with_names_of_its_own_is_still_checked(controls, name):
+    restore = hf.tool(writes=f"{name}/log")(lambda: pytest.fail("the undo has overwritten a later write"))
+    put = hf.tool(name=name, writes=f"{name}/a", undo=restore)(lambda: None)
+    act(name, (put,))
+    act(f"{name}-other", (put,))
+    with worker(put):
+        report = controls.undo(controls.plan_undo(agent=name)).result(PATIENCE)
+    assert [one["reason"] for one in report["skipped"]] == ["its data has changed since"]
+
+
+def test_a_plan_promises_no_check_of_a_commutative_undo(controls, name):
+    subtract = hf.tool(writes=name, commutative=True)(lambda: None)
+    act(name, (hf.tool(name=name, writes=name, undo=subtract)(lambda: None),))
+    assert controls.plan_undo(agent=name).items[0].reason.startswith("without a check")
+
+
+def test_an_undo_that_no_call_fits_is_refused_when_it_is_declared(controls, name):
+    with pytest.raises(hf.Invalid, match="needs the argument result"):
+        hf.tool(name=name, undo=lambda order, result: None)(lambda order: None)
+
+
+def test_an_undo_gets_defaults_and_may_name_its_parameters_differently(controls, name):
+    got = []
+    pay = hf.tool(name=name, undo=lambda number, amount: got.append((number, amount)))(lambda order, cents=49: None)
+    act(name, (pay, 7))
+    with worker(pay):
+        controls.undo(controls.plan_undo(agent=name)).result(PATIENCE)
+    with pytest.raises(ZeroDivisionError):
+        hf.run_sync(name, lambda run: [pay(order=8), 1 / 0])
+    assert got == [(7, 49), (8, 49)]

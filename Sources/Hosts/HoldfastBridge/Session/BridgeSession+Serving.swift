@@ -39,6 +39,13 @@ extension BridgeSession {
             group.addTask {
                 repeat { _ = try? await runs.adoptOrphans() } while (try? await runtime.sleep(for: .seconds(2))) != nil
             }
+            if case let tools = try fields.texts("tools"), !tools.isEmpty {
+                group.addTask {
+                    repeat {
+                        try? await runs.effects.declare(tools: tools)
+                    } while (try? await runtime.sleep(for: Effects.declarationInterval)) != nil
+                }
+            }
             group.addTask {
                 var scheduler: CronScheduler = CronScheduler(client: runs.client, keys: runs.keys)
                 scheduler.logsEvents = false

@@ -210,6 +210,7 @@ extension ToolContext {
         if access?.isAgain == true { fields["again"] = true }
         fields["origin"] = origin?.json
         fields["started_in"] = startingCall?.json
+        fields["bounds"] = bounds?.json
         if rowCheck != nil { fields["count_rows"] = .string(RowCheck.statement) }
         fields["warning"] = access?.warning.map(JSONValue.string)
         if !values.secrets.isEmpty { fields["secrets"] = .texts(values.secrets.keys.sorted()) }

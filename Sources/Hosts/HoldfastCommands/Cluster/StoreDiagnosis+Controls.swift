@@ -11,6 +11,9 @@ extension StoreDiagnosis {
         for gap in (try? await AgentRuns(client, keys: .configured()).effects.gaps()) ?? [] {
             add(error: gap.problem.visible, gap.remedy)
         }
+        for bound in (try? await AgentRuns(client, keys: .configured()).effects.unmatched()) ?? [] {
+            add(warning: bound.problem.visible, bound.remedy)
+        }
         await client.close(grace: .zero)
     }
 }

@@ -7,7 +7,8 @@ struct EffectsCap: AsyncParsableCommand {
         commandName: "cap", abstract: "Bound calls or amounts across runs, or the rows of a transaction.",
         discussion: """
             A call beyond the cap waits for an operator: see 'holdfast agent approvals'. Without --sum and --rows the \
-            cap counts calls. It counts from now on. Setting it again with another bound keeps its total.
+            cap counts calls. It counts from now on. Setting it again with another bound keeps its total. A program \
+            that sets the same cap at its start cannot loosen it.
 
             Examples:
               holdfast effects cap writes --agent support --most 100 --within 1h
@@ -57,9 +58,10 @@ struct EffectsCap: AsyncParsableCommand {
     func run() async throws {
         let cap: EffectCap = try cap()
         let change: ControlChange = try await connection.withAgentRuns {
-            try await $0.effects.set(cap, by: ConnectionOptions.person)
+            try await $0.effects.set(cap, by: ConnectionOptions.person, isOperator: true)
         }
         try output.done("the cap \(name) allows \(cap.scope): \(cap.bound)", change.json)
+        if let old = change.previous { try output.remark("Until now it allowed \(old.scope): \(old.bound)") }
         try output.warn(change.warnings)
     }
 }

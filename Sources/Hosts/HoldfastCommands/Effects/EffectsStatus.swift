@@ -5,7 +5,7 @@ import HoldfastRuntime
 /// `holdfast effects status`
 struct EffectsStatus: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "Show the switches, and the caps with their totals.",
+        commandName: "status", abstract: "Show the switches with their held calls, and the caps with their totals.",
         discussion: """
             Examples:
               holdfast effects status
@@ -35,5 +35,6 @@ struct EffectsStatus: AsyncParsableCommand {
             for line in isEmpty ? [] : table.lines(Palette(for: .standard)) { try Output.standard.line(line) }
         }
         if status.heldRuns > 0 { try output.remark("The switches hold \(status.heldRuns.counted("run")).") }
+        if !status.held.isEmpty { try EffectsList.show(status.held, output) }
     }
 }

@@ -70,6 +70,9 @@ struct EffectsSwitch<Verb: SwitchVerb>: AsyncParsableCommand {
         if !change.inFlight.isEmpty, !output.json {
             try output.remark("\(change.inFlight.count.counted("effect")) had begun, and may still take effect:")
             try EffectsList.show(change.inFlight, output)
+        } else if !change.released.isEmpty, !output.json, !output.quiet {
+            try output.remark("This has released \(change.released.count.counted("held call")):")
+            try EffectsList.show(change.released, output)
         } else if Verb.setting != .allow {
             try output.remark("No such effect is in flight.")
         }

@@ -11,7 +11,7 @@ struct EffectsUndo: AsyncParsableCommand {
             undoes each effect once, the newest first. It skips an effect whose data has changed since. A worker \
             that has the tools must be running.
 
-            Exit status: 0 all is undone, 1 some effects were skipped, 75 the run has not ended yet.
+            Exit status: 0 all is undone, 1 some effects were skipped or have failed, 75 the run has not ended yet.
 
             Examples:
               holdfast effects undo --agent support --since 2h
@@ -76,15 +76,13 @@ struct EffectsUndo: AsyncParsableCommand {
     }
 
     private func show(_ end: RunEnd, of id: String) throws {
-        guard end.status == .completed, let report = try? JSONValue(text: end.text ?? "") else {
+        guard let report = UndoReport(end) else {
             throw CommandFailure("the run \(id) is \(end.status.rawValue): \(end.reason)")
         }
-        let skipped: [JSONValue] = report["skipped"]?.array ?? []
-        for one in skipped {
-            try output.remark("skipped \(one["id"]?.string ?? ""): \(one["reason"]?.string ?? "")")
+        for one in report.omitted {
+            try output.remark("\(one.isFailure ? "failed" : "skipped") \(one.id): \(one.reason)")
         }
-        try output.done("undone: \(report.texts("undone").count.counted("effect"))", report)
-        guard !skipped.isEmpty else { return }
-        throw CommandFailure("the run has skipped \(skipped.count.counted("effect"))")
+        try output.done("undone: \(report.undone.count.counted("effect"))", report.json)
+        if !report.omitted.isEmpty { throw CommandFailure("not all effects are undone: \(report.summary)") }
     }
 }

@@ -99,6 +99,7 @@ final class Write {
             link.ownTimeout = connections.runs.client.runtime.now.advanced(by: .seconds(seconds))
         }
         try await origin.begin(link, database: database)
+        step.outboxStarts?.reset()
 
         try await validation?.beforeFunction(link, database: database)
         let value: JSONValue = try await countingRows(link) { try await callFunction(link) }

@@ -242,7 +242,8 @@ extension CallExecutor {
         context.generation = call.generation
         if order.tool.effect != .pure {
             context.origin = state.calls.origin(of: index, in: run)
-            context.startingCall = state.request.map { StartingCall(key: context.idempotencyKey, in: $0) }
+            context.startingCall = state.request.map { StartingCall(key: context.idempotencyKey, order, in: $0) }
+            if order.tool.rules.undo != nil { context.outboxStarts = OutboxStarts() }
         }
         context.mayHaveActed = state.calls.mayHaveActed(index, order.tool)
         if state.calls.caller == .program { context.resultType = AttemptType() }
@@ -269,7 +270,8 @@ extension CallExecutor {
             let index: Int = end.attempt.context.index
             return try await pause(index, with: state.calls.question(about: excess, index, order))
         }
-        let type: JSONValue? = end.attempt.context.resultType?.value.map(mask.masked)
+        var type: JSONValue? = end.attempt.context.resultType?.value.map(mask.masked)
+        if let starts = end.attempt.context.outboxStarts { type = starts.added(to: type) }
         let stop: WallTime? = hasStopped(end.attempt) ? runtime.wallTime : nil
         let error = end.attempt.context.resultType?.error
         let toolError = error as? ToolError

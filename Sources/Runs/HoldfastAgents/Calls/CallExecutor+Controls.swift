@@ -14,8 +14,10 @@ extension CallExecutor {
     ) async throws(RunError) -> [AgentLoop.PlannedCall]? {
         guard !journal.controls.isEmpty, let request = state.request else { return attempts }
         var attempts: [AgentLoop.PlannedCall] = attempts
-        for (number, attempt) in attempts.enumerated() where attempt.tool.effect != .pure {
+        for (number, attempt) in attempts.enumerated() {
             let index: Int = attempt.context.index
+            attempts[number].context.bounds = ToolBounds(journal.controls, index, orders[index], state.calls, request)
+            if attempt.tool.effect == .pure { continue }
             var ruling: CallTable.ControlRuling = state.calls.ruling(
                 of: journal.controls, on: index, orders[index], in: request)
             if case .begin(let claims, let rowCheck) = ruling {
@@ -34,7 +36,7 @@ extension CallExecutor {
     func effectNote(of index: Int, _ order: CallOrder) -> EffectNote? {
         let isListed: Bool =
             order.tool.effect != .pure && !order.tool.rules.startsRun && !state.calls.isBookkeeping(index)
-        return isListed ? EffectNote(order) : nil
+        return isListed ? EffectNote(index, order, in: state.calls, mask: mask) : nil
     }
 
     /// Set if a transaction step was rolled back for good, because it has changed more rows than a cap allows.
@@ -105,7 +107,8 @@ extension CallExecutor {
             let until = runtime.wallTime.advanced(by: Self.longestHold)
             let blockage = Blockage(reason: reason, run: nil, until: until, obstacle: .hold)
             polled.markPolled(place)
-            try await pause(index, with: JournalEvent(.blocked(place, blockage)))
+            let note = EffectNote(index, order, in: state.calls, mask: mask)
+            try await pause(index, with: JournalEvent(.blocked(place, blockage), effect: note))
         case .record(let entry):
             guard try await journal.confirmControls(isHeld: false) else { return false }
             if case .ended(_, .failed(let message), _) = entry.event {

@@ -62,6 +62,7 @@ extension AgentRuns {
             try await store.settleTombstones()
             throw Self.notFound(run)
         }
+        for undo in record.status.isOver ? try await effects.undoRuns(of: run) : [] { try await delete(undo.id) }
         if record.status.isOver, let thread = record.thread { try await store.forget(run, in: thread) }
         let reply = try await store.remove(run)
         if reply.text != "ok", reply.text != "none" {

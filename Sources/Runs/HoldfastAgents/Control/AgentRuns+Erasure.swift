@@ -107,8 +107,9 @@ extension AgentRuns {
                 let page: RunPage = try await find(filter, before: cursor, limit: 500)
                 for run in page.runs.map(\.info) where seen.insert(run.id).inserted {
                     found.append(run)
-                    // Children inherit the context, but not the thread.
+                    // Children and undos inherit the context, but not the thread.
                     guard case .thread = owner else { continue }
+                    found += try await effects.undoRuns(of: run.id)
                     var children: RunFilter = RunFilter()
                     children.parent = run.id
                     filters.append(children)

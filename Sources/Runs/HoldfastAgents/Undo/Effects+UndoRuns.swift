@@ -10,25 +10,8 @@ extension Effects {
             guard let orders = try? JSONDecoder().decode([UndoOrder].self, from: Data(request.input.utf8)) else {
                 return RunEnd(.failed, reason: "the input is no plan: start an undo with 'holdfast effects undo'")
             }
-            let steps = await SerialSteps(driver)
-            var undone: [String] = []
-            var skipped: [JSONValue] = []
-            for order in orders {
-                var reason: String? = order.skipped
-                if reason == nil {
-                    guard let result = await steps.perform(step(for: order, by: request.startedBy)) else {
-                        return SerialSteps.halted
-                    }
-                    reason = result.reasonToSkip
-                }
-                guard let reason else {
-                    undone.append(order.effect)
-                    continue
-                }
-                skipped.append(["id": .string(order.effect), "tool": .string(order.tool), "reason": .string(reason)])
-            }
-            let report: JSONValue = ["undone": .texts(undone), "skipped": .array(skipped)]
-            return await steps.finish(RunEnd(.completed, reason: "completed", text: report.text))
+            var execution = UndoExecution(effects: self, steps: await SerialSteps(driver), by: request.startedBy ?? "")
+            return await execution.carryOut(orders)
         }
     }
 
@@ -51,7 +34,8 @@ extension Effects {
     private static func program(of undo: ToolUndo, named name: String, _ effect: JSONValue) -> RunProgram {
         RunProgram { driver, _ in
             var tool: AnyTool = undo.tool(effect["result"] ?? .null, name)
-            if !tool.rules.names.declaresNames { tool.rules.names.writes = effect.texts("names").map { "\($0)" } }
+            // The plan has promised that these names are checked.
+            tool.rules.names.writes += effect.texts("names").map { "\($0)" }
             let steps = await SerialSteps(driver)
             guard let result = await steps.perform(StepOrder(tool, effect["arguments"] ?? [:])) else {
                 return SerialSteps.halted
@@ -60,52 +44,11 @@ extension Effects {
             return await steps.finish(failure ?? RunEnd(.completed, reason: "completed"))
         }
     }
-
-    /// Starts or resumes the one run that undoes an effect, and waits for it.
-    private func step(for order: UndoOrder, by person: String?) -> StepOrder {
-        var tool = AnyTool.delegating(
-            name: "undo \(order.tool)", description: "", parameters: .verbatim(["type": "object"]),
-            effect: .unprotected(onUnknown: .fail)
-        ) { _, _ in
-            throw ToolWait.run(try await startUndo(order, by: person ?? ""))
-        }
-        tool.rules.startsRun = true
-        return StepOrder(tool, ["effect": .string(order.effect)])
-    }
-
-    private func startUndo(_ order: UndoOrder, by: String) async throws -> String {
-        let run: String = AgentRuns.run(ofCall: order.effect) ?? ""
-        var restored: [String: NameRead] = [:]
-        for (name, undo) in order.restoredBy {
-            restored[name] = try await effects(of: undo).first { $0.state == .done }?.writtenVersions[name]
-        }
-        guard let effect = try await effects(of: run).first(where: { $0.id == order.effect }), effect.state == .done,
-            let request = effect.undoRequest(restored: restored)
-        else { throw ToolError.refused("its run was deleted or has changed since the dry run") }
-        do throws(RunError) {
-            let known: RunInfo? = try await runs.info(effect.undoRun)
-            switch known?.status {
-            case nil: try await runs.start(request, id: effect.undoRun, by: by)
-            case _ where known?.agent != request.agent: break
-            case .failed?, .cancelled?, .stopped?: try await runs.reactivate(effect.undoRun, by: by)
-            default: break
-            }
-        } catch {
-            switch error {
-            case .otherRequest, .wrongState: break  // The run of another plan has been quicker.
-            default: throw error
-            }
-        }
-        guard try await runs.info(effect.undoRun)?.agent == request.agent else {
-            throw ToolError.refused("another run has the id of its undo: delete \(effect.undoRun), and undo it again")
-        }
-        return effect.undoRun
-    }
 }
 
 extension StepResult {
     /// Nil if the effect was undone.
-    fileprivate var reasonToSkip: String? {
+    var reasonToSkip: String? {
         if let conflict {
             return conflict.cause == .changed ? "its data has changed since" : "its data may have changed since"
         }

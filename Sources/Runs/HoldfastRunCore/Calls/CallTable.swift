@@ -127,6 +127,8 @@ package struct CallTable: Sendable {
     /// The tokens of the runs that calls have started.
     package private(set) var delegated: TokenUsage = TokenUsage()
     package private(set) var cancellation: String?
+    /// Whether an operator undoes the effect that has started the run.
+    private(set) var isCancelledByUndo: Bool = false
     package private(set) var reads: ReadSet = ReadSet()
     package private(set) var writes: OwnWrites = OwnWrites()
     private(set) var nearNames: NearNames = NearNames()
@@ -282,7 +284,9 @@ package struct CallTable: Sendable {
             change(place) {
                 ($0.stage, $0.details) = (.ended(outcome), details ?? CallDetails(mayHaveTakenEffect: true))
             }
-        case .cancelled(let reason, _): cancellation = reason
+        case .cancelled(let reason, let by):
+            cancellation = reason
+            isCancelledByUndo = by == UndoOrder.runName
         case .reopened: reopen(sparing: [])
         case .parked(_, let places): takeBack(places)
         case .created(let request):
@@ -344,6 +348,7 @@ package struct CallTable: Sendable {
     /// - Parameter spared: The calls that keep their failures and cancellations, because the code has gone on.
     mutating func reopen(sparing spared: Set<CallPlace>) {
         cancellation = nil
+        isCancelledByUndo = false
         guard var calls = steps.popLast() else { return }
         for index in calls.indices {
             let isSpared: Bool = spared.contains(CallPlace(step: steps.count + 1, index: index))

@@ -51,11 +51,12 @@ extension CallTable {
     package func ruling(
         of controls: EffectControls, on index: Int, _ order: CallOrder, in request: RunRequest
     ) -> ControlRuling {
-        // An operator has ordered an undo, and most likely while the switch is set. A framework's memory is no effect.
-        guard request.undoes == nil, !isBookkeeping(index) else { return .begin([], nil) }
+        // A framework's memory is no effect.
+        guard !isOrderedByOperator(in: request), !isBookkeeping(index) else { return .begin([], nil) }
         func applies(_ scope: EffectScope) -> Bool {
             // The effects of a child are judged in that run.
-            scope.matches(tool: order.tool.name, in: request) && (scope.tool != nil || !order.tool.rules.startsRun)
+            scope.matches(tools: order.toolNames, agents: order.tool.rules.origin.agents, in: request)
+                && (scope.tool != nil || !order.tool.rules.startsRun)
         }
         let switches: [EffectSwitch] = controls.switches.filter { applies($0.scope) }
         if let strictest = switches.max(by: { $0.setting.strictness < $1.setting.strictness }),
@@ -63,7 +64,8 @@ extension CallTable {
         {
             return ruling
         }
-        return ruling(of: controls.caps.filter { applies($0.scope) }, on: index, order, in: request.context)
+        return ruling(
+            of: controls.caps.filter { applies($0.scope) }, on: index, order, in: RunContext(request.effectContext))
     }
 
     /// The question for a call that the store has found beyond a cap.
@@ -80,6 +82,11 @@ extension CallTable {
         question.note = "\(excess.note) An approval covers no more than these."
         question.control = ControlQuestion(rows: excess.rows)
         return JournalEvent(.asked(place(index), question))
+    }
+
+    /// Whether the run's calls belong to an operator's undo, which most likely comes while a switch is set.
+    func isOrderedByOperator(in request: RunRequest) -> Bool {
+        InternalWork.includes(runNamed: request.agent) || isCancelledByUndo
     }
 
     /// Whether a framework's adapter makes the call for itself.
@@ -111,7 +118,7 @@ extension CallTable {
             let isWaived: Bool = facts.waived.contains(cap.waiver)
             do throws(EffectCap.Uncountable) {
                 if cap.measure != .rows {
-                    var claim: CapClaim = try cap.claim(arguments(of: index, order), context)
+                    var claim: CapClaim = try cap.claim(completeArguments(of: index, order), context)
                     claim.isWaived = isWaived
                     claims.append(claim)
                 } else if cap.scope.tool != nil, !order.tool.rules.countsRows {

@@ -61,8 +61,7 @@ public struct EffectCap: Sendable, Hashable {
             throw .invalid("the window of a cap must be 1 second to 400 days")
         }
         if measure == .rows, each != nil { throw .invalid("a cap on rows holds for one transaction: leave out 'each'") }
-        let arguments: [String] = [summed, each?.hasPrefix(Self.contextPrefix) == true ? nil : each].compactMap(\.self)
-        if scope.tool == nil, let argument = arguments.first {
+        if scope.tool == nil, let argument = argumentPaths.first {
             throw .invalid("name the tool that has the argument \(argument.excerpt), or write context.NAME in 'each'")
         }
         guard [summed, each].allSatisfy({ (1...200).contains($0?.utf8.count ?? 1) }) else {
@@ -70,7 +69,23 @@ public struct EffectCap: Sendable, Hashable {
         }
     }
 
-    private var summed: String? { if case .sum(let argument, _) = measure { argument } else { nil } }
+    /// The arguments that decide a call's share.
+    var argumentPaths: [String] {
+        [summed, each?.hasPrefix(Self.contextPrefix) == true ? nil : each].compactMap(\.self)
+    }
+
+    /// Whether this cap allows nothing that the other one forbids.
+    package func isAsTight(as other: EffectCap) -> Bool {
+        ledger(of: "") == other.ledger(of: "") && (measure == .rows) == (other.measure == .rows) && most <= other.most
+            && window ?? .zero >= other.window ?? .zero
+    }
+
+    /// The amount that an effect adds to the cap's sum. Nil if the cap has no sum.
+    package func amount(of effect: RecordedEffect) -> Double? {
+        summed == nil ? nil : (try? claim(effect.arguments, RunContext(effect.context)))?.amount
+    }
+
+    package var summed: String? { if case .sum(let argument, _) = measure { argument } else { nil } }
 
     /// Names the total of a group. A new limit or window keeps it. It holds no value, because those may be encrypted.
     package func ledger(of group: String) -> String {
@@ -105,7 +120,7 @@ public struct EffectCap: Sendable, Hashable {
         return CapClaim(cap: self, ledger: ledger(of: group), amount: amount)
     }
 
-    private static func argument(_ path: String, in arguments: JSONValue) -> JSONValue? {
+    static func argument(_ path: String, in arguments: JSONValue) -> JSONValue? {
         arguments.given(path) ?? path.split(separator: ".").reduce(Optional(arguments)) { $0?.given(String($1)) }
     }
 }

@@ -5,6 +5,8 @@ public struct EffectControls: Sendable, Hashable {
 
     public package(set) var switches: [EffectSwitch] = []
     public package(set) var caps: [EffectCap] = []
+    /// The names of the caps that an operator has set. A program can tighten these, and cannot loosen them.
+    package var operatorsCaps: Set<String> = []
     /// Grows with each change, so that controls which return to an earlier state get another digest.
     package var revision: Int64 = 0
     /// Stands for the stored text. It is empty if there is none.
@@ -21,6 +23,7 @@ public struct EffectControls: Sendable, Hashable {
             throw .damaged("the switches and caps of the store cannot be read")
         }
         self.revision = revision
+        operatorsCaps = Set(json.texts("operators"))
         digest = Self.digest(of: text)
         switches = try (json["switches"]?.array ?? []).map(EffectSwitch.init(stored:))
         caps = try (json["caps"]?.array ?? []).map { cap throws(RunError) in try EffectCap(cap) }
@@ -29,7 +32,7 @@ public struct EffectControls: Sendable, Hashable {
     package var text: String {
         let json: JSONValue = [
             "revision": .integer(revision), "switches": .array(switches.map(\.json)),
-            "caps": .array(caps.map { .object($0.members) }),
+            "caps": .array(caps.map { .object($0.members) }), "operators": .texts(operatorsCaps.sorted()),
         ]
         return json.text
     }

@@ -22,9 +22,19 @@ public struct EffectScope: Sendable, Hashable, CustomStringConvertible {
         return parts.isEmpty ? "everything" : parts.joined(separator: ", ")
     }
 
-    package func matches(tool name: String, in request: RunRequest) -> Bool {
-        (tool ?? name) == name && agent.map(request.agents.contains) != false
-            && context.allSatisfy { request.context.values[$0.key] == $0.value }
+    /// - Parameter agents: See ``EffectOrigin/agents``.
+    package func matches(tools: [String], agents: [String], in request: RunRequest) -> Bool {
+        tool.map(tools.contains) != false && matches(agents: agents, in: request)
+    }
+
+    /// Leaves the tool out.
+    func matches(agents: [String], in request: RunRequest) -> Bool {
+        agent.map((request.agents + agents).contains) != false
+            && context.allSatisfy { request.effectContext[$0.key] == $0.value }
+    }
+
+    package func matches(_ effect: RecordedEffect) -> Bool {
+        matches(tools: effect.note.toolNames, agents: effect.note.agents, in: effect.request)
     }
 
     /// Whether every effect of the other scope belongs to this one too.

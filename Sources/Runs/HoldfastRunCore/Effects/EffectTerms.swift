@@ -9,6 +9,8 @@ package struct EffectTerms: Sendable {
     private static let mostTools: Int = 32
 
     private var agents: [String] = []
+    /// The terms of the context values that only the run's starter has.
+    private var context: [String] = []
     /// The term of each tool, by its name.
     private var tools: [String: String] = [:]
     private var hasOtherTools: Bool = false
@@ -21,23 +23,26 @@ package struct EffectTerms: Sendable {
 
     package static func term(ofAgent name: String) -> String { "agent:\(name)" }
 
+    package static func term(ofContext name: String, _ value: String) -> String { "context:\(name)=\(value)" }
+
     package var terms: [String] {
         guard !tools.isEmpty else { return [] }
         return [Self.any] + agents.map(Self.term(ofAgent:)) + tools.values + (hasOtherTools ? [Self.otherTools] : [])
-            + (openCalls.isEmpty ? [] : [Self.open])
+            + (openCalls.isEmpty ? [] : [Self.open]) + context
     }
 
     package mutating func apply(_ event: RunEvent, _ note: EffectNote?) {
         switch event {
-        case .created(let request): agents = request.agents
+        case .created(let request):
+            agents = request.agents
+            context = request.effectContext.filter { request.context.values[$0.key] == nil }.map(
+                Self.term(ofContext:_:))
         case .called(let place, _):
             guard let note else { return }
             openCalls.insert(place)
-            guard tools[note.tool] == nil else { return }
-            if tools.count < Self.mostTools {
-                tools[note.tool] = Self.term(ofTool: note.tool)
-            } else {
-                hasOtherTools = true
+            agents += note.agents.filter { !agents.contains($0) }
+            for name in note.toolNames where tools[name] == nil {
+                if tools.count < Self.mostTools { tools[name] = Self.term(ofTool: name) } else { hasOtherTools = true }
             }
         case .ended(let place, _, _): openCalls.remove(place)
         case .finished: openCalls = []

@@ -12,20 +12,22 @@ public struct RecordedEffect: Sendable, Hashable {
         case unknown
         /// Its workflow or an operator has undone it.
         case undone
+        /// A switch keeps the call from beginning. Only the status of the switches has such calls.
+        case held
     }
 
     public let run: String
     public let place: CallPlace
     /// The agent or the workflow of its run.
     public var agent: String { request.agent }
-    /// The values of its run's context.
-    public var context: [String: String] { request.context.values }
+    /// The values of its run's context, and of the runs that have started that run.
+    public var context: [String: String] { request.effectContext }
     public var tool: String { note.tool }
     /// When its last attempt began.
     public internal(set) var time: WallTime
-    /// As a person may have changed them.
+    /// As its function has got them.
     public internal(set) var arguments: JSONValue
-    /// In an agent of a framework, what the model has got.
+    /// As its function has returned it. For a framework's tool without `@hf.tool`, what the model has got.
     public internal(set) var result: JSONValue?
     public package(set) var state: State = .inFlight
     /// The people who have permitted it.
@@ -40,6 +42,14 @@ public struct RecordedEffect: Sendable, Hashable {
     var observation: CallObservation?
     /// Whether its own run undoes it if that fails or is cancelled, and has not completed.
     var isUndoneByRun: Bool = false
+    /// Whether ``result`` is only what a model has read.
+    var hasShownResult: Bool = false
+    /// The runs that the call says it has started. They may still be in an outbox, or gone.
+    package var reportedRuns: [String] = []
+    /// Whether the call has done nothing but start runs.
+    var onlyStarts: Bool = false
+    /// Set once an operator's undo has begun.
+    package var undoMark: UndoMark?
 
     /// `RUN:STEP:INDEX`, the idempotency key of the call.
     public var id: String { "\(run):\(place)" }
@@ -83,7 +93,7 @@ extension RecordedEffect {
             case .called(let place, _):
                 guard let note = entry.effect, let wanted = calls.wanted(at: place) else { continue }
                 if effects[place] != nil { doubted.insert(place) }
-                let arguments: JSONValue = edits[place] ?? (try? JSONValue(text: wanted.givenArguments)) ?? .null
+                let arguments: JSONValue = note.arguments ?? edits[place] ?? wanted.parsedArguments
                 effects[place] = RecordedEffect(
                     run: run, place: place, time: entry.at, arguments: arguments, approvers: approvers[place] ?? [],
                     request: request, note: note, created: first.at)
@@ -96,7 +106,7 @@ extension RecordedEffect {
                 }
                 if case .settle(let result) = decision.verdict { effects[place]?.succeed(with: result) }
             case .ended(let place, .succeeded(let result), _) where entry.details?.isRolledBack != true:
-                effects[place]?.succeed(with: result)
+                effects[place]?.succeed(with: result, entry.details?.type)
             case .ended(let place, .unknown, _), .retrying(let place, _, _, _): effects[place]?.state = .unknown
             case .ended(let place, let outcome, _):
                 if case .failed = outcome, entry.details?.mayHaveTakenEffect == true {
@@ -126,10 +136,38 @@ extension RecordedEffect {
         }
     }
 
-    private mutating func succeed(with result: JSONValue) {
-        state = FrameworkValues.isToolError(result) ? .unknown : .done
-        self.result = FrameworkValues.toolResult(result) ?? result
+    /// The calls of a run that a switch holds.
+    package static func held(in entries: [RunEntry], of run: String) -> [RecordedEffect] {
+        guard let first = entries.first, case .created(let request) = first.event else { return [] }
+        let calls = CallTable(entries)
+        var held: [CallPlace: RecordedEffect] = [:]
+        for entry in entries {
+            guard case .blocked(let place, _) = entry.event, let wanted = calls.wanted(at: place),
+                calls[place].outcome == nil, calls[place].blockage?.isHeld == true,
+                let note = entry.effect ?? EffectNote(stored: ["tool": .string(wanted.tool)])
+            else { continue }
+            held[place] = RecordedEffect(
+                run: run, place: place, time: held[place]?.time ?? entry.at,
+                arguments: note.arguments ?? calls[place].edited ?? wanted.parsedArguments, state: .held,
+                request: request, note: note, created: first.at)
+        }
+        return held.values.sorted { $0.place < $1.place }
     }
+
+    /// - Parameter facts: What a client has reported beside the result.
+    private mutating func succeed(with stored: JSONValue, _ facts: JSONValue? = .none) {
+        state = FrameworkValues.isToolError(stored) ? .unknown : .done
+        let shown: JSONValue? = FrameworkValues.toolResult(stored)
+        result = [facts?["returned"], stored["$found"], shown, stored].lazy.compactMap(\.self).first
+        hasShownResult = shown != nil && facts?["returned"] == nil
+        arguments = facts?["arguments"] ?? arguments
+        reportedRuns = facts?.texts(OutboxStarts.member) ?? []
+        onlyStarts = facts?["only_starts"] == true
+    }
+}
+
+extension ToolCall {
+    fileprivate var parsedArguments: JSONValue { (try? JSONValue(text: givenArguments)) ?? .null }
 }
 
 extension CallTable {

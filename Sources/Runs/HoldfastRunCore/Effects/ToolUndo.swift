@@ -1,7 +1,7 @@
 /// Takes back a call of a tool, when its workflow fails or an operator asks with `Effects.undo(_:by:)`.
 ///
 /// The undo gets the arguments and the context values of the call, but no secrets. Unless it has names of its own, it
-/// writes those that the call wrote.
+/// writes those that the call wrote. For an operator it writes both.
 public struct ToolUndo: Sendable {
     /// Makes the tool that undoes a call, from the call's result and the name of its tool.
     package let tool: @Sendable (JSONValue, String) -> AnyTool

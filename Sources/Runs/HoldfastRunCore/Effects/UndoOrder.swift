@@ -15,6 +15,10 @@ package struct UndoOrder: Sendable, Hashable, Codable {
     /// For a name that the next effect has written too: the run that undoes that one. It leaves the name as this effect
     /// has left it, but with another version.
     package var restoredBy: [String: String] = [:]
+    /// The started runs that must end first. Nil in a plan of release 0.5.0, which has one step for each effect.
+    package var cancels: [String]?
+    /// The effects of started runs that the plan undoes before this one.
+    package var parts: [String]?
 }
 
 extension RecordedEffect {
@@ -27,7 +31,7 @@ extension RecordedEffect {
             "names": .texts(writtenVersions.keys.sorted()),
         ]
         var undo = RunRequest(agent: "\(UndoOrder.runName)/\(name)", input: input.text, settings: request.settings)
-        undo.context = RunContext(context)
+        undo.context = RunContext(request.context.values)
         undo.undoes = id
         undo.isInternal = true
         guard !note.isCommutative else { return undo }

@@ -15,6 +15,7 @@ public struct UndoPlan: Sendable, Hashable {
     public struct Item: Sendable, Hashable {
         public let effect: RecordedEffect
         public let action: Action
+        fileprivate let started: StartedRuns
     }
 
     /// The run of an undo replays its journal after each effect.
@@ -25,13 +26,24 @@ public struct UndoPlan: Sendable, Hashable {
     /// Stands for this plan. It is also the id of the run that carries it out.
     public let id: String
 
-    /// - Parameter attempts: When each ``RecordedEffect/undoRun`` that exists has last changed. So a second try
-    ///   is another plan.
-    package init(_ effects: [RecordedEffect], attempts: [String: WallTime]) {
-        let ordered: [RecordedEffect] = effects.sorted { ($0.time, $0.run, $0.place) > ($1.time, $1.run, $1.place) }
-        items = ordered.map { Item(effect: $0, action: $0.undoAction) }
+    /// - Parameters:
+    ///   - started: By the ids of the effects. The plan also gets the effects of these runs that need an undo.
+    ///   - attempts: When each ``RecordedEffect/undoRun`` that exists has last changed. So a second try is another plan.
+    package init(_ effects: [RecordedEffect], started: [String: StartedRuns], attempts: [String: WallTime]) {
+        var all: [String: Item] = [:]
+        var open = effects
+        while let effect = open.popLast() {
+            guard all[effect.id] == nil else { continue }
+            let runs = started[effect.id] ?? StartedRuns()
+            let reason = effect.reasonToSkip ?? runs.obstacle
+            let action: Action = reason.map(Action.skip) ?? (effect.needsNoWarning ? .undo : .undoUnchecked)
+            all[effect.id] = Item(effect: effect, action: action, started: reason == nil ? runs : StartedRuns())
+            if reason == nil { open += runs.toUndo }
+        }
+        items = all.values.sorted { $0.rank > $1.rank }
         let parts: [String] = items.map {
             "\($0.effect.undoRun) \($0.word) \(attempts[$0.effect.undoRun]?.microseconds ?? 0)"
+                + $0.started.toCancel.map { " \($0)" }.joined()
         }
         id = UndoOrder.idPrefix + RunNames.digest(parts.joined(separator: "\n")).prefix(12)
     }
@@ -62,6 +74,8 @@ public struct UndoPlan: Sendable, Hashable {
         return items.map { item in
             let effect: RecordedEffect = item.effect
             var order = UndoOrder(effect: effect.id, tool: effect.tool, skipped: item.skipReason)
+            order.cancels = item.started.toCancel
+            order.parts = item.started.toUndo.map(\.id)
             guard let write = effect.observation?.write else { return order }
             for name in write.before.keys {
                 if let next = later[name], next.observation?.write?.before[name]?.matches(write.after) == true {
@@ -75,6 +89,11 @@ public struct UndoPlan: Sendable, Hashable {
 }
 
 extension UndoPlan.Item {
+    /// The last attempt of a call may come after the effects of a run that an earlier attempt has started.
+    fileprivate var rank: (WallTime, Int, String, CallPlace) {
+        (started.effects.map(\.time).reduce(effect.time, min), -started.effects.count, effect.run, effect.place)
+    }
+
     var skipReason: String? { if case .skip(let reason) = action { reason } else { nil } }
 
     package var verb: String { skipReason == nil ? "undo" : "skip" }
@@ -89,21 +108,32 @@ extension UndoPlan.Item {
 
     /// The rest of the action, for people.
     package var remark: String {
-        skipReason ?? (action == .undo ? "unless its data has changed" : "cannot tell whether its data has changed")
+        if let skipReason { return skipReason }
+        var parts = [action == .undo ? "unless its data has changed" : "cannot tell whether its data has changed"]
+        if effect.note.isCommutative { parts = ["without a check, because its changes are commutative"] }
+        if !started.toCancel.isEmpty { parts.append("first cancels \(started.toCancel.joined(separator: ", "))") }
+        if effect.hasShownResult { parts.append("its undo gets the result as the model has read it") }
+        return parts.joined(separator: "; ")
     }
 }
 
 extension RecordedEffect {
-    fileprivate var undoAction: UndoPlan.Action {
+    /// Why an operator cannot undo the effect, whatever runs it has started.
+    var reasonToSkip: String? {
         switch state {
-        case .undone: return .skip(reason: "it was undone already")
-        case .inFlight: return .skip(reason: "it has not ended")
-        case .unknown: return .skip(reason: "nobody knows whether it has taken effect")
+        case .undone: return "it was undone already"
+        case .inFlight, .held: return "it has not ended"
+        case .unknown where undoMark != nil: return "its undo had begun, and the run \(undoRun) is deleted"
+        case .unknown: return "nobody knows whether it has taken effect"
         case .done: break
         }
-        guard hasUndo else { return .skip(reason: "its tool has no undo") }
-        if isUndoneByRun { return .skip(reason: "its run would undo it again: cancel that run, or let it complete") }
+        guard hasUndo else { return "its tool has no undo" }
+        return isUndoneByRun ? "its run would undo it again: cancel that run, or let it complete" : nil
+    }
+
+    /// Whether its undo is checked against its data, or is right without that.
+    fileprivate var needsNoWarning: Bool {
         let hasStrictTags: Bool = observation?.writtenTags.keys.contains { $0.hasPrefix(StrictRule.prefix) } == true
-        return note.isCommutative || hasStrictTags || !writtenVersions.isEmpty ? .undo : .undoUnchecked
+        return note.isCommutative || hasStrictTags || !writtenVersions.isEmpty
     }
 }

@@ -34,7 +34,7 @@ public struct RunEntry: Sendable, Hashable {
         details = if case .ended = event { CallDetails(stored: json) } else { nil }
         omittedBytes = json["omitted"]?.integer.map { Int($0) }
         runKind = if case .begun = event { RunKind(stored: json["runKind"]) } else { nil }
-        effect = if case .called = event { EffectNote(stored: json["effect"]) } else { nil }
+        effect = EffectNote(stored: json["effect"])
     }
 
     /// The event with its details, as a JSON object.

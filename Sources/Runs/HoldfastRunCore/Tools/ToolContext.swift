@@ -32,6 +32,9 @@ public struct ToolContext: Sendable, Hashable {
     package var origin: CallOrigin?
     /// Set with ``origin``, for the runs that the attempt starts.
     package var startingCall: StartingCall?
+    package var bounds: ToolBounds?
+    /// Set if the tool has an undo.
+    package var outboxStarts: OutboxStarts?
     /// Set if a cap limits the rows of the attempt's transaction.
     package var rowCheck: RowCheck?
     /// Set for an attempt in a durable run.

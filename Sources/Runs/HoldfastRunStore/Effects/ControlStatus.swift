@@ -6,6 +6,8 @@ public struct ControlStatus: Sendable, Hashable {
     public let totals: [String: Double]
     /// How many runs wait because of a switch.
     public let heldRuns: Int
+    /// The held calls of up to 200 of these runs, the oldest first.
+    public let held: [RecordedEffect]
     /// Say where the switches and caps do not hold.
     public let warnings: [String]
 
@@ -15,7 +17,7 @@ public struct ControlStatus: Sendable, Hashable {
         }
         return [
             "switches": .array(switches.map(\.json)), "caps": .array(list), "held_runs": .integer(Int64(heldRuns)),
-            "warnings": .texts(warnings),
+            "warnings": .texts(warnings), "held": .array(held.map(\.json)),
         ]
     }
 }
@@ -26,6 +28,15 @@ public struct ControlChange: Sendable, Hashable {
     public var inFlight: [RecordedEffect] = []
     /// Name each part of the scope that matches nothing, and each worker that would ignore the change.
     public var warnings: [String]
+    /// The held calls that `allow` has released, of up to 200 runs.
+    public var released: [RecordedEffect] = []
+    /// The cap that had the same name before, if it was another one.
+    public var previous: EffectCap?
 
-    package var json: JSONValue { ["in_flight": .array(inFlight.map(\.json)), "warnings": .texts(warnings)] }
+    package var json: JSONValue {
+        [
+            "in_flight": .array(inFlight.map(\.json)), "warnings": .texts(warnings),
+            "released": .array(released.map(\.json)), "previous": previous.map { .object($0.members) } ?? .null,
+        ]
+    }
 }

@@ -15,14 +15,14 @@ public struct EffectFilter: Sendable, Hashable {
     }
 
     func matches(_ effect: RecordedEffect) -> Bool {
-        scope.matches(tool: effect.tool, in: effect.request) && since.map { effect.time >= $0 } != false
+        scope.matches(effect) && since.map { effect.time >= $0 } != false
             && until.map { effect.time < $0 } != false
     }
 
     /// Finds the runs that may have such effects. The index knows the effects of a run up to its last change of status.
     var runFilter: RunFilter {
         var filter = RunFilter()
-        filter.context = scope.context
+        filter.furtherTerms = scope.context.map(EffectTerms.term(ofContext:_:)).map { [$0, "effect:\($0)"] }
         // The index has whole milliseconds.
         filter.since = since.map { WallTime(microseconds: $0.microseconds - 1000) }
         let groups: [[String]] = [
@@ -36,7 +36,6 @@ public struct EffectFilter: Sendable, Hashable {
     /// Finds the runs whose effects the index may not know yet.
     var runningFilter: RunFilter {
         var filter = RunFilter()
-        filter.context = scope.context
         filter.statuses = [.running]
         return filter
     }

@@ -72,8 +72,20 @@ extension Effects {
         return found
     }
 
-    package func effects(of run: String) async throws(RunError) -> [RecordedEffect] {
-        RecordedEffect.all(in: try await runs.store.holding(run).entries(of: run), of: run)
+    /// - Parameter isWhole: Whether to read all of very large results.
+    package func effects(of run: String, isWhole: Bool = false) async throws(RunError) -> [RecordedEffect] {
+        let store = try await runs.store.holding(run)
+        var entries = try await store.entries(of: run)
+        if isWhole { entries = try await store.completed(entries, of: run) }
+        var effects = RecordedEffect.all(in: entries, of: run)
+        guard effects.contains(where: \.hasUndo), let marks = try await store.record(of: run)?.undos else {
+            return effects
+        }
+        for index in effects.indices {
+            effects[index].undoMark = marks[effects[index].place.description]
+            if effects[index].undoMark == .done { effects[index].state = .undone }
+        }
+        return effects
     }
 
     /// The next runs to read, and the place after them.
@@ -89,7 +101,7 @@ extension Effects {
     }
 
     /// Adds what other runs know about the effects.
-    private func completed(_ found: [RecordedEffect]) async throws(RunError) -> [RecordedEffect] {
+    package func completed(_ found: [RecordedEffect]) async throws(RunError) -> [RecordedEffect] {
         var effects: [RecordedEffect] = found
         for first in stride(from: 0, to: effects.count, by: 50) {
             let range: Range<Int> = first..<min(first + 50, effects.count)
@@ -98,17 +110,24 @@ extension Effects {
             let started: [ListedRun] = try await allRuns(matching: filter)
             let undos: [ListedRun] = try await runs.listed(effects[range].filter(\.hasUndo).map(\.undoRun))
                 .filter { InternalWork.includes(runNamed: $0.info.agent) }
-            let undone = Set(undos.filter { $0.info.status == .completed }.map(\.info.id))
+            let statuses = Dictionary(undos.map { ($0.info.id, $0.info.status) }) { $1 }
             for index in range {
                 let term: String = "call:\(effects[index].id)"
                 effects[index].startedRuns = started.filter { $0.has(term) }.map(\.info.id).sorted()
-                if undone.contains(effects[index].undoRun) { effects[index].state = .undone }
+                // The run of a plan sets a mark only after the undo's own run has got that far.
+                switch statuses[effects[index].undoRun] {
+                case .completed?:
+                    effects[index].state = .undone
+                    effects[index].undoMark = .done
+                case nil where effects[index].undoMark == .begun: effects[index].state = .unknown
+                default: break
+                }
             }
         }
         return effects
     }
 
-    private func allRuns(matching filter: RunFilter) async throws(RunError) -> [ListedRun] {
+    func allRuns(matching filter: RunFilter) async throws(RunError) -> [ListedRun] {
         var found: [ListedRun] = []
         var cursor: String?
         repeat {

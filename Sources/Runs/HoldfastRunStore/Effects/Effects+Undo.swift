@@ -26,6 +26,7 @@ extension Effects {
 
     /// Starts the run that undoes each effect of a plan once, from the newest to the oldest. Switches and caps do not
     /// hold it. Its result is JSON with the ids of the `undone` effects, and the `skipped` ones with their reasons.
+    /// Those of them whose undo went wrong have `failed`.
     ///
     /// - Returns: the id of that run, which is ``UndoPlan/id``. The same plan starts it only once.
     /// - Throws: ``RunError``
@@ -60,9 +61,54 @@ extension Effects {
     }
 
     private func plan(_ effects: [RecordedEffect]) async throws(RunError) -> UndoPlan {
-        let tried: [ListedRun] = try await runs.listed(effects.filter(\.hasUndo).map(\.undoRun))
-        let times: [String: WallTime] = Dictionary(tried.map { ($0.info.id, $0.info.updated) }) { $1 }
-        return UndoPlan(effects, attempts: times)
+        var started: [String: StartedRuns] = [:]
+        var undoRuns: [String] = []
+        var open = effects
+        while let effect = open.popLast() {
+            guard effect.hasUndo, started[effect.id] == nil else { continue }
+            undoRuns.append(effect.undoRun)
+            started[effect.id] = try await startedRuns(of: effect)
+            open += started[effect.id]?.effects ?? []
+        }
+        let times = Dictionary(try await runs.listed(undoRuns).map { ($0.info.id, $0.info.updated) }) { $1 }
+        let plan = UndoPlan(effects, started: started, attempts: times)
+        try Self.check(count: plan.items.count)
+        return plan
+    }
+
+    /// - Parameter effect: It must be ``completed(_:)``.
+    package func startedRuns(of effect: RecordedEffect) async throws(RunError) -> StartedRuns {
+        var found = StartedRuns()
+        var seen: Set<String> = [effect.run]
+        var open: [String] = []
+        func follow(_ effect: RecordedEffect) async throws(RunError) {
+            open += effect.startedRuns
+            for id in effect.reportedRuns where !effect.startedRuns.contains(id) {
+                let first = try await runs.store.holding(id).entries(of: id, after: 0, limit: 1).first
+                if first == nil { found.missing.append(id) }
+                // The relay may have started it just now. A run that existed before the call is no part of the effect.
+                if case .created(let request)? = first?.event, request.startedIn?.key == effect.id { open.append(id) }
+            }
+        }
+        try await follow(effect)
+        while let id = open.popLast(), !found.isIncomplete {
+            // The status comes first, so that a run which counts as ended has no further effects.
+            guard seen.insert(id).inserted, let info = try await runs.info(id) else { continue }
+            found.isIncomplete = seen.count > StartedRuns.most + 1
+            if !info.status.isOver {
+                found.live.insert(id)
+                if info.parent.map(found.live.contains) != true { found.toCancel.append(id) }
+            }
+            for inner in try await completed(effects(of: id)) {
+                found.effects.append(inner)
+                try await follow(inner)
+            }
+            var children = RunFilter()
+            children.parent = id
+            open += try await allRuns(matching: children).map(\.info.id) + [try await runs.latest(of: id)]
+        }
+        found.toCancel.sort()
+        return found
     }
 
     private static func check(count: Int) throws(RunError) {

@@ -23,29 +23,50 @@ public struct Effects: Sendable {
         guard reason.utf8.count <= 1000 else { throw .invalid("the reason of a switch has at most 1000 bytes") }
         let new = EffectSwitch(setting, scope, reason: reason, by: by, at: runs.client.runtime.wallTime)
         var wasSet: Bool = false
+        let released: [RecordedEffect] = setting == .allow ? try await released(byAllowing: scope) : []
         let controls: EffectControls = try await change(.setSwitch, by: by, scope.facts + ["setting": setting.rawValue])
         {
             wasSet = $0.switches.contains { $0.scope == scope }
             $0.switches = $0.switches.filter { $0.scope != scope } + (setting == .allow ? [] : [new])
         }
-        guard setting == .allow else {
-            return ControlChange(
-                inFlight: try await inFlight(in: scope), warnings: try await warnings(about: scope))
-        }
+        guard setting == .allow else { return try await report(on: scope) }
         let remaining: [EffectSwitch] = controls.switches.filter { $0.scope.covers(scope) || scope.covers($0.scope) }
         let others: [String] = remaining.map { "the switch for \($0.scope) is still set to \($0.setting.rawValue)" }
-        return ControlChange(warnings: (wasSet ? [] : ["there was no switch for \(scope)"]) + others)
+        return ControlChange(
+            warnings: (wasSet ? [] : ["there was no switch for \(scope)"]) + others, released: released)
+    }
+
+    /// What an operator must know about a switch that is set.
+    package func report(on scope: EffectScope) async throws(RunError) -> ControlChange {
+        ControlChange(inFlight: try await inFlight(in: scope), warnings: try await warnings(about: scope))
     }
 
     /// Sets a cap. It counts the calls that begin from now on.
+    ///
+    /// A program may call this at each start. If an operator has set a cap of this name, with the command or through
+    /// the gateway, that one stays unless this one is as tight. A warning then says so.
     /// - Throws: ``RunError``
     @discardableResult
     public func set(_ cap: EffectCap, by: String = "") async throws(RunError) -> ControlChange {
+        try await set(cap, by: by, isOperator: false)
+    }
+
+    package func set(_ cap: EffectCap, by: String, isOperator: Bool) async throws(RunError) -> ControlChange {
         try cap.check()
-        _ = try await change(.setCap, by: by, cap.scope.facts + ["cap": cap.name, "bound": cap.bound]) {
+        var previous: EffectCap?
+        let controls = try await change(.setCap, by: by, cap.scope.facts + ["cap": cap.name, "bound": cap.bound]) {
+            previous = $0.caps.first { $0.name == cap.name }
+            if !isOperator, $0.operatorsCaps.contains(cap.name), previous.map(cap.isAsTight) == false { return }
             $0.caps = $0.caps.filter { $0.name != cap.name } + [cap]
+            if isOperator { $0.operatorsCaps.insert(cap.name) } else { $0.operatorsCaps.remove(cap.name) }
         }
-        return ControlChange(warnings: try await warnings(about: cap.scope))
+        if let previous, !controls.caps.contains(cap) {
+            let warning =
+                "the cap \(cap.name) stays at \(previous.bound), as an operator has set it: to allow \(cap.bound), "
+                + "use 'holdfast effects cap'"
+            return ControlChange(warnings: [warning], previous: previous)
+        }
+        return ControlChange(warnings: try await warnings(about: cap.scope), previous: previous == cap ? nil : previous)
     }
 
     /// Removes a cap. The questions that it has caused stay open.
@@ -57,6 +78,7 @@ public struct Effects: Sendable {
         _ = try await change(.removeCap, by: by, ["cap": name]) {
             wasSet = $0.caps.contains { $0.name == name }
             $0.caps.removeAll { $0.name == name }
+            $0.operatorsCaps.remove(name)
         }
         return wasSet
     }
@@ -64,14 +86,20 @@ public struct Effects: Sendable {
     /// - Throws: ``RunError``
     public func status() async throws(RunError) -> ControlStatus {
         let controls: EffectControls = try await store.first.storedControls()
+        let counts: [Int] = try await store.partitions.gather { part throws(RunError) in try await part.heldRuns() }
+        return ControlStatus(
+            switches: controls.switches, caps: controls.caps, totals: try await totals(of: controls.caps),
+            heldRuns: counts.reduce(0, +), held: try await held(),
+            warnings: try await gapWarnings() + unmatched().map(\.problem))
+    }
+
+    /// See ``ControlStatus/totals``.
+    package func totals(of caps: [EffectCap]) async throws(RunError) -> [String: Double] {
         var totals: [String: Double] = [:]
-        for cap in controls.caps where cap.each == nil {
+        for cap in caps where cap.each == nil {
             totals[cap.name] = try await CapLedgers(store).total(of: cap, group: "")
         }
-        let held: [Int] = try await store.partitions.gather { part throws(RunError) in try await part.heldRuns() }
-        return ControlStatus(
-            switches: controls.switches, caps: controls.caps, totals: totals, heldRuns: held.reduce(0, +),
-            warnings: try await gapWarnings())
+        return totals
     }
 
     /// Where the switches and caps do not hold.
@@ -107,18 +135,16 @@ public struct Effects: Sendable {
             }
             new.revision += 1
             guard try await store.first.replace(old, with: new) else { continue }
-            if action != .removeCap || new.caps != old.caps { Audit.record(action, run: nil, by: by, facts) }
+            if action == .setSwitch || new.caps != old.caps { Audit.record(action, run: nil, by: by, facts) }
             _ = try await store.partitions.concurrentMap { part throws(RunError) in try await part.followControls() }
             return new
         }
     }
 
     /// A misspelt name would leave the operator with a switch that stops nothing.
-    private func warnings(about scope: EffectScope) async throws(RunError) -> [String] {
+    package func warnings(about scope: EffectScope) async throws(RunError) -> [String] {
         var warnings: [String] = []
-        if let tool = scope.tool, try await !hasRuns(EffectFilter(EffectScope(tool: tool)).runFilter) {
-            warnings.append("no stored run has had an effect of a tool named \(tool)")
-        }
+        if let tool = scope.tool, let doubt = try await doubt(aboutTool: tool) { warnings.append(doubt) }
         if let agent = scope.agent, try await !knows(agent: agent) {
             warnings.append("no stored run belongs to an agent or a workflow named \(agent)")
         }
@@ -136,11 +162,11 @@ public struct Effects: Sendable {
 
     package func knows(agent: String) async throws(RunError) -> Bool {
         var filter = RunFilter()
-        filter.agents = [agent]
+        filter.furtherTerms = [["agent:\(agent)", "effect:\(EffectTerms.term(ofAgent: agent))"]]
         return try await hasRuns(filter)
     }
 
-    private func hasRuns(_ filter: RunFilter) async throws(RunError) -> Bool {
+    func hasRuns(_ filter: RunFilter) async throws(RunError) -> Bool {
         let page: RunPage = try await runs.find(filter, limit: 1)
         return !page.runs.isEmpty || page.next != nil
     }

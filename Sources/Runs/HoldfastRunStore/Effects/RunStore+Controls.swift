@@ -47,6 +47,11 @@ extension RunStore {
         Int(try await send(RedisCommand("SCARD", RedisArgument(controlsKey + ":held"))).integer ?? 0)
     }
 
+    func heldRuns(atMost count: Int) async throws(RunError) -> [String] {
+        let command = RedisCommand("SRANDMEMBER", RedisArgument(controlsKey + ":held"), RedisArgument(count))
+        return try await send(command).array?.compactMap(\.text) ?? []
+    }
+
     /// The live workers of runs that are of a release without switches and caps.
     func workersWithoutControls() async throws(RunError) -> [String] {
         let records: [String] =

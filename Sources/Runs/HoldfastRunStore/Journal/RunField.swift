@@ -59,6 +59,8 @@ package enum RunField: String, Sendable, CaseIterable {
     case first, latest
     /// The number of the entry with the newest value of each published name, as JSON.
     case published
+    /// The ``UndoMark`` of each call that has one, by its place, as JSON.
+    case undos
 
     // The activation.
 

@@ -8,7 +8,7 @@ package struct RunRecord: Sendable {
     /// The fields that it needs.
     static let names: [RunField] = [
         .status, .owned, .wakes, .agent, .created, .updated, .thread, .parent, .summary, .entries, .stop, .secrets,
-        .trace, .streams, .kept, .first, .latest, .parked,
+        .trace, .streams, .kept, .first, .latest, .parked, .undos,
     ]
     static let fields: [RedisArgument] = names.map(\.argument)
 
@@ -33,6 +33,8 @@ package struct RunRecord: Sendable {
     /// Whether the run was asked to end.
     package let isCancelled: Bool
     package let isParked: Bool
+    /// By the places of the calls.
+    package let undos: [String: UndoMark]
     /// See ``RunStore/secrets(of:)``.
     let storedSecrets: String?
     /// See ``EmitLedger``. Nil if the run has no stream.
@@ -71,6 +73,7 @@ package struct RunRecord: Sendable {
         entries = Int(number(.entries))
         isCancelled = text(.stop) != nil
         isParked = text(.parked) != nil
+        undos = (text(.undos).flatMap { try? JSONValue(text: $0) }?.texts ?? [:]).compactMapValues(UndoMark.init)
         storedSecrets = text(.secrets)
         emitLedger = text(.streams)
         keptBy = text(.kept)

@@ -58,15 +58,4 @@ extension AgentRuns {
         guard case .waiting(let reason, _)? = try await newest(of: run, limit: 1).last?.event else { return nil }
         return reason
     }
-
-    /// The switches that hold this tool in a run.
-    package func switches(holding tool: String, in run: String) async throws(RunError) -> [EffectSwitch] {
-        let part = try await store.holding(run)
-        guard case .created(let request)? = try await part.entries(of: run, after: 0, limit: 1).first?.event else {
-            return []
-        }
-        return try await part.storedControls().switches.filter {
-            $0.setting != .ask && $0.scope.matches(tool: tool, in: request)
-        }
-    }
 }

@@ -9,7 +9,7 @@ from .client import AsyncClient, Client, OnBusy, default_client, set_default_cli
 from .cluster import LocalCluster
 from .costs import Budget, Price
 from .durable import run_async, run_sync
-from .effects import Cap, ControlChange, ControlStatus, EffectPage, RecordedEffect, Switch, UndoItem, UndoPlan
+from .effects import Cap, ControlChange, ControlStatus, EffectPage, HeldCall, RecordedEffect, Switch, UndoItem, UndoPlan
 from .emitting import emit, emit_text, emitter
 from .errors import (
     Conflict,
@@ -96,6 +96,7 @@ __all__ = [
     "Error",
     "Found",
     "GapEvent",
+    "HeldCall",
     "Invalid",
     "JobFailed",
     "JobHandle",

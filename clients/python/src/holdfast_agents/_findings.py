@@ -6,6 +6,8 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ._effect_watch import EffectWatch
+
 Ending = Callable[[BaseException | None, bool], Awaitable[None]]
 """Is awaited after the function, with its exception, and with whether it may block."""
 Check = Callable[..., Awaitable[Any]]
@@ -41,6 +43,7 @@ class Findings:
     exception, so its class could not tell that."""
     note: str = ""
     """A model reads this together with the result."""
+    watch: EffectWatch = field(default_factory=EffectWatch)
     endings: list[Ending] = field(default_factory=list)
 
     @classmethod
@@ -50,6 +53,7 @@ class Findings:
         findings.origin = event.get("origin")
         findings.started_in = event.get("started_in")
         findings.count_rows = event.get("count_rows")
+        findings.watch.bounds = event.get("bounds", {})
         return findings
 
     async def end(self, error: BaseException | None, blocks: bool) -> None:
@@ -64,6 +68,8 @@ class Findings:
             answer = {name: value for name, value in answer.items() if name != "ok"} | {"error": error}
         elif self.ruling is not None and self.effect != "pure":
             answer = answer | {"type": answer.get("type", {}) | {"rolled_back": True}}
+        if self.watch.facts and "ok" in answer:
+            answer = answer | {"type": answer.get("type", {}) | self.watch.facts}
         if self.receipts:
             answer = answer | {"type": answer.get("type", {}) | {"receipts": self.receipts}}
         return answer | {"tags": self.reported} if self.reported else answer

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ._durations import Seconds, keep_seconds
@@ -45,6 +45,9 @@ class CallRules:
     refusals: Exceptions | None = None
     _undo_name: str | None = None
     """The name under which workers know the undo of a tool."""
+    _undo_commutes: bool | None = None
+    _tool: Any = field(default=None, compare=False, repr=False)
+    """The `Tool` that has declared these rules."""
     _counts_rows: bool | None = None
     """Whether the function is a transaction, which follows a cap on rows."""
 
@@ -132,7 +135,7 @@ class CallRules:
         for rule, value in table.given.items():
             if rule in _NAME_LISTS:
                 rules[rule] = list(dict.fromkeys(self.names(rule) + table.names(rule)))
-            elif rules.setdefault(rule, value) != value:
+            elif rules.setdefault(rule, value) != value and rule != "_tool":
                 raise Invalid(
                     f"@hf.tool gives {name!r} {rule}={rules[rule]!r}, and the table {rule}={value!r}: remove one"
                 )
@@ -153,6 +156,8 @@ class CallRules:
                 may_list = rule == "reads" and self.effect == "pure"
                 templates = [each for name in listed(value) for each in functions.templates(rule, name, may_list)]
                 fields["locks" if rule == "lock" else rule] = templates
+            elif rule == "_tool":
+                fields["tool_names"] = [value.name]
             elif rule.startswith("_"):
                 fields[rule[1:]] = value
             elif rule != "refusals":

@@ -32,11 +32,25 @@ class RecordedEffect:
     """When its last attempt began."""
     arguments: Any
     result: Any
-    """In an agent of a framework, what the model has got."""
+    """What its function has returned. For a framework's tool without `@hf.tool`, what the model has got."""
     state: Literal["done", "in_flight", "unknown", "undone"]
     approvers: list[str]
     started_runs: list[str]
     has_undo: bool
+
+
+@dataclass(frozen=True)
+class HeldCall:
+    """A call that a switch keeps from beginning."""
+
+    id: str
+    run: str
+    agent: str
+    context: dict[str, str]
+    tool: str
+    at: datetime
+    """Since when it is held."""
+    arguments: Any
 
 
 @dataclass(frozen=True)
@@ -87,6 +101,8 @@ class ControlStatus:
     held_runs: int
     warnings: list[str]
     """Say where the switches and caps do not hold."""
+    held: list[HeldCall] = field(default_factory=list)
+    """The calls of up to 200 of the held runs, the oldest first."""
 
 
 @dataclass(frozen=True)
@@ -97,6 +113,10 @@ class ControlChange:
     """The effects that match a switch, had begun before it, and have not ended."""
     warnings: list[str]
     """Name each option that matches nothing, and each worker that would ignore the change."""
+    released: list[HeldCall] = field(default_factory=list, compare=False)
+    """The held calls that "allow" has released."""
+    previous: Cap | None = field(default=None, compare=False)
+    """The cap that had the same name before, if it was another one."""
 
 
 @dataclass(frozen=True)

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from ._durations import Seconds, keep_seconds
+from ._effect_watch import Unbounded
 from .errors import Invalid, NotStorable, Refused, RequestRefused, Unavailable, to_answer
 
 Exceptions = type[Exception] | tuple[type[Exception], ...]
@@ -93,7 +94,7 @@ def failure_answer(error: Exception, retry: Retry | None, refusals: Exceptions |
     answer: dict[str, Any] = to_answer(error)
     is_excluded = retry is not None and (not isinstance(error, retry.on) or isinstance(error, retry.never))
     # A result that cannot be stored would be the same in another attempt.
-    if is_excluded or isinstance(error, NotStorable):
+    if is_excluded or isinstance(error, NotStorable | Unbounded):
         return answer | {"cause": "permanent"}
     return answer | {"cause": "outage"} if is_outage(error) else answer
 

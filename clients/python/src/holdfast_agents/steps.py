@@ -13,6 +13,7 @@ from . import _chaos
 from ._blocking import awaited
 from ._collisions import warn
 from ._durations import Seconds
+from ._effect_origin import declared_name, enclosing_agents, further_arguments
 from ._execution.causes import record_cause
 from ._execution.identity import Identities, Identity
 from ._execution.threads import in_thread
@@ -187,7 +188,10 @@ class Step(Generic[T]):
 
     def _undo(self) -> Step:
         """The step that undoes this one. It gets the same arguments."""
-        step = Step(self._options["undo"], *self._args, **self._kwargs)
+        undo, args, keywords = self._options["undo"], list(self._args), self._kwargs
+        if undo is self._undo_of_tool and not (declared := self._rules._tool._declared_undo).is_open:
+            args, keywords = declared.arguments(self._named(with_defaults=True), is_json=False)
+        step = Step(undo, *args, **keywords)
         step._is_undo = True
         return step.options(name=f"undo {self.name}", arguments=self._options.get("arguments"))
 
@@ -218,6 +222,8 @@ class Step(Generic[T]):
         rules = self._rules.fields(self._values or (lambda: options.get("arguments", named)))
         fields = {"name": name, "arguments": arguments, **rules, **self._fields}
         fields["timeout"] = self._rules.timeout or _TIMEOUT
+        if self._rules.effect != "pure":
+            fields |= self._origin(arguments)
         if has_rules:
             fields["held"] = held_locks()
         if self._rules.is_read:
@@ -229,6 +235,22 @@ class Step(Generic[T]):
         if "undo" in options:
             fields["undo"] = self._undo()._describe()
         return fields
+
+    def _origin(self, arguments: Any) -> dict[str, Any]:
+        """The fields by which switches, caps and lists know the call."""
+        agents = enclosing_agents.get() + self._fields.get("agents", ())
+        fields: dict[str, Any] = {"agents": agents} if agents else {}
+        if (tool := self._rules._tool) is None:
+            declared = declared_name(self._function)
+            return fields if declared in (None, self.name) else fields | {"tool_names": [declared]}
+        if self._shows_arguments and isinstance(arguments, dict) and not tool._parameters.keys() <= arguments.keys():
+            fields["defaults"] = further_arguments(tool.function if self._wrap_found else self._function, arguments)
+        return fields
+
+    @property
+    def _shows_arguments(self) -> bool:
+        """A user who replaces the recorded arguments may want to hide the real ones."""
+        return "arguments" not in self._options or self._wrap_found is not None
 
     def _named(self, with_defaults: bool) -> dict[str, Any]:
         """The arguments by the names of their parameters."""

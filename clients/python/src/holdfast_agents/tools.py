@@ -14,6 +14,7 @@ from ._collisions import warn
 from ._durations import Seconds
 from ._execution import recording
 from ._rules import NO_RULES, Approve, CallRules, Names, Recheck, listed
+from ._undo import Undo
 from ._values.encoding import Mismatch, from_json, signature_of, to_json
 from ._values.schemas import schema
 from .errors import Invalid, Refused
@@ -26,8 +27,10 @@ Effect = Literal["pure", "idempotent", "unprotected", "unprotected-fail", "unpro
 """Tells Holdfast whether it may repeat a call whose outcome is unknown."""
 # With these, `inspect` takes a tool for its function, and sees whether that is `async`.
 _FUNCTION_ATTRIBUTES: tuple[str, ...] = ("__code__", "__defaults__", "__kwdefaults__", "__globals__", "__annotations__")
-undos: dict[str, Callable[..., Any]] = {}
+undos: dict[str, Undo] = {}
 """The undo of each tool of this process that has one, by the tool's name."""
+effect_names: set[str] = set()
+"""The names of the tools of this process that have an effect."""
 
 
 class Tool(Generic[P, T]):
@@ -74,6 +77,8 @@ class Tool(Generic[P, T]):
         self.undo: Callable[..., Any] | None = undo
         if undo is not None:
             self._declare_undo(undo)
+        if effect != "pure":
+            effect_names.add(self.name)
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> T:
         if (recorder := recording.active()) is not None:
@@ -82,7 +87,10 @@ class Tool(Generic[P, T]):
             self._report_skipped_rules(outer.name)
         if self.effect != "pure" or self._rules.is_guarded:
             recording.check_unrecorded(self.name, self._rules.is_guarded)
-        return self.function(*args, **kwargs)
+        if outer is None or outer._connect is None or self.effect == "pure":
+            return self.function(*args, **kwargs)
+        work = functools.partial(self.function, *args, **kwargs)
+        return typing.cast(T, outer._findings.watch.call(self.name, outer.name, work, self.undo is not None))
 
     @overload
     def __get__(self, instance: None, owner: type | None = None) -> Tool[P, T]: ...
@@ -110,11 +118,12 @@ class Tool(Generic[P, T]):
             raise Invalid(f"the undo of {self.name} must be a function, and belongs to a tool with an effect")
         if next(iter(self._parameters), None) in ("self", "cls"):
             raise Invalid(f"{self.name} is a method, and no worker would have the object for its undo: use a function")
-        known: Callable[..., Any] = undos.get(self.name, undo)
-        if _origin(known) != _origin(undo):
+        declared = Undo(self.name, self.function, undo)
+        if _origin(undos.get(self.name, declared).function) != _origin(undo):
             raise Invalid(f"two tools named {self.name} have different undos: give one of them another name=…")
-        undos[self.name] = undo
+        undos[self.name] = self._declared_undo = declared
         self._undo_name = self.name
+        self._undo_commutes = isinstance(undo, Tool) and undo.commutative
 
     def _report_skipped_rules(self, outer: str) -> None:
         if outer == self.name:
@@ -136,7 +145,7 @@ class Tool(Generic[P, T]):
 
     @property
     def _rules(self) -> CallRules:
-        rules = CallRules.declared(vars(self) | {"lock": self.locks})
+        rules = CallRules.declared(vars(self) | {"lock": self.locks, "_tool": self})
         # The program refuses `reads` without an effect, whose author has most likely forgotten "pure".
         return replace(rules, effect=self.effect) if self._has_named_effect and not rules.effect else rules
 

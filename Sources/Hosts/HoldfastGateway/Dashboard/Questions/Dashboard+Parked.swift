@@ -50,7 +50,7 @@ extension Dashboard {
         case .outage: return ("These runs go on by themselves when the server answers.", resume)
         case .code: return ("Each new worker tries these runs again.", resume)
         case .hold:
-            let switches = try await services.runs.switches(holding: obstacle.tool, in: run)
+            let switches = try await services.runs.effects.switches(holding: run)
             let allow = Markup(switches) { ControlsView.allowButton($0.scope, "Allow \($0.scope)") }
             return ("These runs go on when their switch is lifted.", .when(caller.controlsEffects, allow))
         }

@@ -7,7 +7,8 @@ extension ToolRules {
     /// - Parameters:
     ///   - fields: `effect`, `on_unknown`, `approve`, `approve_within`, `approvers`, `starter_may_approve`, `locks`,
     ///     `reads`, `writes`, `recheck`, `must_read`, `commutative`, `tags`, `turn`, `attempts`, `retry`,
-    ///     `key_lifetime`, `on_repeat`, `undo_name` and `counts_rows`. Spans are in seconds. A null counts as missing,
+    ///     `key_lifetime`, `on_repeat`, `undo_name`, `undo_commutes`, `counts_rows`, `tool_names`, `agents` and
+    ///     `defaults`. Spans are in seconds. A null counts as missing,
     ///     and other fields are ignored.
     ///   - known: The effect if `fields` names none, as an MCP server has listed it.
     ///   - hasPlainStars: Whether a star in a name is a character like any other, as before release 0.3.0.
@@ -32,6 +33,10 @@ extension ToolRules {
         }
         retry = try words.retry
         remoteUndo = try words.texts("undo_name").first
+        isRemoteUndoCommutative = try words.flag("undo_commutes") ?? false
+        origin.names = try words.texts("tool_names")
+        origin.agents = try words.texts("agents")
+        origin.defaults = words["defaults"]?.object ?? [:]
         countsRows = try words.flag("counts_rows") ?? false
         keyLifetime = try words.span("key_lifetime") ?? keyLifetime
         onRepeat =

@@ -16,6 +16,9 @@ public struct ToolRules: Sendable {
     public var undo: ToolUndo?
     /// The name of an undo that only the workers of a client have.
     package var remoteUndo: String?
+    /// Whether that undo is compared with no read.
+    package var isRemoteUndoCommutative: Bool = false
+    package var origin = EffectOrigin()
     /// Whether the call is a transaction that follows its ``ToolContext/rowCheck``.
     package var countsRows: Bool = false
     /// Whether the work may go on after the body has returned, and so needs `ToolContext.keptLease`.

@@ -95,6 +95,8 @@ def refuse_unnamed_tools(unmatched: Collection[str], unnamed: Collection[str]) -
 def reject_inside_step(name: str, rules: CallRules) -> None:
     """A call inside a step is not a step, so it would silently skip its rules."""
     outer = hf.current_call()
+    if outer is not None and rules.effect != "pure" and name != outer.name and rules._tool is None:
+        outer._findings.watch.check(name, outer.name)
     if outer is not None and rules.is_guarded and not (outer._is_repeat and rules.is_read):
         raise hf.Error(
             f"{name!r} has an approval, a lock, reads or writes, but its agent runs inside the step {outer.name!r}: "

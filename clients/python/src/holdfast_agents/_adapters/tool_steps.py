@@ -71,6 +71,10 @@ class ToolStep:
     place: Place | None = None
     shared: SharedState = field(default_factory=SharedState)
     state: KeptState | None = None
+    agents: tuple[str, ...] = ()
+    """The agents that enclose the call, beside those of `within_agent`."""
+    declared_name: str | None = None
+    """The tool's own name, if a toolset has given it another."""
 
     async def perform(self, run: hf.Run, function: Callable[[Any], Awaitable[Any]]) -> Outcome:
         """`function` gets the arguments if a person has edited them, and otherwise None. It returns JSON."""
@@ -122,6 +126,10 @@ class ToolStep:
             if _strict_reads.can_repeat() and (cohorts := Cohorts.of(run).note_call(self.shared.author.path, self.key)):
                 step = step._with_fields(cohorts=cohorts)
         place = {"answer_index": self.place.index, "answer_size": len(self.place.ids)} if self.place else {}
+        if self.agents:
+            step = step._with_fields(agents=self.agents)
+        if self.rules._tool is None and self.declared_name not in (None, self.name):
+            step = step._with_fields(tool_names=[self.declared_name])
         return step._with_fields(answer=self.answer, **place)
 
     def _with_names(self, step: hf.Step) -> hf.Step:

@@ -14,6 +14,7 @@ from ..effects import (
     ControlChange,
     ControlStatus,
     EffectPage,
+    HeldCall,
     RecordedEffect,
     Setting,
     Switch,
@@ -76,6 +77,7 @@ class AsyncEffects:
 
         Args:
             name: The cap's name. It replaces the cap with this name, so each process may set it at its start.
+                A cap that an operator has set with the command or the gateway stays, unless this one is as tight.
             most: The most calls, the largest sum, or the most rows.
             within: The seconds for which a call counts.
             sum: An argument of the tool, such as "cents", whose sum is bounded instead of the number of calls.
@@ -100,7 +102,9 @@ class AsyncEffects:
         """Return the switches, and the caps with their totals."""
         found: dict[str, Any] = await self._requests._call("effects.status")
         switches: list[Switch] = [_read(Switch, one) for one in found["switches"]]
-        return _read(ControlStatus, found, switches=switches, caps=[_read(Cap, one) for one in found["caps"]])
+        caps: list[Cap] = [_read(Cap, one) for one in found["caps"]]
+        held: list[HeldCall] = [_read(HeldCall, one) for one in found["held"]]
+        return _read(ControlStatus, found, switches=switches, caps=caps, held=held)
 
     async def list(
         self,
@@ -162,8 +166,8 @@ class AsyncEffects:
     async def undo(self, plan: UndoPlan) -> AsyncRunHandle[Any]:
         """Start the run that undoes each effect of a plan once, and skips those whose data has changed since.
 
-        Its result has the ids of the `undone` effects, and the `skipped` ones with their reasons. Raises `WrongState`
-        if the plan's options now select other effects.
+        Its result has the ids of the `undone` effects, and the `skipped` ones with their reasons. Those whose undo
+        went wrong have `failed` too. Raises `WrongState` if the plan's options now select other effects.
 
         Args:
             plan: The result of `plan_undo`. The same plan starts only one run.
@@ -193,7 +197,12 @@ class Effects:
 def _change(reply: Mapping[str, Any]) -> ControlChange:
     for warning in reply["warnings"]:
         _log.warning("%s", warning)
-    return ControlChange([_read(RecordedEffect, one) for one in reply["in_flight"]], reply["warnings"])
+    return ControlChange(
+        in_flight=[_read(RecordedEffect, one) for one in reply["in_flight"]],
+        warnings=reply["warnings"],
+        released=[_read(HeldCall, one) for one in reply["released"]],
+        previous=reply["previous"] and _read(Cap, reply["previous"], total=None),
+    )
 
 
 def _scope(tool: str | None, agent: str | None, context: Mapping[str, str] | None) -> dict[str, Any]:

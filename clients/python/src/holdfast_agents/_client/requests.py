@@ -42,7 +42,10 @@ class _Requests:
             connection = self._connect()
             if op in ("run.start", "thread.send"):
                 fields = fields | started_in()
-            return await connection.exchange(self._blocks, op, fields | slot_field(connection) if waits else fields)
+            reply = await connection.exchange(self._blocks, op, fields | slot_field(connection) if waits else fields)
+            if "ok" in reply:
+                _note_start(op, fields)
+            return reply
 
         if (recorder := recording.active()) is not None:
             return result(await recorder.request(op, fields, send, self._blocks))
@@ -63,9 +66,16 @@ class _Requests:
         if op == "run.start" and open_transaction.get() and (call := current_call()) and call._connect is not None:
             fields |= _inherited(call, fields)
         await _outbox.write(transaction, op, fields | started_in(), self._connect, self._blocks)
+        _note_start(op, fields)
 
     def _twin_that(self, *, blocks: bool) -> _Requests:
         return _Requests(self._connect, blocks)
+
+
+def _note_start(op: str, fields: Message) -> None:
+    """An undo of the call must know the run, also while that is in an outbox, or after it is deleted."""
+    if op == "run.start" and fields.get("run") and (call := current_call()) is not None:
+        call._findings.watch.note_start(fields["run"])
 
 
 def _inherited(call: Call, fields: Message) -> Message:

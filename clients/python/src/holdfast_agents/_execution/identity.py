@@ -22,7 +22,7 @@ from .captures import State, are_equal, called_names, captures, digest, essence,
 Digests = dict[str, str]
 _REMEMBERED_OBJECTS: int = 256
 # These are renewed while a run waits. If they are all that tells twins apart, they still count from the second on.
-_CREDENTIAL: re.Pattern[str] = re.compile("token|secret|password|api_?key|session|auth", re.IGNORECASE)
+CREDENTIAL: re.Pattern[str] = re.compile("token|secret|password|api_?key|session|auth", re.IGNORECASE)
 
 
 @dataclass
@@ -181,6 +181,6 @@ def _without_order(captured: dict[str, Any], sights: dict[str, _Sight], is_bare:
         else:
             parts = sight.state.texts if is_bare else sight.state.names
         for name, part in parts.items():
-            if type(part) in (str, int) and not _CREDENTIAL.search(name):
+            if type(part) in (str, int) and not CREDENTIAL.search(name):
                 found[f"{variable}.{name}"] = part
     return found

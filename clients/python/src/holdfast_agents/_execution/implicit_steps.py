@@ -53,6 +53,8 @@ class ReplayedCode:
 
         async def attempt() -> Any:
             key: Message = {str(REQUESTS[op].key): _derived_id(op)} if lacks_key(op, fields) else {}
+            if op == "run.start":
+                call()._findings.watch.facts["only_starts"] = True
             return _outcome(op, await send(fields | key))
 
         # A repeated answer is harmless if it names the time of its question.

@@ -156,6 +156,11 @@ class StepRequest:
         is_checked = self._execution.revision > 0 and not step._rules.is_guarded
         findings = Findings.of(event, step._rules.effect, step._rules.tags, functools.partial(self._check, number))
         findings.is_by_model = "readers" in self._fields
+        if (tool := step._rules._tool) is not None:
+            findings.watch.tool = tool.name
+            findings.watch.has_called = step._function is tool.function
+        if step is self._step and step._shows_arguments and isinstance(arguments, dict):
+            findings.watch.arguments = self._fields.get("defaults", {}) | arguments
         call = Call._of(step.name, event, arguments, is_checked, findings, lambda: request.connection)
         is_own = step is self._step and not event.get("look_up") and not call._is_repeat
         if is_own:

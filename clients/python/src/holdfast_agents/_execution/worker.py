@@ -23,7 +23,7 @@ from ..errors import Error, Invalid
 from ..postgres._databases import BaseDatabase
 from ..postgres._relay import relay
 from ..runs import Run
-from ..tools import Tool
+from ..tools import Tool, effect_names
 from . import hanging, slots
 from .execution import Execution
 from .threads import in_thread
@@ -58,6 +58,7 @@ class Worker:
         self._client = client
         self._fields: Message = {
             "workflows": list(self._workflows),
+            "tools": sorted(effect_names),
             "checkpoints": [name for name, one in self._workflows.items() if one.checkpoints],
             "kinds": {name: one._definition.kind() for name, one in self._workflows.items()},
             "limits": {name: one.limits._fields() for name, one in self._workflows.items() if one.limits},

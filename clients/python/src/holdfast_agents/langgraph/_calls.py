@@ -25,7 +25,7 @@ from .._execution.recording import setting
 from .._rules import CallRules
 from ._descriptions import readable
 from ._invocation import Invocation
-from ._keys import CallKey
+from ._keys import CallKey, current_task
 from ._private import CONFIG_KEY_SCRATCHPAD
 from ._records import Record, is_interrupt, step_key
 
@@ -67,6 +67,7 @@ class Call:
             place=place,
             shared=shared,
             state=KeptState("context", invocation.context),
+            agents=() if (task := current_task.get()) is None else task.agents,
         )
         self._page_call = PageCall(invocation.run, self._step, call_id)
         self._invocation: Invocation = invocation

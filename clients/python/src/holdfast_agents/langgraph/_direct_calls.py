@@ -25,6 +25,7 @@ class NodeCode(CheckpointedCode):
         if rules.effect == "pure" and not rules.is_guarded:
             return tool.function(*args, **kwargs)
         plain: hf.Step = hf.Step(tool, *args, **kwargs)
+        plain._function = tool  # The tool notes what its function returns.
         named = plain._named(with_defaults=True)
         arguments = to_json(named, f"the arguments of {tool.name}", lenient=True)
         step = step_of_call(self._invocation, tool.name, None, arguments, rules, named.copy)

@@ -55,6 +55,10 @@ class Task:
         """The answers of models during this attempt. They would answer differently in the next."""
         self.shares_state: bool = parent is None or (parent.shares_state and parent.is_graph)
         """Whether the task belongs to the outermost graph, or to a graph that is a node of it."""
+        outer = () if parent is None else (*parent.agents, parent.task.name if parent.is_graph else None)
+        named = task.config.get("metadata", {}).get("lc_agent_name")
+        self.agents: tuple[str, ...] = tuple(dict.fromkeys(filter(None, [*outer, named])))
+        """The names of the agents around the task, and of the nodes that are graphs."""
         self.keys: set[str] = set()
         """The keys of the calls that code has made in this attempt."""
         self.graph_author: str = _graph_author(loop, parent, Cohorts.of(run))

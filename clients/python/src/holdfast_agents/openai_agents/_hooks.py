@@ -19,6 +19,7 @@ import holdfast_agents as hf
 
 from .._adapters.answers import Dispatch
 from .._adapters.versions import note_hook
+from .._effect_origin import within_agent
 from ._mcp import check_result
 from ._models import RecordedModel
 from ._plain_calls import check_plain_call
@@ -64,7 +65,8 @@ def install() -> None:
     async def invoke_tool(*, function_tool: FunctionTool, context: Any, **options: Any) -> Any:
         note_hook("invoke_tool")
         tool: FunctionTool = executable(function_tool, context, recording_scope())
-        return await sdk_invoke(function_tool=tool, context=context, **options)
+        with within_agent(getattr(context.agent, "name", None)):
+            return await sdk_invoke(function_tool=tool, context=context, **options)
 
     @functools.wraps(sdk_call)
     async def make_call(batch: Any, *, tool_call: Any, **options: Any) -> Any:
@@ -123,5 +125,5 @@ def _conversation(agent: Agent[Any], input: Any, options: dict[str, Any]) -> Ite
     session = options.get("session")
     if session is not None and not scope.is_of_earlier_release and not isinstance(session, RecordedSession):
         options = options | {"session": RecordedSession(session, scope)}
-    with scope.entered():
+    with scope.entered(), within_agent(agent.name):
         yield options

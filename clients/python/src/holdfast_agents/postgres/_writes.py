@@ -12,6 +12,7 @@ from typing import Any
 from .._logs import warn_once
 from .._values.encoding import hints
 from .._values.results import record, replay
+from ..calls import current_call
 from ..errors import Conflict, Invalid
 from ._arguments import fresh
 from ._check import Check, Footprint, Sighting
@@ -166,6 +167,8 @@ class Write:
     async def _call(self, link: Link, level: Level, watch: Watch | None) -> Any:
         writer = self.writer
         link.progress.has_called = True
+        if (call := current_call()) is not None and call._findings.uses_tags:
+            call._findings.watch.facts.pop("started", None)  # The starts of an earlier try are rolled back.
         statements = Statements(writer.name, link.driver_connection, is_strict=writer.is_strict, writes=True)
         arguments: Mapping[str, Any] = fresh(self.arguments)
         if self.key is None:

@@ -40,6 +40,7 @@ from .._adapters.tables import (
 )
 from .._adapters.tool_steps import digest, numbered, recording_run
 from .._collisions import warn
+from .._effect_origin import within_agent
 from .._execution.recording import setting
 from .._rules import NO_RULES, CallRules
 from ._backend import StepBackend, response_of
@@ -136,7 +137,7 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
             own.streaming = streaming(self._stream_tokens, wants_tokens=False)
         if isinstance(delegation := supplier.get(), _Delegation):
             own.inherited, own.known_names = delegation.unmatched, set(scope().known_names)
-        with setting(current_scope, own), setting(supplier, None):
+        with setting(current_scope, own), setting(supplier, None), within_agent(getattr(ctx.agent, "name", None)):
             return await super().wrap_run(ctx, handler=handler)
 
     async def wrap_model_request(

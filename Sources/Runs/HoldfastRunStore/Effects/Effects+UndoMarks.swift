@@ -1,0 +1,61 @@
+import HoldfastJobs
+import HoldfastRedis
+
+/// An effect's own run records its undo.
+extension Effects {
+    private enum Mark: String, ScriptParameter {
+        case id, place
+        /// An ``UndoMark``.
+        case mark
+    }
+
+    /// Sets the mark of an effect, unless its run is gone.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; ``Mark``.
+    /// - Returns: nothing.
+    /// Atomic: of two plans, the slower one does not take `done` back.
+    static let markScript = RedisScript(
+        name: "effects.mark",
+        ArchiveGate.lua + RunLua.prelude + """
+            \(Mark.lua)
+            local question = missing('run', id)
+            if question then return question end
+            local marks = decode(field(run(id), 'undos'))
+            if call('EXISTS', run(id)) == 0 or marks[place] == '\(UndoMark.done.rawValue)' then return end
+            marks[place] = mark
+            call('HSET', run(id), 'undos', cjson.encode(marks))
+            """)
+
+    package func mark(_ effect: RecordedEffect, as mark: UndoMark) async throws(RunError) {
+        let arguments = Mark.arguments {
+            switch $0 {
+            case .id: RedisArgument(effect.run)
+            case .place: RedisArgument(effect.place.description)
+            case .mark: RedisArgument(mark.rawValue)
+            }
+        }
+        _ = try await runs.store.holding(effect.run).callGated(Self.markScript, arguments)
+    }
+
+    /// The effects of a run that an operator has undone, or has tried to undo.
+    package func withUndos(in run: String) async throws(RunError) -> [RecordedEffect] {
+        let undoable = try await effects(of: run).filter(\.hasUndo)
+        return try await completed(undoable).filter { $0.undoMark != nil }
+    }
+
+    /// These runs have the arguments and the results of the run's effects, so they are deleted with it.
+    package func undoRuns(of run: String) async throws(RunError) -> [RunInfo] {
+        guard try await runs.store.holding(run).record(of: run)?.undos.isEmpty == false else { return [] }
+        return try await runs.listed(withUndos(in: run).map(\.undoRun)).map(\.info)
+    }
+
+    /// - Throws: `wrongState` if a copy of the first steps of a run would rely on an effect that is undone.
+    func checkFork(of run: String, at step: Int) async throws(RunError) {
+        let undone = try await withUndos(in: run).filter { $0.place.step <= step && $0.undoMark != .failed }
+        guard let first = undone.last else { return }
+        throw .wrongState(
+            "the run \(run) cannot be forked after step \(step), because an operator has undone its call "
+                + "\(first.tool): fork it before step \(first.place.step), or start a new run")
+    }
+}
