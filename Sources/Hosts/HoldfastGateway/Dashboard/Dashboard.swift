@@ -65,6 +65,10 @@ struct Dashboard: Sendable {
                     page.questions = try await services.runs.approvals(matching: filter, limit: 0).count
                 }
             }
+            if call.caller.scopes.contains(.read), call.caller.limits.isEmpty {
+                let controls = try? await OutagePolicy.failFast.apply { try await services.runs.effects.controls() }
+                page.switches = controls?.switches.map { "\($0.setting.rawValue) for \($0.scope)" } ?? []
+            }
             page.missingShards = read.missing.map { call.caller.limits.isEmpty ? $0.description : $0.summary }
             page.caller = call.caller
             return Response(page: page.markup, under: services.base)

@@ -34,6 +34,8 @@ struct Page: Sendable {
     var caller: Caller = .anyone
     /// One clause for each shard of the store whose data the page lacks.
     var missingShards: [String] = []
+    /// The switches that are set, if the reader may know them.
+    var switches: [String] = []
     var content: Markup
 
     init(_ tab: Tab?, _ tone: Tone, _ headline: String, refresh: Int = 0, _ content: Markup) {
@@ -67,7 +69,7 @@ struct Page: Sendable {
         </header>
         <main id="main" tabindex="-1">
         <h1 class="\((missingShards.isEmpty ? tone : .bad).rawValue)">\(headline)</h1>
-        \(Markup(missingShards, Self.warning))\(content)
+        \(Markup(missingShards, Self.warning))\(switchNotice)\(content)
         </main>
         <p class="skip" id="news" role="status"></p>
         </body>
@@ -77,6 +79,15 @@ struct Page: Sendable {
 
     private static func warning(_ shard: String) -> Markup {
         "<p class=\"notice\"><strong>Lists and counts are incomplete:</strong> \(shard).</p>"
+    }
+
+    private var switchNotice: Markup {
+        let rest: String = switches.count > 3 ? ", and \(switches.count - 3) more" : ""
+        let notice: Markup = """
+            <p class="notice" id="switched"><strong>Effects are stopped:</strong>
+            \(switches.prefix(3).joined(separator: "; "))\(rest). <a href="/effects">See the switches</a></p>
+            """
+        return .when(!switches.isEmpty && tab != .effects, notice)
     }
 
     private var count: String { questions < 100 ? "\(questions)" : "99+" }

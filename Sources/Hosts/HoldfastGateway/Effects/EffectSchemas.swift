@@ -41,18 +41,23 @@ enum EffectSchemas {
         [
             "id": text, "run": text, "agent": text, "context": ["type": "object"], "tool": text,
             "at": ["type": "number", "description": "Seconds since 1970."], "arguments": [:], "result": [:],
-            "state": ["type": "string", "description": "done, in_flight, unknown or undone."], "approvers": texts,
+            "state": ["type": "string", "description": "done, in_flight, unknown, undone or held."], "approvers": texts,
             "started_runs": texts, "has_undo": ["type": "boolean"],
         ])
 
     static let page: JSONValue = object("EffectPage", ["effects": list(effect), "next": optionalText])
-    static let change: JSONValue = object("ControlChange", ["in_flight": list(effect), "warnings": texts])
+    static let change: JSONValue = object(
+        "ControlChange",
+        [
+            "in_flight": list(effect), "warnings": texts, "released": list(effect),
+            "previous": ["type": ["object", "null"]],
+        ])
     static let started: JSONValue = object("StartedUndo", ["run": text])
     static let status: JSONValue = object(
         "Controls",
         [
             "switches": list(["type": "object"]), "caps": list(["type": "object"]), "held_runs": ["type": "integer"],
-            "warnings": texts,
+            "warnings": texts, "held": list(effect),
         ])
     static let plan: JSONValue = object(
         "UndoPlan",

@@ -47,8 +47,8 @@ extension GatewayServices {
                 let members: [String: JSONValue] = (call.body.object ?? [:]).merging(["name": .string(call["cap"])]) {
                     $1
                 }
-                return Response(
-                    json: try await runs.effects.set(EffectCap(.object(members)), by: call.caller.name).json)
+                let cap = try EffectCap(.object(members))
+                return Response(json: try await runs.effects.set(cap, by: call.caller.name, isOperator: true).json)
             },
             Endpoint(
                 .delete, "/v1/caps/{cap}", .read, group: "effects", name: "delete_cap",

@@ -36,7 +36,8 @@ struct RunMetrics: Sendable {
         describe("holdfast_approval_oldest_seconds", "gauge", "How long the oldest question has waited.")
         text += "holdfast_approval_oldest_seconds \(age)\n"
         add(try await runs.outboxes(at: now), now: now)
-        add(try await runs.effects.status())
+        let caps = try await runs.effects.controls().caps
+        add(caps, totals: try await runs.effects.totals(of: caps))
         if let share = await runs.memoryShare() {
             describe("holdfast_store_memory_ratio", "gauge", "The used share of maxmemory on the fullest shard.")
             text += "holdfast_store_memory_ratio \(share)\n"
@@ -63,10 +64,10 @@ struct RunMetrics: Sendable {
         }
     }
 
-    private mutating func add(_ controls: ControlStatus) {
+    private mutating func add(_ caps: [EffectCap], totals: [String: Double]) {
         describe("holdfast_cap_used_ratio", "gauge", "The used share of each cap that has one total.")
-        for cap in controls.caps where cap.most > 0 {
-            guard let total = controls.totals[cap.name] else { continue }
+        for cap in caps where cap.most > 0 {
+            guard let total = totals[cap.name] else { continue }
             text += "holdfast_cap_used_ratio{cap=\"\(Self.label(cap.name))\"} \(total / cap.most)\n"
         }
     }

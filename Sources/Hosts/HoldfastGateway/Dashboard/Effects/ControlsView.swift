@@ -18,7 +18,8 @@ struct ControlsView: Sendable {
         """
         <section class="controls" id="switches"><h2>Switches</h2>
         \(status.switches.isEmpty ? .empty("All effects are allowed.") : switches)
-        \(.when(mayChange, switchForm))</section>
+        \(.when(mayChange, switchForm))
+        \(.when(!status.held.isEmpty, "<h2>Held calls</h2>\(EffectsView.table(held: status.held))"))</section>
         <section class="controls" id="caps"><h2>Caps</h2>
         \(status.caps.isEmpty ? .empty("No cap bounds the effects.") : caps)\(.when(mayChange, capForm))</section>
         """
@@ -71,7 +72,7 @@ struct ControlsView: Sendable {
         <details><summary>Set a cap</summary>
         <form class="search" id="new-cap" method="post" action="/effects/caps">
         \(Self.blank.field("name", "Name", hint: "refunds", type: "text"))\(Self.blank.scopeFields)
-        <label>Counts<select name="measure"><option value="calls">calls</option><option value="sum">a sum</option>
+        <label>Counts<select name="measure"><option value="calls">calls or a sum</option>
         <option value="rows">rows</option></select></label>
         \(Self.blank.field("sum", "Sum of", hint: "cents", type: "text"))
         \(Self.blank.field("most", "At most", hint: "5000", type: "text"))

@@ -6,6 +6,7 @@ struct EffectsView: Sendable {
     let query: PageQuery
     let isFirst: Bool
     let mayChange: Bool
+    var totals: Markup = ""
 
     var markup: Markup {
         let buttons: Markup = """
@@ -22,7 +23,7 @@ struct EffectsView: Sendable {
             <form class="search" id="search" method="get" action="/effects" role="search">\(query.scopeFields)
             \(query.field("since", "Since (UTC)", type: "datetime-local", isWide: true))
             \(query.field("until", "Until (UTC)", type: "datetime-local", isWide: true))<button>Find</button></form>
-            \(page.effects.isEmpty ? .empty(none) : list)
+            \(totals)\(page.effects.isEmpty ? .empty(none) : list)
             \(query.pages("/effects", cursor: "before", isFirst: isFirst, next: page.next))
             """
     }
@@ -43,6 +44,41 @@ struct EffectsView: Sendable {
                 """
         }
         return .table([.text("Call"), .text("State"), .text("Result"), .text("Approved by"), .text("Started")], rows)
+    }
+
+    static func table(held calls: [RecordedEffect]) -> Markup {
+        let rows = Markup(calls) { "<tr>\(heading($0, ""))\(.cell("Run", "\($0.run)"))</tr>" }
+        return .table([.text("Call"), .text("Run")], rows)
+    }
+
+    /// The effects of one run that have an operator's undo.
+    static func table(undos effects: [RecordedEffect]) -> Markup {
+        let rows = Markup(effects) { effect in
+            let state: Markup =
+                switch effect.undoMark {
+                case .done?: Tone.good.mark("undone")
+                case .failed?: Tone.bad.mark("not undone")
+                case .begun?, nil: Tone.wait.mark("begun")
+                }
+            let run: Markup = "<a href=\"/runs/\(effect.undoRun.inPath)\">\(effect.undoRun)</a>"
+            return "<tr>\(heading(effect, ""))\(.cell("State", state))\(.cell("Undo", run))</tr>"
+        }
+        return .table([.text("Call"), .text("State"), .text("Undo")], rows)
+    }
+
+    /// - Parameter tools: The tool of each effect, by its id.
+    static func table(of report: UndoReport, tools: [String: String]) -> Markup {
+        func row(_ id: String, _ state: Markup, _ note: Markup?) -> Markup {
+            """
+            <tr><th scope="row"><a href="/runs/\(GatewayServices.run(ofApproval: id).inPath)">\(tools[id] ?? "")</a>
+            <small>\(id)</small></th>\(.cell("Result", state))\(cell("Note", note))</tr>
+            """
+        }
+        let omitted = Markup(report.omitted.filter(\.isFailure) + report.omitted.filter { !$0.isFailure }) {
+            row($0.id, $0.isFailure ? Tone.bad.mark("failed") : Tone.wait.mark("skipped"), .cut($0.reason, to: 400))
+        }
+        let undone = Markup(report.undone) { row($0, Tone.good.mark("undone"), nil) }
+        return .table([.text("Effect"), .text("Result"), .text("Note")], "\(omitted)\(undone)")
     }
 
     static func page(of plan: UndoPlan, selection: PageQuery) -> Page {

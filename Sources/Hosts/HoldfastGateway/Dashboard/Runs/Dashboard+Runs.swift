@@ -51,6 +51,11 @@ extension Dashboard {
         let outline: GraphOutline? =
             timeline.isWorkflow && !isCut ? try? await services.runs.outline(of: run.agent) : nil
         let graph: GraphView? = outline.flatMap { GraphView($0, entries, status: run.status) }
+        let report: UndoReport? = run.agent == UndoOrder.runName ? UndoReport(end) : nil
+        if let report, call.integer("page") == nil { return Self.page(of: report, listed, entries) }
+        let effects = RecordedEffect.all(in: entries, of: id)
+        // The rest of the page does not need the index.
+        let undos = effects.contains(where: \.hasUndo) ? (try? await services.runs.effects.withUndos(in: id)) ?? [] : []
         let answer = end?.answer.map { text -> Markup in
             let whole = view.link(newest?.number ?? 1)
             let title: String = timeline.hasModel ? "Answer" : "Result"
@@ -67,7 +72,7 @@ extension Dashboard {
         let published: Markup = timeline.isWorkflow ? try await publishedValues(of: id) : ""
         let awaited: Markup = run.status.isOver || isCut ? "" : awaitedEvents(of: id, entries, call.caller)
         return Page(
-            .runs, open.isEmpty && (misfit ?? unserved) == nil ? run.status.tone : .wait, headline,
+            .runs, open.isEmpty && (misfit ?? unserved) == nil ? report?.tone ?? run.status.tone : .wait, headline,
             refresh: run.status.isOver ? 10 : 1,
             """
             \(misfit ?? "")\(unserved ?? "")\(Self.facts(listed, view, timeline, task: entries))
@@ -75,12 +80,30 @@ extension Dashboard {
             \(answer ?? "")\(end.map(Self.failure) ?? "")
             \(Markup(end?.unused ?? []) { "<p class=\"risk\">Not used: \(.cut($0, to: 600))</p>" })
             \(graph?.markup ?? "")
-            \(try await children(of: id, call.caller))
+            \(.when(!undos.isEmpty, "<h2>Undos by an operator</h2>\(EffectsView.table(undos: undos))"))
+            \(try await children(of: id, effects, call.caller))
             <h2>Steps</h2>
             <ol class="steps" start="\((number - 1) * Self.stepsOnPage + 1)">\(Markup(shown, view.markup))</ol>
             \(.pages("/runs/\(id.inPath)?page=", number, hasNext: number < pages))
             \(.when(isCut, "<p class=\"quiet\">Show the later steps with: holdfast agent show \(id.shellWord)</p>"))
             \(call.caller.scopes.contains(.run) ? Self.controls(run, isCut ? [] : entries, timeline) : "")
+            """)
+    }
+
+    private static func page(of report: UndoReport, _ run: ListedRun, _ entries: [RunEntry]) -> Page {
+        var tools: [String: String] = [:]
+        if case .created(let request)? = entries.first?.event {
+            for order in (try? JSONValue(text: request.input).decoded(as: [UndoOrder].self)) ?? [] {
+                tools[order.effect] = order.tool
+            }
+        }
+        let retry: Markup = "<p class=\"risk\">Mend the cause of the failures, and then make a new dry run.</p>"
+        return Page(
+            .runs, report.tone, "The undo has ended: \(report.summary)",
+            """
+            <p class="lead">It began \(.date(run.info.created))\(run.startedBy.map { ", ordered by \($0)" } ?? "").
+            <a href="/runs/\(run.info.id.inPath)?page=1">See its steps</a></p>\(.when(report.failures > 0, retry))
+            <div class="confirm">\(EffectsView.table(of: report, tools: tools))</div>
             """)
     }
 
@@ -111,9 +134,9 @@ extension Dashboard {
         return open.filter { caller.reach.contains($0.run) }
     }
 
-    private func children(of run: String, _ caller: Caller) async throws -> Markup {
+    private func children(of run: String, _ effects: [RecordedEffect], _ caller: Caller) async throws -> Markup {
         var filter: RunFilter = RunFilter()
-        filter.parent = run
+        filter.furtherTerms = [["parent:\(run)"] + effects.prefix(50).map { "call:\($0.id)" }]
         // The rest of the page does not need the index, which a store without free memory cannot update.
         let page: RunPage = (try? await services.list(filter, for: caller, before: nil, limit: 10)) ?? .empty
         let rest: Markup = .when(page.next != nil, "<p><a href=\"/runs?parent=\(run.inPath)\">Show all</a></p>")
@@ -173,6 +196,7 @@ extension Dashboard {
                 ("Tokens", timeline.hasModel || usage != TokenUsage() ? tokens : nil), ("Due", due.map(Markup.date)),
                 ("Cost", listed.cost.map { "\($0.money)" }), ("Started", .date(run.created)),
                 ("Started by", listed.startedBy.map { "\($0)" }), ("Run", "\(run.id)"), ("Parent", parent),
+                ("Context", listed.context.isEmpty ? nil : .labels(listed.context)),
                 ("Thread", run.thread.map { "<a href=\"/threads/\($0.inPath)\">\($0)</a>" }),
             ]))
             """
@@ -217,4 +241,8 @@ extension RunEnd {
         guard let text, text != "null" else { return nil }
         return FrameworkValues.answer(text)?.readable ?? text
     }
+}
+
+extension UndoReport {
+    fileprivate var tone: Tone { failures > 0 ? .bad : omitted.isEmpty ? .good : .wait }
 }
