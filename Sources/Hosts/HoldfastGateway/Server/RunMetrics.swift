@@ -46,8 +46,10 @@ struct RunMetrics: Sendable {
         if let archive = try await runs.archiveStatus(patience: .seconds(5)) { add(archive) }
     }
 
-    private mutating func add(_ parked: [ParkedRuns], of agents: [String], now: WallTime) {
+    private mutating func add(_ parked: [ParkedRuns], of usual: [String], now: WallTime) {
         let named = Dictionary(grouping: parked, by: \.name)
+        // An alert must not miss parked runs because there are many other agents.
+        let agents = Set(usual).union(named.keys.sorted().prefix(Self.mostAgents)).sorted()
         func groups(_ agent: String, _ kind: Obstacle.Kind) -> [ParkedRuns] {
             named[agent]?.filter { $0.obstacle.kind == kind } ?? []
         }
