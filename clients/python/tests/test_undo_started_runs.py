@@ -51,6 +51,8 @@ def test_a_held_payout_is_cancelled(controls, name):
         assert shop.undo()["skipped"] == []
         assert controls.switch("allow", context={"customer": f"{name}-ann"}).released == []
     assert (shop.books, shop.bank, shop.payout.status()) == ([], [], "cancelled")
+    with pytest.raises(hf.WrongState, match="an operator has undone"):
+        shop.client.reopen(shop.payout.id)
 
 
 def test_the_dry_run_skips_a_refund_that_is_paid_for_good(controls, name):

@@ -35,6 +35,7 @@ extension AgentRuns {
     /// Like ``reopen(_:turns:by:)``, for a caller that executes the run and so sees its end. The code of a run that was
     /// undone then fails as before, and the caller gets that error.
     package func reactivate(_ run: String, turns: Int = AgentLimits().turns, by: String) async throws(RunError) {
+        try await effects.checkResumption(of: run)
         let reply: RedisReply = try await store.holding(run).reopen(run, with: .reopened(turns: turns, by: by))
         switch (reply.array?.first?.text, reply.array?.last?.text ?? "") {
         case ("ok", _): Audit.record(.resume, run: run, by: by)

@@ -50,6 +50,18 @@ extension Effects {
         return try await runs.listed(withUndos(in: run).map(\.undoRun)).map(\.info)
     }
 
+    /// - Throws: `wrongState` if an operator has undone the call that has started the run.
+    package func checkResumption(of run: String) async throws(RunError) {
+        let first = try await runs.store.holding(run).entries(of: run, after: 0, limit: 1).first
+        guard case .created(let request)? = first?.event, let call = request.startedIn?.key,
+            let starter = AgentRuns.run(ofCall: call),
+            let marks = try await runs.store.holding(starter).record(of: starter)?.undos,
+            marks.contains(where: { "\(starter):\($0.key)" == call && $0.value != .failed })
+        else { return }
+        throw .wrongState(
+            "the run \(run) is a part of the effect \(call), which an operator has undone: start a new run")
+    }
+
     /// - Throws: `wrongState` if a copy of the first steps of a run would rely on an effect that is undone.
     func checkFork(of run: String, at step: Int) async throws(RunError) {
         let undone = try await withUndos(in: run).filter { $0.place.step <= step && $0.undoMark != .failed }
