@@ -18,6 +18,8 @@ public struct AgentDescription: Codable, Sendable, Hashable {
     var price: PriceDescription?
     var conversation: ConversationDescription?
     var answer: [String: JSONValue]?
+    /// The order of the answer's fields. Nil if they are sorted.
+    var layout: JSONLayout?
     /// The folder of the file, where its programs run.
     var directory: String
     /// The name of the file in its folder.

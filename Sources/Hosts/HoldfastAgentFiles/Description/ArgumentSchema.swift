@@ -8,7 +8,11 @@ enum ArgumentSchema {
         var message: String
     }
 
-    static func object(_ arguments: [String: JSONValue]) throws(Mistake) -> JSONSchema {
+    static func object(_ arguments: [String: JSONValue], layout: JSONLayout?) throws(Mistake) -> JSONSchema {
+        try object(arguments).ordered(by: JSONWriter(layout ?? JSONLayout()))
+    }
+
+    private static func object(_ arguments: [String: JSONValue]) throws(Mistake) -> JSONSchema {
         var properties: [JSONSchema.Property] = []
         for (name, value) in arguments.sorted(by: { $0.key < $1.key }) {
             let schema: JSONSchema

@@ -58,7 +58,10 @@ struct FileReview {
             let list = root["tools"] ?? root
             let node = list[index] ?? list
             let place = "tools[\(index)]"
-            for described in self.tools(tool, node, place) {
+            for var described in self.tools(tool, node, place) {
+                if let written = node["arguments"], let arguments = described.arguments {
+                    described.layout = written.writer.layout(of: .object(arguments))
+                }
                 checkContext(of: described, node, place)
                 for name in described.names {
                     guard let first = names.updateValue(index, forKey: name) else { continue }
@@ -71,7 +74,9 @@ struct FileReview {
         if let answer = members["answer"]?.object { checkArguments(answer, root, "", "answer") }
         members["directory"] = .string(directory)
         members["file"] = .string(URL(filePath: path).lastPathComponent)
-        return try? JSONValue.object(members).decoded()
+        var description: AgentDescription? = try? JSONValue.object(members).decoded()
+        description?.layout = root["answer"]?.writer.layout(of: members["answer"] ?? .null)
+        return description
     }
 
     mutating func checkName(_ name: String, _ node: FileNode, _ place: String) {

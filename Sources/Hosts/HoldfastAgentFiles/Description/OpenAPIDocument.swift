@@ -20,6 +20,7 @@ struct OpenAPIDocument {
     /// Where the agent file says that the key goes.
     var givenKey: KeyPlacement?
     private let root: JSONValue
+    private let writer: JSONWriter
     private var schemas: OpenAPISchemas { OpenAPISchemas(root: root) }
 
     /// - Throws: `AgentFileError` if the file is neither JSON nor YAML.
@@ -28,8 +29,11 @@ struct OpenAPIDocument {
         // YAML does not know the escapes that JSON has for emoji.
         if let json = try? JSONValue(text: text) {
             root = json
+            writer = JSONWriter(JSONLayout(JSONSource(text)))
         } else {
-            root = FormCheck.json(try FileNode.parse(text, path: path))
+            let node = try FileNode.parse(text, path: path)
+            root = FormCheck.json(node)
+            writer = node.writer
         }
     }
 
@@ -72,7 +76,7 @@ struct OpenAPIDocument {
                     var reader: OpenAPIOperation = OpenAPIOperation(
                         schemas: schemas, givenHeaders: givenHeaders, offeredHeaders: offeredHeaders, givenKey: givenKey
                     )
-                    let tool = try reader.tool(id, operation, shared, "\(method) \(url)")
+                    let tool = try reader.tool(id, operation, shared, "\(method) \(url)", writer)
                     // HTTP defines the other methods as idempotent.
                     let problem: String? =
                         ["POST", "PATCH"].contains(method) ? reader.keyProblem(others: keyHeader) : nil

@@ -12,6 +12,8 @@ struct OpenAPIOperation {
 
     private var tool: ToolDescription = ToolDescription()
     private var arguments: [String: JSONValue] = [:]
+    /// The names of the arguments in the document's order.
+    private var names: [String] = []
     /// The place that this operation has for the key.
     private var declaredKey: KeyPlacement?
     private var summary: [String] = []
@@ -24,15 +26,16 @@ struct OpenAPIOperation {
 
     /// - Parameter shared: The parameters of the operation's path.
     mutating func tool(
-        _ id: String, _ operation: JSONValue, _ shared: [JSONValue], _ request: String
+        _ id: String, _ operation: JSONValue, _ shared: [JSONValue], _ request: String, _ writer: JSONWriter
     ) throws(Mistake) -> ToolDescription {
         summary = [operation["summary"]?.string, operation["description"]?.string].compactMap(\.self)
         for parameter in shared + (operation["parameters"]?.array ?? []) { try add(try schemas.resolved(parameter)) }
-        if let body = operation["requestBody"] { try add(body: try schemas.resolved(body)) }
+        if let body = operation["requestBody"] { try add(body: try schemas.resolved(body), writer) }
         let name = id.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") ? $0 : "_" }
         tool.name = String(String(name).prefix(64))
         tool.description = summary.isEmpty ? request : String(summary.joined(separator: "\n").prefix(2000))
         (tool.http, tool.arguments) = (request, arguments)
+        tool.layout = JSONLayout(orders: [names] + (writer.layout(of: .object(arguments))?.orders ?? []))
         // A length alone names no place, so the place that the document declares still holds.
         let fallback: KeyPlacement? = givenKey?.field == nil ? givenKey : nil
         tool.idempotencyKey = givenKey?.header != nil ? givenKey : declaredKey ?? fallback
@@ -76,6 +79,7 @@ struct OpenAPIOperation {
             tool.headerArguments = (tool.headerArguments ?? []) + [name]
         default: return
         }
+        names.append(name)
         arguments[name] = try schemas.argument(
             schema, isRequired: isRequired, description: parameter["description"], isInURL: true)
     }
@@ -106,7 +110,7 @@ struct OpenAPIOperation {
         try schemas.resolved(schema)["maxLength"]?.integer.map { Int(max(1, $0)) }
     }
 
-    private mutating func add(body: JSONValue) throws(Mistake) {
+    private mutating func add(body: JSONValue, _ writer: JSONWriter) throws(Mistake) {
         let forms: [(type: String, content: JSONValue)] = (body["content"]?.object ?? [:]).sorted { $0.key < $1.key }
             .map { (String($0.key.lowercased().prefix { $0 != ";" && $0 != " " }), $0.value) }
         let preferred: [String] = [
@@ -123,15 +127,17 @@ struct OpenAPIOperation {
         let isOpen: Bool = OpenAPISchemas.isOpen(try schemas.resolved(schema))
         guard let fields = try schemas.fields(of: schema), !fields.schemas.isEmpty || !isOpen else {
             let name: String = freeName("body")
+            names.append(name)
             arguments[name] = try schemas.argument(
                 schema, isRequired: body["required"] == true, description: body["description"])
             (tool.bodyType, tool.bodyArgument) = (type, name)
             return
         }
         tool.bodyType = type
-        for (name, field) in fields.schemas.sorted(by: { $0.key < $1.key }) {
-            if try takeKey(name, field) { continue }
+        for name in writer.ordered(fields.schemas.keys) {
+            guard let field = fields.schemas[name], try !takeKey(name, field) else { continue }
             let own: String = freeName(name)
+            names.append(own)
             if own != name { tool.bodyNames = (tool.bodyNames ?? [:]).merging([own: name]) { $1 } }
             arguments[own] = try schemas.argument(field, isRequired: fields.required.contains(name))
             if let encoding = content["encoding"]?[name], encoding["style"] != nil || encoding["explode"] != nil {

@@ -63,6 +63,8 @@ struct ToolDescription: Codable, Sendable, Hashable {
     var library: String?
 
     var arguments: [String: JSONValue]?
+    /// The order of the arguments. Nil if they are sorted.
+    var layout: JSONLayout?
     var effect: String?
     var onUnknown: String?
     var onRepeat: String?
@@ -94,7 +96,7 @@ struct ToolDescription: Codable, Sendable, Hashable {
             celery,
             broker, results, expires, agent, described, ledger, values, locks, jobs,
             documents, load, memory, embeddings, library
-        case python, processes, commutative, refusals
+        case python, processes, commutative, refusals, layout
         case arguments, effect, lock, approve, approvers, fixed, shared, reads, writes, recheck, turn, attempts, retry
         case lookUp = "look_up"
         case lookUps = "look_ups"
@@ -133,7 +135,9 @@ struct ToolDescription: Codable, Sendable, Hashable {
     }
 
     /// - Throws: `ArgumentSchema.Mistake`
-    func parameters() throws(ArgumentSchema.Mistake) -> JSONSchema { try ArgumentSchema.object(arguments ?? [:]) }
+    func parameters() throws(ArgumentSchema.Mistake) -> JSONSchema {
+        try ArgumentSchema.object(arguments ?? [:], layout: layout)
+    }
 
     /// The tools of a set that need permission.
     var askedNames: [String] { (approve?.array ?? []).compactMap(\.string) }

@@ -72,6 +72,7 @@ public struct AgentWorkshop: Sendable {
             do { made = try await self.tools(set, in: description.directory) } catch { throw mask.masked(error) }
             tools += try fixing(made.map { AnyTool($0) }, set).map { tool in
                 var tool: AnyTool = tool.approved(as: set)
+                tool.parameterLayout = tool.parameterLayout ?? set.layout
                 // A program may give the context to the workshop alone, and not to the run.
                 (tool.lockNodes, tool.sharedNames) = (locks, tool.sharedNames.fixing(context: context))
                 return mask.protect(tool)
@@ -88,7 +89,7 @@ public struct AgentWorkshop: Sendable {
             model: others.isEmpty ? first : FallbackModel(first, then: others), tools: try ToolSet(tools),
             instructions: description.instructions,
             limits: description.limits?.limits ?? AgentLimits(), runtime: runtime)
-        agent.output = try description.answer.map { try ArgumentSchema.object($0) }
+        agent.output = try description.answer.map { try ArgumentSchema.object($0, layout: description.layout) }
         agent.price = description.price.map {
             ModelPrice(input: $0.input, output: $0.output, cacheRead: $0.cacheRead, cacheWrite: $0.cacheWrite)
         }

@@ -61,7 +61,7 @@ struct HTTPTool: Sendable {
         switch HTTPVerdict(
             response.head, isRepeatable: isRepeatable, isRepeated: context.attempt > 1, now: runtime.wallTime)
         {
-        case .succeeded: return text.isEmpty ? .null : (try? JSONValue(exactly: text)) ?? .string(text)
+        case .succeeded: return text.isEmpty ? .null : ResultSource.result(text)
         case .refused: throw ToolError.refused(status, body: said)
         case .later(let pause):
             // Only "too many requests" proves that the server has not begun the work.

@@ -18,7 +18,7 @@ struct ProgramTool: Sendable {
             let text = (try? String(given: output)) ?? String(decoding: output, as: UTF8.self)
             if text.allSatisfy(\.isWhitespace) { return .null }
             // The call had its effect, whatever the program wrote.
-            return (try? JSONValue(exactly: text)) ?? .string(text)
+            return ResultSource.result(text)
         case .refused(let reason): throw ToolError.refused(reason)
         case .later(let pause, let reason):
             throw Postponement.of(context, after: pause, because: reason, program.runtime)

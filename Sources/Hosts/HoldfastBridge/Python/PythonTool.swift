@@ -7,16 +7,21 @@ package struct PythonTool: Sendable {
     private let timeLimit: Duration
     private let description: String
     private let parameters: JSONSchema
+    private let layout: JSONLayout
     private let rules: ToolRules
     private let pool: WarmPool
 
     /// Asks a process for its tools.
     /// - Throws: ``WarmPool/NotStarted``; ``BridgeError`` for a rule that cannot be used.
     package static func all(of pool: WarmPool) async throws -> [PythonTool] {
-        try (await pool.greeting()["tools"]?.array ?? []).map { try PythonTool(Fields($0), pool) }
+        let greeting = try await pool.greeting()
+        return try zip(greeting["tools"]?.array ?? [], greeting.source?["tools"]?.elements ?? []).map {
+            try PythonTool(Fields($0), JSONLayout($1), pool)
+        }
     }
 
-    private init(_ fields: Fields, _ pool: WarmPool) throws(BridgeError) {
+    private init(_ fields: Fields, _ layout: JSONLayout, _ pool: WarmPool) throws(BridgeError) {
+        self.layout = layout
         let properties: [JSONSchema.Property] = (fields["parameters"]?.array ?? []).map { parameter in
             var schema: JSONSchema = .verbatim(parameter["schema"] ?? [:])
             // Rules of approval and names of locks must see the defaults too.
@@ -42,11 +47,15 @@ package struct PythonTool: Sendable {
     }
 
     package var tool: AnyTool {
-        AnyTool(
+        var tool = AnyTool(
             name: name, description: description, parameters: parameters, effect: rules.effect, timeLimit: timeLimit
         ) { [name, pool, isPure = rules.effect == .pure] in
-            try await Self.call(name, in: pool, $0, $1, isLookUp: false).result(for: $1, isPure: isPure)
+            let answer = try await Self.call(name, in: pool, $0, $1, isLookUp: false)
+            ResultSource.note(answer.source?["ok"])
+            return try answer.result(for: $1, isPure: isPure)
         }.with(rules: rules)
+        tool.parameterLayout = layout
+        return tool
     }
 
     private static func call(

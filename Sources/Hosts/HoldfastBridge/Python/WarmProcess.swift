@@ -52,7 +52,7 @@ struct WarmProcess: Sendable {
     private mutating func receive() async throws -> Fields {
         while true {
             if let line = lines.popFirst() {
-                do { return Fields(try JSONValue(bytes: line)) } catch {
+                do { return try Fields(line: line) } catch {
                     let text: String = String(decoding: line.prefix(80), as: UTF8.self)
                     throw Broken(reason: "wrote something that is no message: \(text)")
                 }

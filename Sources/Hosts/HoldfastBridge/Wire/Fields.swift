@@ -10,8 +10,15 @@ struct Fields: Sendable {
     let json: JSONValue
     /// Whether the message is a step of a run that an earlier release has begun.
     var isOfEarlierRun: Bool = false
+    /// The message as a warm process has written it.
+    private(set) var source: JSONSource?
 
     init(_ json: JSONValue) { self.json = json }
+
+    init(line: [UInt8]) throws(JSONValue.NotJSON) {
+        json = try JSONValue(bytes: line)
+        source = JSONSource(line)
+    }
 
     subscript(name: String) -> JSONValue? {
         guard let value = json[name], value != .null else { return .none }

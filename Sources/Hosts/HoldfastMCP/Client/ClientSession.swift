@@ -90,7 +90,8 @@ final class ClientSession: Sendable {
     /// - Parameter meta: Additional members of `_meta`.
     func request(
         _ method: String, _ parameters: [String: JSONValue] = [:], meta: [String: JSONValue] = [:],
-        headers: [HTTPHeaders.Field] = [], isRepeatable: Bool = true
+        headers: [HTTPHeaders.Field] = [], isRepeatable: Bool = true,
+        onAnswer: (@Sendable (JSONSource) -> Void)? = nil
     ) async throws(MCPError) -> JSONValue {
         var parameters = parameters
         let meta = agreement.isStateless ? Self.meta.merging(meta) { own, _ in own } : meta
@@ -98,7 +99,7 @@ final class ClientSession: Sendable {
         return try await transport.send(
             OutgoingRequest(
                 method: method, parameters: .object(parameters), revision: agreement.revision,
-                headers: agreement.isStateless ? headers : [], isRepeatable: isRepeatable))
+                headers: agreement.isStateless ? headers : [], isRepeatable: isRepeatable, onAnswer: onAnswer))
     }
 
     /// Whether the server still answers.
@@ -133,14 +134,19 @@ final class ClientSession: Sendable {
         var tools: [ToolDefinition] = []
         var cursor: JSONValue?
         repeat {
-            let page = try await request("tools/list", cursor.map { ["cursor": $0] } ?? [:])
+            let answer = Mutex<JSONSource?>(nil)
+            let page = try await request("tools/list", cursor.map { ["cursor": $0] } ?? [:]) { source in
+                answer.withLock { $0 = source }
+            }
+            var sources = (answer.withLock { $0 }?["result"]?["tools"]?.elements ?? [])[...]
             guard let entries = page["tools"]?.array else {
                 throw MCPError(.notUnderstood, "the MCP server lists no tools: \(page.excerpt)", mayHaveActed: false)
             }
             let known = Set(tools.map(\.name))
             var isNew = false
             for entry in entries {
-                let tool = try ToolDefinition(entry)
+                var tool = try ToolDefinition(entry)
+                tool.layout = sources.popFirst()?["inputSchema"].map { JSONLayout($0) }
                 if known.contains(tool.name) { continue }
                 tools.append(tool)
                 isNew = true

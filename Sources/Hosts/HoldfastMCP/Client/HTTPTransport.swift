@@ -153,6 +153,7 @@ final class HTTPTransport: Transport {
         for try await bytes in stream.body { body += bytes }
         let message = (try? JSONValue(bytes: body)).flatMap { try? RPCMessage($0) }
         if case .response(let answered, let answer)? = message, !forgets(stream.head, isOurs: answered == id) {
+            request.onAnswer?(JSONSource(body))
             return try answer.mapError(MCPError.init).get()
         }
         throw refusal(stream.head, body)
@@ -189,7 +190,9 @@ final class HTTPTransport: Transport {
         for try await bytes in body {
             for event in try decoder.feed(bytes) where !event.data.isEmpty {
                 switch try RPCMessage(JSONValue(text: event.data)) {
-                case .response(id, let answer): return try answer.mapError(MCPError.init).get()
+                case .response(id, let answer):
+                    request.onAnswer?(JSONSource(event.data))
+                    return try answer.mapError(MCPError.init).get()
                 case .request(let question, let method, _):
                     _ = try await post(.answer(to: method, id: question), request)
                 case .notification("notifications/tools/list_changed", _): state.withLock { $0.toolChanges += 1 }

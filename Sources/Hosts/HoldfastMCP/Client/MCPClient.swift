@@ -103,7 +103,7 @@ public final class MCPClient: Sendable {
         var names = ModelNames()
         return definitions.map { definition in
             let effect = rules.effect(of: definition)
-            let tool = AnyTool(
+            var tool = AnyTool(
                 name: names.name(for: definition.name), description: definition.description,
                 parameters: .verbatim(definition.modelParameters), effect: effect,
                 timeLimit: limits.callWithProgress ?? limits.call
@@ -114,6 +114,7 @@ public final class MCPClient: Sendable {
                 return try ToolAnswer.read(
                     result, limit: self.limits.result, isPure: effect == .pure, refusals: refusals)
             }
+            tool.parameterLayout = definition.layout
             return (definition.name, tool)
         }
     }
@@ -165,7 +166,8 @@ public final class MCPClient: Sendable {
             meta["progressToken"] = progressToken
             return try await session.request(
                 "tools/call", ["name": .string(name), "arguments": arguments], meta: meta,
-                headers: ParameterHeaders(schema: tool.parameters)?.fields(for: arguments) ?? [], isRepeatable: false)
+                headers: ParameterHeaders(schema: tool.parameters)?.fields(for: arguments) ?? [], isRepeatable: false
+            ) { ResultSource.note($0["result"]?["structuredContent"]) }
         }
         guard limits.callWithProgress != nil else { return try await send(progressToken: nil) }
         return try await session.transport.progress.run(silence: limits.call) { token throws(MCPError) in

@@ -11,6 +11,8 @@ struct OutgoingRequest: Sendable {
     var headers: [HTTPHeaders.Field] = []
     /// Whether a second request would do no harm.
     var isRepeatable = true
+    /// Gets the text of the answer, before the request returns.
+    var onAnswer: (@Sendable (JSONSource) -> Void)?
 }
 
 /// Carries messages to one server and back.

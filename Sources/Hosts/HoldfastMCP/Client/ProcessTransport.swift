@@ -7,7 +7,7 @@ import Synchronization
 final class ProcessTransport: Transport {
     private struct State {
         var table = CallTable()
-        var replies: [Int64: OneShot<Result<JSONValue, MCPError>>] = [:]
+        var replies: [Int64: OneShot<Result<(JSONValue, JSONSource), MCPError>>] = [:]
         /// Why no more requests are taken.
         var end: MCPError?
         var reading: OwnedTask?
@@ -56,7 +56,7 @@ final class ProcessTransport: Transport {
     var toolChanges: Int { state.withLock { $0.table.toolChanges } }
 
     func send(_ request: OutgoingRequest) async throws(MCPError) -> JSONValue {
-        let reply = OneShot<Result<JSONValue, MCPError>>()
+        let reply = OneShot<Result<(JSONValue, JSONSource), MCPError>>()
         let begun = state.withLock { state -> Result<Int64, MCPError> in
             if let end = state.end { return .failure(MCPError(end.kind, end.message, mayHaveActed: false)) }
             let id = state.table.begin()
@@ -82,7 +82,9 @@ final class ProcessTransport: Transport {
                 await notify("notifications/cancelled", ["requestId": .integer(id)], revision: nil)
             }
         }
-        return try answer.get()
+        let (result, source) = try answer.get()
+        request.onAnswer?(source)
+        return result
     }
 
     func notify(_ method: String, _ parameters: JSONValue, revision: String?) async {
@@ -179,7 +181,7 @@ extension ProcessTransport {
                     switch state.withLock({ $0.table.receive(line) }) {
                     case .answer(let id, let result):
                         let reply = state.withLock { $0.replies.removeValue(forKey: id) }
-                        reply?.resolve(result.mapError(MCPError.init))
+                        reply?.resolve(result.map { ($0, JSONSource(line)) }.mapError(MCPError.init))
                     case .question(let id, let method): try await write(.answer(to: method, id: id))
                     case .progress(let parameters): progress.receive(parameters)
                     case .flood: return "it wrote without end what nobody had asked for"

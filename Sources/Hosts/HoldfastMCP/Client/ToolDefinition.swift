@@ -5,6 +5,7 @@ struct ToolDefinition: Sendable, Hashable {
     var name: String
     var description: String
     var parameters: JSONValue
+    var layout: JSONLayout?
     /// What the server says about repeated calls.
     var annotations: JSONValue
 

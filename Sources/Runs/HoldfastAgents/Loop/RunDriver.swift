@@ -62,7 +62,8 @@ struct RunDriver: Sendable {
             do throws(ToolError) {
                 let (tool, arguments) = try tools.resolve(call.wanted)
                 return CallOrder(
-                    tool: tool, arguments: arguments, retry: retry, readers: readers, conclude: Self.conclude)
+                    tool: tool.notingResultSource(), arguments: arguments, retry: retry, readers: readers,
+                    conclude: Self.conclude)
             } catch {
                 // A call whose tool is gone may have begun, and nothing is known of its effect.
                 let tool: AnyTool =

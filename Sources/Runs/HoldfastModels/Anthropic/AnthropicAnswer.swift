@@ -25,9 +25,10 @@ struct AnthropicAnswer: AnswerAssembler {
         init(_ start: [String: JSONValue]) { (members, isText) = (StreamedMembers(start), start["type"] == "text") }
 
         var json: JSONValue {
-            input.isEmpty
-                ? .object(members.joined)
-                : .object(members.joined).adding(["input": (try? JSONValue(exactly: input)) ?? .string(input)])
+            guard !input.isEmpty else { return .object(members.joined) }
+            let block = JSONValue.object(members.joined)
+            guard let value = try? JSONValue(exactly: input) else { return block.adding(["input": .string(input)]) }
+            return AnthropicAnswer.spelled(block.adding(["input": value]), as: JSONSource(input))
         }
     }
 
@@ -112,7 +113,9 @@ struct AnthropicAnswer: AnswerAssembler {
         guard let content = root["content"]?.array else {
             throw .malformedAnswer("it has no content array: \(AnswerText.errorMessage(whole))")
         }
-        return try response(content, root.object ?? [:], root["usage"]?.object ?? [:])
+        var sources = (JSONSource(whole)["content"]?.elements ?? [])[...]
+        let blocks = content.map { Self.spelled($0, as: sources.popFirst()?["input"]) }
+        return try response(blocks, root.object ?? [:], root["usage"]?.object ?? [:])
     }
 
     private func response(
@@ -135,6 +138,12 @@ struct AnthropicAnswer: AnswerAssembler {
                     + tokens("cache_read_input_tokens"),
                 output: tokens("output_tokens"), cacheRead: tokens("cache_read_input_tokens"),
                 cacheWrite: tokens("cache_creation_input_tokens")))
+    }
+
+    /// Keeps the arguments of a call as a text, which has the model's order.
+    private static func spelled(_ block: JSONValue, as input: JSONSource?) -> JSONValue {
+        guard block["type"] == "tool_use", block["input"]?.object != nil, let input else { return block }
+        return block.adding(["input": .string(input.text)])
     }
 
     private static func call(_ block: JSONValue) throws(ModelError) -> ToolCall? {

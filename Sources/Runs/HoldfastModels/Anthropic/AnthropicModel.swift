@@ -66,7 +66,7 @@ public struct AnthropicModel: Model {
             request in
             let wire = AnthropicWire(model: name, streams: streams, outputLimit: limit, dialect: dialect)
             body = wire.body(request).adding(options: options)
-            return .toModel(baseURL, "/messages", authorized, body, streams: streams, silence: timeout)
+            return .toModel(baseURL, "/messages", authorized, body, streams: streams, silence: timeout, writer: AnthropicWire.writer(for: request))
         } check: { response in
             ends.whole(response, tools: request.tools, from: baseURL, retry)?.cut(at: body["max_tokens"])
         } learn: { status, message in

@@ -35,6 +35,18 @@ struct AnthropicWire {
         return .object(body)
     }
 
+    /// This API takes the arguments of earlier calls as objects. The model must read them as it has written them.
+    static func writer(for request: ModelRequest) -> JSONWriter {
+        var writer = request.writer
+        for case .assistant(_, let calls) in request.messages {
+            for text in calls.map(\.sentArguments) {
+                guard let input = try? JSONValue(text: text) else { continue }
+                writer.spellings["input", default: [:]][input] = JSONLayout(JSONSource(text)).text(of: input)
+            }
+        }
+        return writer
+    }
+
     /// The conversation in turns. The results of all calls of an answer, and what people said then, are one turn.
     private func turns(_ messages: [Message], _ attachments: [ModelAttachment]) -> [JSONValue] {
         var turns: [(role: String, blocks: [JSONValue])] = []

@@ -37,7 +37,9 @@ struct ArgumentNames: Sendable {
             schema["required"] = schema["required"]?.array.map { required in
                 .array(required.map { name in name.string.flatMap { names[$0] }.map(JSONValue.string) ?? name })
             }
-            return tool.with(parameters: .verbatim(.object(schema)))
+            var renamed = tool.with(parameters: .verbatim(.object(schema)))
+            renamed.parameterLayout = Self.layout(of: tool.parameters.text(tool.parameterLayout), names)
+            return renamed
         }
         request.messages = request.messages.map { message in
             guard case .assistant(let text, let calls) = message else { return message }
@@ -57,8 +59,13 @@ struct ArgumentNames: Sendable {
     private static func rename(_ call: ToolCall, _ names: [String: String]?) -> ToolCall {
         guard let names, let arguments = try? JSONValue(exactly: call.arguments) else { return call }
         var call: ToolCall = call
-        call.arguments = rename(arguments, names).text
+        call.arguments = layout(of: call.arguments, names).text(of: rename(arguments, names))
         return call
+    }
+
+    private static func layout(of text: String, _ names: [String: String]) -> JSONLayout {
+        let orders = JSONLayout(JSONSource(text)).orders
+        return JSONLayout(orders: orders.map { order in order.map { names[$0] ?? $0 } } + orders)
     }
 
     private static func rename(_ value: JSONValue, _ names: [String: String]) -> JSONValue {

@@ -64,7 +64,7 @@ public struct OpenAIModel: Model {
                 .adding(options.filter { $0.key != "n" })
             return .toModel(
                 baseURL, "/chat/completions", dialect.authorize(headers, apiKey), body, streams: streams,
-                silence: timeout)
+                silence: timeout, writer: request.writer)
         } check: { response in
             ends.whole(response, tools: request.tools, from: baseURL, retry)?.cut(
                 at: body["max_tokens"] ?? body["max_completion_tokens"])

@@ -54,7 +54,7 @@ public struct OpenAIResponsesModel: Model {
             let wire = ResponsesWire(
                 model: name, streams: streams, dialect: known, formatsLastAnswerOnly: dialect.formatsLastAnswerOnly)
             body = wire.body(request).adding(options: options)
-            return .toModel(baseURL, "/responses", authorized, body, streams: streams, silence: timeout)
+            return .toModel(baseURL, "/responses", authorized, body, streams: streams, silence: timeout, writer: request.writer)
         } check: { response in
             response.cut(at: body["max_output_tokens"], alsoText: true)
         } learn: { status, message in

@@ -123,7 +123,10 @@ package struct AgentLoop: Sendable {
     /// - Parameters:
     ///   - outcomes: The outcomes of the calls that were made, by their index.
     ///   - remarks: What the model reads before a result.
-    package mutating func called(_ outcomes: [Int: AgentStep.Outcome], remarks: [Int: String] = [:]) -> Action {
+    ///   - layouts: How the tools have written their results.
+    package mutating func called(
+        _ outcomes: [Int: AgentStep.Outcome], remarks: [Int: String] = [:], layouts: [Int: JSONLayout] = [:]
+    ) -> Action {
         precondition(phase == .calling, "the loop did not ask for calls")
         var end: StopReason?
         var succeeded = false
@@ -135,7 +138,7 @@ package struct AgentLoop: Sendable {
                 succeeded = true
                 let (value, files) = ModelAttachment.extract(from: result)
                 attachments += files
-                tell(remark + (value.string ?? value.text), about: call)
+                tell(remark + (value.string ?? layouts[index]?.text(of: value) ?? value.text), about: call)
             case .failed(let message): tell(remark + "Error: " + message, about: call)
             case .unknown(let message):
                 let needsHuman = tools[call.call.tool]?.effect == .unprotected(onUnknown: .askHuman)

@@ -174,7 +174,9 @@ package struct RunState: RunProjection {
 
     private mutating func passOutcomes() -> AgentLoop.Action {
         var (outcomes, remarks): ([Int: AgentStep.Outcome], [Int: String]) = ([:], [:])
+        var layouts: [Int: JSONLayout] = [:]
         for (index, call) in calls.current.enumerated() {
+            layouts[index] = call.details.layout
             remarks[index] = call.remark
             switch call.outcome {
             case .succeeded(let value)?: outcomes[index] = .succeeded(value)
@@ -183,7 +185,7 @@ package struct RunState: RunProjection {
             case nil: break
             }
         }
-        return loop.called(outcomes, remarks: remarks)
+        return loop.called(outcomes, remarks: remarks, layouts: layouts)
     }
 
     private mutating func act(_ action: AgentLoop.Action) {

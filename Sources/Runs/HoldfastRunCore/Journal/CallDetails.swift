@@ -14,6 +14,8 @@ public struct CallDetails: Sendable, Hashable {
     package var isRefused: Bool = false
     /// The name of the type of the error that a step in Swift has thrown.
     package var thrownType: String?
+    /// How the tool has written its result, if a model reads it.
+    var layout: JSONLayout?
 
     /// Whether the failure is a reason to undo, in a workflow that names its refusals.
     package var isDecided: Bool { isRefused || isDenied }
@@ -36,6 +38,7 @@ public struct CallDetails: Sendable, Hashable {
         if isRefused { members["refused"] = true }
         members["thrown"] = thrownType.map(JSONValue.string)
         members["type"] = type
+        members["layout"] = layout.flatMap { try? JSONValue(encoding: $0) }
         return members
     }
 
@@ -44,6 +47,7 @@ public struct CallDetails: Sendable, Hashable {
         self.init(mayHaveTakenEffect: json["mayHaveTakenEffect"]?.bool ?? true, isDenied: json["denied"] == true)
         wasCancelled = json["cancelled"] == true
         type = json["type"]
+        layout = json["layout"].flatMap { try? $0.decoded(as: JSONLayout.self) }
         isRefused = json["refused"] == true
         thrownType = json["thrown"]?.string
         hasReceived = json["received"]?.bool == true

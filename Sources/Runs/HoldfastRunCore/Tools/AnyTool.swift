@@ -13,6 +13,10 @@ public struct AnyTool: Tool {
     package var endsRun = false
     /// See ``delegating(name:description:parameters:effect:body:)``.
     package var isDelegating: Bool = false
+    /// The layout of ``parameters``, if they were read from a text.
+    package var parameterLayout: JSONLayout?
+    /// See ``notingResultSource()``.
+    var resultSource: ResultSource?
     private let body: Body
 
     public var rules: ToolRules {
@@ -105,6 +109,8 @@ public struct AnyTool: Tool {
             effect: effect, timeLimit: timeLimit, body: body ?? self.body)
         tool.boxedRules = rules.map(Boxed.init) ?? boxedRules
         tool.locking = locking
+        tool.parameterLayout = parameterLayout
+        tool.resultSource = resultSource
         (tool.endsRun, tool.isDelegating) = (endsRun, isDelegating)
         return tool
     }

@@ -1,0 +1,44 @@
+import Synchronization
+
+/// Carries the text of a tool's result past the wrappers of the tool, so that the journal can keep its layout.
+package final class ResultSource: Sendable {
+    @TaskLocal fileprivate static var current: ResultSource?
+    /// A larger layout would crowd the result out of its entry.
+    private static let largestLayout: Int = 64 << 10
+
+    private let source: Mutex<JSONSource?> = Mutex(nil)
+
+    /// A tool calls this with the text that it has parsed. It does nothing unless a model has asked for the call.
+    package static func note(_ text: @autoclosure () -> JSONSource?) {
+        guard let current else { return }
+        let text = text()
+        current.source.withLock { $0 = text }
+    }
+
+    /// Parses the output of a tool, and notes it. Anything but JSON stays a text.
+    package static func result(_ text: String) -> JSONValue {
+        guard let value = try? JSONValue(exactly: text) else { return .string(text) }
+        note(JSONSource(text))
+        return value
+    }
+
+    func layout(of outcome: CallOutcome) -> JSONLayout? {
+        guard case .succeeded(let result) = outcome, result.string == nil, let text = source.withLock({ $0 }),
+            let layout = JSONWriter(JSONLayout(text)).layout(of: result)
+        else { return nil }
+        let texts = Array(layout.orders.joined()) + layout.numbers.flatMap { [$0.key] + $0.value }
+        return texts.reduce(0) { $0 + $1.utf8.count } <= Self.largestLayout ? layout : nil
+    }
+}
+
+extension AnyTool {
+    /// The tool for one call that a model has asked for.
+    package func notingResultSource() -> AnyTool {
+        let source = ResultSource()
+        var tool = wrappingBody { body, arguments, context in
+            try await ResultSource.$current.withValue(source) { try await body(arguments, context) }
+        }
+        tool.resultSource = source
+        return tool
+    }
+}
