@@ -1,3 +1,5 @@
+import Logging
+
 /// Asks the next of several models when one gives no answer. Each request begins with the first one again.
 public struct FallbackModel: Model {
     public let models: [any Model]
@@ -24,6 +26,13 @@ public struct FallbackModel: Model {
             }
         }
         // A run shortens a conversation that is too long, and waits out an outage. After other errors it fails.
-        throw errors.first(where: \.isTooLong) ?? errors.first(where: \.isPassing) ?? errors[0]
+        let decisive =
+            errors.firstIndex(where: \.isTooLong) ?? errors.firstIndex(where: \.isPassing)
+            ?? errors.firstIndex { $0.verdict == .refusedInput } ?? 0
+        let report = request.onOtherFailure ?? { Logger(label: "holdfast.agents").warning("\($0)") }
+        for index in errors.indices where index != decisive {
+            report("\(ModelIdentity(models[index]).name) has failed too: \(errors[index])")
+        }
+        throw errors[decisive]
     }
 }

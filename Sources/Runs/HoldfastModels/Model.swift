@@ -43,6 +43,8 @@ public struct ModelRequest: Sendable {
     public var attachments: [ModelAttachment] = []
     /// Called before a request that failed is sent again. It must not block.
     public var onRetry: (@Sendable (ModelRetry) -> Void)?
+    /// Gets the error of each model of a ``FallbackModel`` if none has answered, except the one that is thrown.
+    package var onOtherFailure: (@Sendable (String) -> Void)?
 
     public init(
         messages: [Message], tools: [AnyTool] = [], toolChoice: ToolChoice = .auto, allowsParallelCalls: Bool = true,

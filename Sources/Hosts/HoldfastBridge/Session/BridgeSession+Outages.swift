@@ -2,6 +2,21 @@ import HoldfastAgents
 
 /// The outages of models that a client asks itself.
 extension BridgeSession {
+    func verdictOnFailures(_ fields: Fields) -> JSONValue {
+        let failures = (fields["failures"]?.array ?? []).map { json in
+            let facts = Fields(json)
+            var failure = ProviderFailure()
+            failure.status = facts["status"]?.integer.map { Int(clamping: $0) }
+            failure.body = facts["body"]?.string.map { (try? JSONValue(text: $0)) ?? .string($0) }
+            failure.classes = json.texts("classes")
+            failure.isDisconnected = facts.flag("disconnected")
+            failure.hasBegun = facts.flag("begun")
+            failure.isOwn = facts.flag("own")
+            return failure
+        }
+        return .string(ProviderFailure.verdict(on: failures).rawValue)
+    }
+
     /// - Returns: the whole seconds to wait before the next request, or null if the run should fail.
     func outagePause(_ fields: Fields) throws(BridgeError) -> JSONValue {
         let pauses: Int = Int(clamping: try fields.integer("pauses"))

@@ -186,6 +186,7 @@ package final class BridgeSession: Sendable {
             return .null
         case "call.settle": return .bool(try await settleLate(fields))
         case "run.patched": return .bool(try executions.isPatched(fields))
+        case "model.verdict": return verdictOnFailures(fields)
         case "run.outage": return try outagePause(fields)
         case "run.live":
             return .array(try await servers.runs().liveRuns(of: try fields.texts("names")).map { .string($0) })

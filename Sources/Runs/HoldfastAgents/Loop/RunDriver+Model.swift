@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import Synchronization
 
 extension RunDriver {
     private enum Part: Sendable {
@@ -45,6 +46,8 @@ extension RunDriver {
         let output: AnswerOutput = AnswerOutput(turn: state.step + 1, executor.stream)
         defer { output.close() }
         request.onRetry = { output.retry(because: "\($0)") }
+        let otherFailures = Mutex<[String]>([])
+        request.onOtherFailure = { failure in otherFailures.withLock { $0.append(failure) } }
         executor.host.observe(.modelAsked(turn: state.step + 1, messages: request.messages.count))
         guard let result = try await answer(to: request, output) else { return false }
         switch result {
@@ -61,7 +64,8 @@ extension RunDriver {
                 executor.record(relief)
                 return false
             }
-            return try await waitOut(error)
+            let reasons = ["\(error)"] + otherFailures.withLock { $0 }
+            return try await waitOut(error, reason: reasons.joined(separator: "; "))
         }
     }
 
@@ -183,16 +187,16 @@ extension RunDriver {
     }
 
     /// Lets the run wait if the model may answer later. Ends the run otherwise.
-    private mutating func waitOut(_ error: ModelError) async throws(RunError) -> Bool {
+    private mutating func waitOut(_ error: ModelError, reason: String) async throws(RunError) -> Bool {
         let next: Duration? = ModelOutage(pauses: state.outages).pause(retryAfter: nil, limit: outage)
         guard error.isPassing, let pause = next else {
-            state.end(.failed, "\(error)")
+            state.end(.failed, reason)
             return false
         }
         try await executor.commit()
         if state.calls.cancellation != nil { return false }
         let due = runtime.wallTime.advanced(by: pause)
-        let event = RunEvent.waiting("the model: \(error)", isOutage: true)
+        let event = RunEvent.waiting("the model: \(reason)", isOutage: true)
         return try await executor.suspend(event, until: due)
     }
 }

@@ -172,22 +172,8 @@ struct AnthropicAnswer: AnswerAssembler {
         }
     }
 
-    /// The status that stands for the type of an error inside an answer.
-    private static func failure(_ error: JSONValue?) -> ModelError {
-        let status =
-            switch error?["type"]?.string {
-            case "invalid_request_error": 400
-            case "authentication_error": 401
-            case "billing_error": 402
-            case "permission_error": 403
-            case "not_found_error": 404
-            case "request_too_large": 413
-            case "rate_limit_error": 429
-            case "timeout_error": 504
-            case "overloaded_error": 529
-            default: 500
-            }
-        return .refused(
-            status: status, message: error?["message"]?.string ?? error?.text ?? "no reason given", attempts: 1)
+    private static func failure(_ json: JSONValue?) -> ModelError {
+        let error = ReportedError(json)
+        return .refused(status: error?.status ?? 502, message: error?.message ?? "no reason given", attempts: 1)
     }
 }

@@ -4,7 +4,7 @@ import Logging
 
 /// Asks a model's server, and asks again when another try may succeed.
 ///
-/// A request has no effect but its cost, so it is repeated: after the statuses 408, 409, 429, 498 and 5xx, when the
+/// A request has no effect but its cost, so it is repeated: after a status that is not known to be final, when the
 /// connection fails, when an answer takes too long or is cut off, and after failures that the server reports inside an
 /// answer. The wait is what the server's `Retry-After` asks for, up to a limit, or else an exponential back-off with
 /// jitter. A ``UselessAnswer`` is asked for again too. An answer that breaks the protocol is final, because another one
@@ -175,23 +175,6 @@ struct ModelExchange: Sendable {
             status: status, message: apiKey?.redacted(message) ?? message, attempts: attempt)
         let mayPass: Bool = (ReportedError.wrongAnswers + [TokenLimit.fullCache]).contains { message.contains($0) }
         return Failure(error: error, isRetryable: error.isPassing || mayPass, retryAfter: pause)
-    }
-}
-
-extension ModelError {
-    /// Whether the same request may succeed later.
-    package var isPassing: Bool {
-        switch self {
-        case .transport, .endedEarly: true
-        case .refused(let status, _, _):
-            !isTooLong && ([408, 409, 429, 498].contains(status) || (500..<600).contains(status))
-        case .malformedAnswer, .emptyAnswer, .script, .cancelled: false
-        }
-    }
-
-    /// Whether the model cannot read so long a conversation.
-    package var isTooLong: Bool {
-        if case .refused(_, let message, _) = self { TokenLimit.isReached(message) } else { false }
     }
 }
 

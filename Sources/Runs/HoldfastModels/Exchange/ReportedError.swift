@@ -3,9 +3,17 @@ package struct ReportedError {
     /// Groq checks the model's answer itself, and refuses the request if it is wrong. Another try may succeed.
     static let wrongAnswers: [String] = ["tool_use_failed", "output_parse_failed", "json_validate_failed"]
 
-    /// Parts of the codes and types which say that the same request would fail again.
-    private static let finalWords: [String] = [
-        "invalid", "quota", "billing", "auth", "permission", "not_found", "unsupported", "policy", "filter", "length",
+    /// An account without credit gets the status of a rate limit, but no pause helps.
+    private static let accountCodes: [String] = [
+        "insufficient_quota", "billing_not_active", "billing_hard_limit_reached", "exceeded_current_quota_error",
+    ]
+
+    /// Parts of codes and types, without underscores, and the statuses that they stand for. The first match counts.
+    private static let statuses: KeyValuePairs<String, Int> = [
+        "ratelimit": 429, "toomanyrequests": 429, "throttl": 429, "quota": 402, "billing": 402, "auth": 401,
+        "apikey": 401, "permission": 403, "accessdenied": 403, "notfound": 404, "toolarge": 413, "invalid": 400,
+        "validation": 400, "badrequest": 400, "unsupported": 400, "policy": 400, "filter": 400, "length": 400,
+        "inspection": 400, "imageparse": 400, "maxoutputtokens": 400, "timeout": 504, "overloaded": 529,
     ]
 
     private let json: JSONValue
@@ -38,16 +46,20 @@ package struct ReportedError {
         let number: Int64? =
             json["code"]?.integer ?? json["code"]?.string.flatMap { Int64($0) } ?? json["status"]?.integer
         if let number, (400..<600).contains(number) { return Int(number) }
-        let names: String = ["code", "type"].compactMap { json[$0]?.string }.joined(separator: " ").lowercased()
-        if names.contains("rate_limit") || names.contains("too_many_requests") { return 429 }
-        return Self.finalWords.contains { names.contains($0) } ? 400 : 502
+        let names = ["code", "type", "status"].compactMap { json[$0]?.string }.joined(separator: " ").lowercased()
+            .filter { $0 != "_" }
+        return Self.statuses.first { names.contains($0.key) }?.value ?? 502
     }
+
+    /// ``ModelError`` has no field for a code, so ``message`` ends with those that decide something.
+    static func hasAccountCode(_ message: String) -> Bool { accountCodes.contains { message.hasSuffix("(\($0))") } }
 
     var message: String {
         var message: String = json["message"]?.string ?? json.string ?? AnswerText.excerpt(json.bytes)
         // MiMo has its sentence where others name a parameter.
         if let cause = json["param"]?.string, cause.contains(" ") { message += ": \(cause)" }
-        if let code = json["code"]?.string, Self.wrongAnswers.contains(code) { return "\(message) (\(code))" }
+        let codes = ["code", "type"].compactMap { json[$0]?.string }
+        if let code = codes.first(where: (Self.wrongAnswers + Self.accountCodes).contains) { return "\(message) (\(code))" }
         // OpenRouter says "Provider returned error", and adds the provider's own answer.
         guard let raw = json["metadata"]?["raw"], raw != .null else { return message }
         return "\(message): \(AnswerText.errorMessage(Array((raw.string ?? raw.text).utf8)))"

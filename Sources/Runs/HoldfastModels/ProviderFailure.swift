@@ -1,0 +1,92 @@
+/// The facts about a failed request to a model, and the rule that says what follows from them.
+package struct ProviderFailure: Sendable {
+    package enum Verdict: String, Sendable, CaseIterable {
+        /// The same request may succeed later. This holds for all that is not known to be final.
+        case outage
+        /// The provider refuses something in the request, and would refuse it in each later one.
+        case refusedInput = "refused_input"
+        /// Somebody must change the account, the settings or the code.
+        case final
+
+        init(status: Int) {
+            switch status {
+            // Moderation and firewalls answer 403.
+            case 400, 403, 413, 415, 422, 451: self = .refusedInput
+            case ..<408, 410...418, 426, 428, 431: self = .final
+            default: self = .outage
+            }
+        }
+    }
+
+    package var status: Int?
+    /// The provider's error, or the body or the event that contains it.
+    package var body: JSONValue?
+    /// The classes of a client's exception and of its causes, each followed by its base classes.
+    package var classes: [String] = []
+    /// Whether a socket has failed.
+    package var isDisconnected: Bool = false
+    /// Whether a part of the answer had arrived.
+    package var hasBegun: Bool = false
+    /// Whether the application's own code has raised the exception, as a callback may.
+    package var isOwn: Bool = false
+
+    package init() {}
+
+    private static let lostConnections: Set<String> = [
+        "NetworkError", "RemoteProtocolError", "TimeoutException", "APIConnectionError",
+    ]
+    private static let refusals: Set<String> = [
+        "ContentFilterError", "ContentFilterFinishReasonError", "ContextOverflowError", "ModelInvalidRequestError",
+        "ModelRefusalError", "OpenAIRefusalError",
+    ]
+    /// The frameworks and the providers' packages raise these for wrong settings, limits and unusable answers.
+    private static let finalClasses: Set<String> = [
+        "UserError", "UsageLimitExceeded", "ValidationError", "OutputParserException", "LengthFinishReasonError",
+        "ModelAuthenticationError", "ModelPermissionDeniedError", "ModelNotFoundError", "NoCredentialsError",
+        "DefaultCredentialsError", "ParamValidationError", "UnsupportedProtocol", "InvalidURL", "LocalProtocolError",
+        "PydanticUserError", "PydanticSerializationError", "ImportError", "NotImplementedError", "FileNotFoundError",
+        "UnicodeEncodeError", "Warning",
+    ]
+    /// Before an answer, these mean a request that could not be written. Their subclasses may mean anything.
+    private static let mistakes: Set<String> = [
+        "TypeError", "ValueError", "KeyError", "IndexError", "AttributeError", "AssertionError", "RuntimeError",
+        "OpenAIError",
+    ]
+
+    package var verdict: Verdict {
+        let root = body?[0] ?? body
+        let error = ReportedError(root?["error"]) ?? ReportedError(root)
+        if let status = status.flatMap({ $0 >= 300 ? $0 : nil }) ?? error?.status {
+            return ModelError.refused(status: status, message: error?.message ?? "", attempts: 1).verdict
+        }
+        if isDisconnected || classes.contains(where: Self.lostConnections.contains) { return .outage }
+        if classes.contains(where: Self.refusals.contains) { return .refusedInput }
+        if isOwn || classes.contains(where: Self.finalClasses.contains) { return .final }
+        return !hasBegun && Self.mistakes.contains(classes.first ?? "") ? .final : .outage
+    }
+
+    /// The verdict on the failures of a model and of its fallbacks. One that may come back is worth the wait.
+    package static func verdict(on failures: [ProviderFailure]) -> Verdict {
+        Verdict.allCases.first(where: failures.map(\.verdict).contains) ?? .final
+    }
+}
+
+extension ModelError {
+    package var verdict: ProviderFailure.Verdict {
+        switch self {
+        case .transport, .endedEarly, .emptyAnswer: return .outage
+        case .malformedAnswer, .script, .cancelled, .refused(_, _, attempts: 0): return .final
+        case .refused(let status, let message, _):
+            if ReportedError.hasAccountCode(message) { return .final }
+            return isTooLong ? .refusedInput : ProviderFailure.Verdict(status: status)
+        }
+    }
+
+    /// Whether the same request may succeed later.
+    package var isPassing: Bool { verdict == .outage }
+
+    /// Whether the model cannot read so long a conversation.
+    package var isTooLong: Bool {
+        if case .refused(_, let message, _) = self { TokenLimit.isReached(message) } else { false }
+    }
+}
