@@ -111,10 +111,14 @@ public struct Agent: Sendable {
     }
 
     /// The next request to the model after these messages.
-    func request(_ messages: [Message], _ loop: AgentLoop, attachments: [ModelAttachment]) -> ModelRequest {
+    /// - Parameter echoes: Those of earlier runs.
+    func request(
+        _ messages: [Message], _ loop: AgentLoop, attachments: [ModelAttachment], echoes: TextEchoes = TextEchoes()
+    ) -> ModelRequest {
         var request = ModelRequest(messages: messages, tools: loop.offered(tools).tools)
         request.attachments = attachments.newest
         request.output = output
+        request.echoes = echoes.adding(loop.steps)
         return request
     }
 

@@ -41,6 +41,7 @@ public struct ModelRequest: Sendable {
     public var output: JSONSchema?
     /// The files for the markers in messages of the user and in results of tools.
     public var attachments: [ModelAttachment] = []
+    package var echoes: TextEchoes = TextEchoes()
     /// Called before a request that failed is sent again. It must not block.
     public var onRetry: (@Sendable (ModelRetry) -> Void)?
     /// Gets the error of each model of a ``FallbackModel`` if none has answered, except the one that is thrown.

@@ -135,6 +135,10 @@ struct FileReview {
         }
         members["api"] = .string(api.rawValue)
         checkAddress(in: json, root, "", member)
+        let hasTools = root["tools"].map { FormCheck.json($0) != [] } ?? false
+        for (name, reason) in ModelOptions(members["options"]?.object ?? [:]).mistakes(hasTools: hasTools) {
+            note(root, "", [member, "options", name], reason)
+        }
         // A key is not sent to where it was not meant for.
         if members["base_url"] == nil, members["api_key_env"] == nil {
             members["api_key_env"] = .string(api.keyVariable)

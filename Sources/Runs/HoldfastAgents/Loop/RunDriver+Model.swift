@@ -42,7 +42,7 @@ extension RunDriver {
         }
         let heard = state.heard + state.inbox.count
         let files: [ModelAttachment] = try await newestAttachments()
-        var request = agent.request(state.conversation, state.loop, attachments: files)
+        var request = agent.request(state.conversation, state.loop, attachments: files, echoes: echoes)
         let output: AnswerOutput = AnswerOutput(turn: state.step + 1, executor.stream)
         defer { output.close() }
         request.onRetry = { output.retry(because: "\($0)") }

@@ -9,6 +9,8 @@ struct RunDriver: Sendable {
     var executor: CallExecutor<RunState>
     /// The attachments that this worker has looked for. Nil stands for one that is gone.
     var attachments: [String: ModelAttachment?] = [:]
+    /// Those of the conversation's earlier runs.
+    var echoes: TextEchoes = TextEchoes()
 
     var state: RunState {
         _read { yield executor.state }
@@ -19,7 +21,8 @@ struct RunDriver: Sendable {
     var runtime: any Runtime { agent.runtime }
 
     mutating func drive() async throws(RunError) -> RunExit {
-        try await executor.begin(opening: try await opening())
+        let opening = try await opening()
+        try await executor.begin(opening: opening)
         while true {
             // A worker that stops still records an end.
             if Task.isCancelled || executor.isLeaving && !state.phase.isEnding {
@@ -45,11 +48,19 @@ struct RunDriver: Sendable {
     }
 
     /// The messages before the first answer. Nil if the run has begun before.
-    private func opening() async throws(RunError) -> [Message]? {
-        guard state.phase == .new, let request = state.request else { return nil }
+    private mutating func opening() async throws(RunError) -> [Message]? {
+        guard state.phase == .new, let request = state.request else {
+            // The journal has the messages, so the run can go on without the memory.
+            if state.loop.messages.prefix(state.older).contains(where: \.isAssistant) {
+                echoes = (try? await RunMemory.recall(state.request?.thread, store))?.echoes ?? echoes
+            }
+            return nil
+        }
         if let earlier = request.opening { return earlier + (request.input.isEmpty ? [] : [.user(request.input)]) }
         let instructions = agent.instructions.map { [Message.system($0)] } ?? []
-        return instructions + (try await RunMemory.recall(request.thread, store)) + [.user(request.input)]
+        let earlier = try await RunMemory.recall(request.thread, store)
+        echoes = earlier.echoes
+        return instructions + earlier.messages + [.user(request.input)]
     }
 
     /// The calls of the last answer, with their tools.
@@ -102,8 +113,9 @@ struct RunDriver: Sendable {
         }
         let (agent, orders, store): (Agent, [CallOrder], RunStore) = (agent, orders, store)
         let tools: ToolSet = state.loop.offered(agent.tools)
+        let memory = RunMemory(agent: agent, echoes: echoes.adding(state.loop.steps))
         return try await executor.finish(end, orders, isPure: { tools[$0]?.effect == .pure }) {
-            state throws(RunError) in try await RunMemory(agent: agent).remember(state, store)
+            state throws(RunError) in try await memory.remember(state, store)
         }
     }
 }

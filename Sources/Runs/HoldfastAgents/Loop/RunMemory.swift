@@ -6,13 +6,16 @@ struct RunMemory: Sendable {
     static let summaryPrefix: String = "Earlier in this conversation: "
 
     let agent: Agent
+    let echoes: TextEchoes
 
     /// The messages with which a new run of a thread begins.
-    static func recall(_ thread: String?, _ store: RunStore) async throws(RunError) -> [Message] {
-        guard let thread else { return [] }
+    static func recall(
+        _ thread: String?, _ store: RunStore
+    ) async throws(RunError) -> (messages: [Message], echoes: TextEchoes) {
+        guard let thread else { return ([], TextEchoes()) }
         let reply = try await store.send(RedisCommand("HGET", RedisArgument(store.key("thread", thread)), "memory"))
-        guard let bytes = reply.bytes else { return [] }
-        return try store.messages(inMemory: bytes, of: thread)
+        guard let bytes = reply.bytes else { return ([], TextEchoes()) }
+        return (try store.messages(inMemory: bytes, of: thread), try store.echoes(inMemory: bytes, of: thread))
     }
 
     /// The thread's memory after a run, as JSON. Nil if the run has no thread, or failed before it began.
@@ -21,9 +24,8 @@ struct RunMemory: Sendable {
         if run.loop.messages.isEmpty {
             // A worker that cannot serve the agent has ended the run. The next run must read its input all the same.
             guard run.calls.cancellation != nil else { return nil }
-            let said: [Message] =
-                try await Self.recall(request.thread, store) + [.user(request.input)] + run.conversation
-            return JSONValue.array(said.map(\.json)).text
+            let earlier = try await Self.recall(request.thread, store)
+            return earlier.echoes.memory(of: earlier.messages + [.user(request.input)] + run.conversation)
         }
         var run: RunState = run
         run.closeTurn()
@@ -35,7 +37,7 @@ struct RunMemory: Sendable {
         }
         // A cancelled run does not ask the model for a summary. The next run makes up for that.
         if run.isUnread || agent.memory.isSummarized && run.calls.cancellation != nil {
-            return JSONValue.array(said.map(\.json)).text
+            return echoes.memory(of: said)
         }
         let (forgotten, kept) = Self.divide(said, tokens: agent.memory.tokens, keeping: messages.count - run.older)
         var memory = kept
@@ -43,7 +45,7 @@ struct RunMemory: Sendable {
             let notes = await summary(of: forgotten).map { [Message.system(Self.summaryPrefix + $0)] }
             memory.insert(contentsOf: notes ?? forgotten.filter(\.isNote), at: 0)
         }
-        return JSONValue.array(memory.map(\.json)).text
+        return echoes.memory(of: memory)
     }
 
     /// Divides a conversation before a message of the user, so that calls and results stay together.

@@ -47,6 +47,12 @@ struct AnthropicAnswer: AnswerAssembler {
         case "message_start":
             try start.note(event["message"]?["id"], hasContent: !blocks.isEmpty)
             count(event["message"]?["usage"])
+            // An answer that a tool of the server has written is complete from its start.
+            for (index, block) in (event["message"]?["content"]?.array ?? []).enumerated()
+            where event["message"]?["stop_reason"]?.string != nil {
+                blocks[Int64(index)] = Block(block.object ?? [:])
+                stop["stop_reason"] = event["message"]?["stop_reason"]
+            }
         case "content_block_start":
             guard let index = event["index"]?.integer, let block = event["content_block"]?.object else {
                 throw .malformedAnswer("a block has no index or no content")
@@ -87,6 +93,9 @@ struct AnthropicAnswer: AnswerAssembler {
             fresh += delta?["text"]?.string ?? ""
         case "thinking_delta": block.members.append(delta?["thinking"], to: "thinking")
         case "signature_delta": block.members.replace("signature", with: delta?["signature"])
+        case "citations_delta": block.members.append(delta?["citation"].map { [$0] }, to: "citations")
+        case "compaction_delta":
+            for (name, piece) in delta?.object ?? [:] where name != "type" { block.members.append(piece, to: name) }
         case "input_json_delta": block.input += delta?["partial_json"]?.string ?? ""
         default: break
         }
@@ -125,19 +134,22 @@ struct AnthropicAnswer: AnswerAssembler {
         let texts = content.filter { $0["type"] == "text" }.compactMap { $0["text"]?.string }
         // The API sends empty texts, and refuses to get them back. White space between signed thoughts must stay.
         let kept = content.filter { $0["type"] != "text" || $0["text"]?.string?.isEmpty == false }
-        let calls = try AnswerItems(api: Self.api, model: model).calls(in: kept, Self.call)
+        let items = AnswerItems(api: Self.api, model: model)
+        let calls = try items.calls(in: kept, Self.call)
         let thoughts: String = content.compactMap { $0["thinking"]?.string }.joined()
         let hasCalls: Bool = !calls.isEmpty || WrittenCalls.isInThoughts(thoughts, text: texts.joined())
         let reason = try Self.reason(stop["stop_reason"]?.string, hasCalls: hasCalls)
         var text = texts.isEmpty ? nil : texts.joined()
         if reason == .contentFilter, text?.isEmpty != false { text = stop["stop_details"]?["explanation"]?.string }
-        return ModelResponse(
+        var response = ModelResponse(
             text: text, calls: calls, finishReason: reason,
             usage: TokenUsage(
                 input: tokens("input_tokens") + tokens("cache_creation_input_tokens")
                     + tokens("cache_read_input_tokens"),
                 output: tokens("output_tokens"), cacheRead: tokens("cache_read_input_tokens"),
                 cacheWrite: tokens("cache_creation_input_tokens")))
+        if calls.isEmpty { response.echo = items.echo(of: kept) }
+        return response
     }
 
     /// Keeps the arguments of a call as a text, which has the model's order.

@@ -22,8 +22,7 @@ public struct AnthropicModel: Model {
     public var timeout: Duration = .seconds(600)
     /// The most tokens of one answer, thoughts included. A model that cannot write so many gets its own limit.
     public var maxOutputTokens = 32_000
-    /// More members of each request, such as `["thinking": ["type": "adaptive"]]`. They replace others of the same
-    /// name.
+    /// More members of each request, such as `["thinking": ["type": "adaptive"]]`. See ``OpenAIModel/options``.
     public var options: [String: JSONValue] = [:]
 
     private let channel: ModelExchange.Channel
@@ -52,8 +51,11 @@ public struct AnthropicModel: Model {
         _ request: ModelRequest, onText: @escaping @Sendable (String) -> Void
     ) async throws(ModelError) -> ModelResponse {
         let names: ArgumentNames = ArgumentNames(request.tools)
-        let request: ModelRequest = names.translate(request)
-        let exchange = ModelExchange(channel: channel, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
+        let options = ModelOptions(options)
+        let request: ModelRequest = names.translate(try options.prepared(request))
+        let exchange = ModelExchange(
+            channel: channel, retry: retry, apiKey: apiKey, onRetry: request.onRetry,
+            author: AnswerAuthor(model: name, baseURL: baseURL))
         var headers = headers
         headers["anthropic-version"] = headers["anthropic-version"] ?? "2023-06-01"
         if let apiKey { headers["x-api-key"] = apiKey.secret }
@@ -65,7 +67,7 @@ public struct AnthropicModel: Model {
         let response: ModelResponse = try await exchange.ask(request, AnthropicAnswer(model: name), onText: onText) {
             request in
             let wire = AnthropicWire(model: name, streams: streams, outputLimit: limit, dialect: dialect)
-            body = wire.body(request).adding(options: options)
+            body = options.added(to: wire.body(request))
             return .toModel(baseURL, "/messages", authorized, body, streams: streams, silence: timeout, writer: AnthropicWire.writer(for: request))
         } check: { response in
             ends.whole(response, tools: request.tools, from: baseURL, retry)?.cut(at: body["max_tokens"])

@@ -9,7 +9,7 @@ struct AnthropicWire {
     func body(_ request: ModelRequest) -> JSONValue {
         let limit = min(request.maxOutputTokens ?? outputLimit, dialect.outputLimit ?? .max)
         var body: [String: JSONValue] = [
-            "model": .string(model), "messages": .array(turns(request.messages, request.attachments)),
+            "model": .string(model), "messages": .array(turns(request)),
             "max_tokens": .integer(Int64(limit)),
         ]
         var system = request.messages.compactMap { if case .system(let text) = $0 { text } else { nil } }
@@ -48,10 +48,12 @@ struct AnthropicWire {
     }
 
     /// The conversation in turns. The results of all calls of an answer, and what people said then, are one turn.
-    private func turns(_ messages: [Message], _ attachments: [ModelAttachment]) -> [JSONValue] {
+    private func turns(_ request: ModelRequest) -> [JSONValue] {
         var turns: [(role: String, blocks: [JSONValue])] = []
-        for message in messages {
-            let (role, blocks) = blocks(message, attachments)
+        let echoes = request.echoes.places(in: request.messages)
+        for (place, message) in request.messages.enumerated() {
+            let (role, written) = self.blocks(message, request.attachments)
+            let blocks = echoes[place]?[AnthropicAnswer.api]?.array ?? written
             if blocks.isEmpty { continue }
             if turns.last?.role == role {
                 turns[turns.count - 1].blocks += blocks

@@ -4,9 +4,10 @@
 /// order, together with the results of the calls. So each call carries its own item and those before it, in
 /// ``ToolCall/echo``. Then the journal keeps them, and nothing else needs to know of them.
 ///
-/// An answer without calls needs none of this: the next message comes from a person, and then servers accept the text
-/// alone.
+/// The last call also carries the items after it. An answer without calls has its items in its own echo.
 struct AnswerItems: Sendable {
+    static let trailing: String = "after"
+
     /// The API, and the model that wrote the items. Another one could not read them.
     let api: String
     let model: String
@@ -25,7 +26,21 @@ struct AnswerItems: Sendable {
             call.echo = [api: ["model": .string(model), "before": .array(before), "item": item]]
             if try calls.add(call) { before = [] }
         }
-        return calls.all
+        var all = calls.all
+        if let echo = all.last?.echo, !before.isEmpty {
+            all[all.count - 1].echo = echo.adding([Self.trailing: .array(before)])
+        }
+        return all
+    }
+
+    /// The echo of an answer without calls. Nil if its text says all.
+    func echo(of items: [JSONValue]) -> JSONValue? {
+        let isPlain = items.allSatisfy { item in
+            let extras = [item["phase"], item["citations"], item["content"]?[0]?["annotations"]]
+            return ["text", "message"].contains(item["type"]?.string)
+                && extras.allSatisfy { ($0 ?? .null) == .null || $0?.array?.isEmpty == true }
+        }
+        return isPlain && items.count <= 1 ? .none : .some([api: .array(items)])
     }
 
     /// The items of an earlier answer.
@@ -48,6 +63,7 @@ struct AnswerItems: Sendable {
             // The text is among the items before the first call.
             items += own["before"]?.array ?? []
             items.append(write(call, own["item"]))
+            items += call.echo?[Self.trailing]?.array ?? []
         }
         if calls.isEmpty, let text { items.append(text) }
         return items

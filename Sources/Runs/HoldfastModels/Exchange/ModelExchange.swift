@@ -17,6 +17,7 @@ struct ModelExchange: Sendable {
     /// Removed from what the server says.
     let apiKey: APIKey?
     let onRetry: (@Sendable (ModelRetry) -> Void)?
+    let author: AnswerAuthor
 
     /// - Parameters:
     ///   - write: Makes the HTTP request of each try.
@@ -29,7 +30,7 @@ struct ModelExchange: Sendable {
     ) async throws(ModelError) -> ModelResponse {
         var attempt = 1
         var firstFailure: Instant?
-        var request: ModelRequest = request
+        var request: ModelRequest = author.withoutOthers(request)
         var usage: TokenUsage = TokenUsage()
         while true {
             let failure: Failure
@@ -40,15 +41,16 @@ struct ModelExchange: Sendable {
                 guard let written = check(sent) else { throw Failure(error: .endedEarly, isRetryable: true) }
                 var response: ModelResponse = WrittenCalls.found(in: WrittenThoughts.removed(from: written), request)
                 response.usage = usage
+                if response.text != written.text || response.finishReason.isIncomplete { response.echo = .none }
                 let isStrict: Bool = attempt == 1 && retry.attempts > 1
                 guard let reason = UselessAnswer.reason(response, to: request, isStrict: isStrict) else {
-                    return response
+                    return author.marking(response)
                 }
                 failure = Failure(error: .malformedAnswer(reason), isRetryable: true)
             } catch { failure = error }
             if case .refused(let status, let message, _) = failure.error,
                 request.dropThoughts(after: message) || learn(status, message)
-                    || [400, 422].contains(status) && request.renameRepeatedCalls()
+                    || [400, 422].contains(status) && (request.renameRepeatedCalls() || request.dropExtras())
             {
                 continue
             }

@@ -47,12 +47,4 @@ extension JSONValue {
     func adding(_ members: [String: JSONValue]) -> JSONValue {
         .object((object ?? [:]).merging(members) { _, added in added })
     }
-
-    /// Adds a user's options to a request. They join the object that holds the answer's format, and replace others.
-    func adding(options: [String: JSONValue]) -> JSONValue {
-        .object(
-            (object ?? [:]).merging(options) { own, option in
-                own["format"] == nil ? option : option.object.map { own.adding($0) } ?? option
-            })
-    }
 }

@@ -53,7 +53,9 @@ enum OpenAIAnswer {
         }
         let hasCalls: Bool = !calls.isEmpty || WrittenCalls.isInThoughts(thoughts, text: text)
         let reason: ModelResponse.FinishReason = finish == nil ? .missing : try reason(finish, hasCalls: hasCalls)
-        return ModelResponse(text: text, calls: calls, finishReason: reason, usage: usage)
+        var response = ModelResponse(text: text, calls: calls, finishReason: reason, usage: usage)
+        if calls.isEmpty, !echo.isEmpty { response.echo = ["message": .object(echo)] }
+        return response
     }
 
     /// The text of a message. Some servers send a list of parts, with the model's thoughts among them.
@@ -72,10 +74,16 @@ enum OpenAIAnswer {
     /// The members of an assistant's message that the server must be sent again with its calls. DeepSeek refuses the
     /// next request without the first, and some models behind OpenRouter and LiteLLM without the others.
     static func echo(_ message: JSONValue) -> [String: JSONValue] {
-        (message.object ?? [:]).filter {
-            ["reasoning_content", "reasoning_details", "thinking_blocks"].contains($0.key) && $0.value != .null
-        }
+        var members = (message.object ?? [:]).filter { echoed.contains($0.key) && $0.value != .null }
+        // Mistral has its thoughts among the parts of the content.
+        let thoughts = (message["content"]?.array ?? []).filter { $0["type"] == "thinking" }
+        if !thoughts.isEmpty { members["content"] = .array(thoughts) }
+        return members
     }
+
+    private static let echoed: Set<String> = StreamedCalls.signatures.union([
+        "reasoning", "reasoning_content", "reasoning_details", "thinking_blocks",
+    ])
 
     /// The reason of an answer that has several. A closing `stop` must not hide that it was cut.
     static func finish(of choice: JSONValue, after earlier: String?) -> String? {

@@ -13,8 +13,10 @@ package struct OpenAIDialect: Sendable {
     private(set) var outputLimit: String
     /// Parameters that the server has refused. An answer can do without them.
     private(set) var unknown: Set<String> = []
-    /// DeepSeek wants thoughts in every earlier answer, although they are kept only with calls.
+    /// DeepSeek wants thoughts in every earlier answer, also in those of other models.
     private(set) var needsThoughts: Bool = false
+    /// Gemini wants a signature with the first call of each answer.
+    private(set) var needsSignatures: Bool = false
     /// Bedrock, Databricks and Kimi refuse an empty text beside calls. Others refuse a message without one.
     private(set) var refusesEmptyText: Bool = false
 
@@ -42,6 +44,10 @@ package struct OpenAIDialect: Sendable {
         }
         if !needsThoughts, Self.wantsThoughts(refusal) {
             needsThoughts = true
+            return true
+        }
+        if !needsSignatures, refusal.contains("thought_signature") {
+            needsSignatures = true
             return true
         }
         if !refusesEmptyText, refusal.contains(/text (content|field).*(empty|blank|whitespace)/) {

@@ -4,10 +4,10 @@ public import Logging
 
 /// A model behind the OpenAI chat-completions API, which most model servers support.
 ///
-/// A request has no effect but its cost, so it is retried: after the statuses 408, 409, 429, 498 and 5xx, when the
+/// A request has no effect but its cost, so it is retried: after a status such as 429 or 5xx, when the
 /// connection fails, and when an answer takes too long. ``retry`` says how often. The wait is what the server's
 /// `Retry-After` asks for, up to a limit, or else an exponential back-off with jitter. So are answers that are cut off,
-/// and failures that the server reports inside an answer. Other 4xx statuses are not retried. An answer that breaks the
+/// and failures that the server reports inside an answer. A wrong request is not retried. An answer that breaks the
 /// protocol is not retried either, because another one would cost the same and seldom help.
 public struct OpenAIModel: Model {
     /// The model's name, for example `gpt-4.1-mini`.
@@ -24,7 +24,8 @@ public struct OpenAIModel: Model {
     /// The longest silence of the server, also before its answer begins. A large model on a small machine thinks for
     /// minutes. A whole answer may take an hour, or six times this time if that is longer.
     public var timeout: Duration = .seconds(600)
-    /// More members of each request, such as `["reasoning_effort": "low"]`. They replace others of the same name.
+    /// More members of each request, such as `["reasoning_effort": "low"]`. One that would replace the conversation
+    /// or the tools is refused.
     public var options: [String: JSONValue] = [:]
 
     private let channel: ModelExchange.Channel
@@ -55,13 +56,15 @@ public struct OpenAIModel: Model {
     public func complete(
         _ request: ModelRequest, onText: @escaping @Sendable (String) -> Void
     ) async throws(ModelError) -> ModelResponse {
-        let exchange = ModelExchange(channel: channel, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
+        let options = ModelOptions(options)
+        let request = try options.prepared(request)
+        let exchange = ModelExchange(
+            channel: channel, retry: retry, apiKey: apiKey, onRetry: request.onRetry,
+            author: AnswerAuthor(model: name, baseURL: baseURL))
         var dialect = dialects[baseURL] ?? OpenAIDialect(baseURL: baseURL)
         var body = JSONValue.null
         return try await exchange.ask(request, OpenAIStreamAssembler(), onText: onText) { request in
-            // The calls of alternative answers would all be made.
-            body = OpenAIWire.body(request, model: name, streams: streams, dialect)
-                .adding(options.filter { $0.key != "n" })
+            body = options.added(to: OpenAIWire.body(request, model: name, streams: streams, dialect))
             return .toModel(
                 baseURL, "/chat/completions", dialect.authorize(headers, apiKey), body, streams: streams,
                 silence: timeout, writer: request.writer)

@@ -20,7 +20,7 @@ public struct OpenAIResponsesModel: Model {
     public var headers: HTTPHeaders = [:]
     /// The longest silence of the server, see ``OpenAIModel/timeout``.
     public var timeout: Duration = .seconds(600)
-    /// More members of each request, such as `["reasoning": ["effort": "high"]]`. They replace others of the same name.
+    /// More members of each request, such as `["reasoning": ["effort": "high"]]`. See ``OpenAIModel/options``.
     public var options: [String: JSONValue] = [:]
 
     private let channel: ModelExchange.Channel
@@ -45,7 +45,11 @@ public struct OpenAIResponsesModel: Model {
     public func complete(
         _ request: ModelRequest, onText: @escaping @Sendable (String) -> Void
     ) async throws(ModelError) -> ModelResponse {
-        let exchange = ModelExchange(channel: channel, retry: retry, apiKey: apiKey, onRetry: request.onRetry)
+        let options = ModelOptions(options)
+        let request = try options.prepared(request)
+        let exchange = ModelExchange(
+            channel: channel, retry: retry, apiKey: apiKey, onRetry: request.onRetry,
+            author: AnswerAuthor(model: name, baseURL: baseURL))
         let dialect: OpenAIDialect = OpenAIDialect(baseURL: baseURL)
         let authorized = dialect.authorize(headers, apiKey)
         var known: ResponsesDialect = learned[baseURL] ?? ResponsesDialect()
@@ -53,7 +57,7 @@ public struct OpenAIResponsesModel: Model {
         return try await exchange.ask(request, ResponsesAnswer(model: name), onText: onText) { request in
             let wire = ResponsesWire(
                 model: name, streams: streams, dialect: known, formatsLastAnswerOnly: dialect.formatsLastAnswerOnly)
-            body = wire.body(request).adding(options: options)
+            body = options.added(to: wire.body(request))
             return .toModel(baseURL, "/responses", authorized, body, streams: streams, silence: timeout, writer: request.writer)
         } check: { response in
             response.cut(at: body["max_output_tokens"], alsoText: true)

@@ -45,7 +45,13 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         }
         refusal += delta["refusal"]?.string ?? ""
         thoughts += OpenAIAnswer.thoughts(delta)
-        for (name, value) in OpenAIAnswer.echo(delta) { echo.append(value, to: name) }
+        for (name, value) in OpenAIAnswer.echo(delta) {
+            if StreamedCalls.signatures.contains(name) {
+                echo.replace(name, with: value)
+            } else {
+                echo.append(value, to: name)
+            }
+        }
         for call in delta["tool_calls"]?.array ?? [] { try calls.add(call) }
     }
 
@@ -57,6 +63,7 @@ struct OpenAIStreamAssembler: AnswerAssembler {
         for name in ["reasoning_details", "thinking_blocks"] {
             if let fragments = echo[name]?.array { echo[name] = .array(ReasoningDetails.joined(fragments)) }
         }
+        if let parts = echo["content"]?.array { echo["content"] = [ReasoningDetails.joined(parts: parts)] }
         return try OpenAIAnswer.response(
             text: text, refusal: refusal, thoughts: thoughts, calls, echo: echo, finish: finish, usage: usage)
     }

@@ -6,10 +6,12 @@ enum OpenAIWire {
         let isFormatted =
             !dialect.unknown.contains("response_format") && (request.tools.isEmpty || dialect.formatsLastAnswerOnly)
         let order = isFormatted ? nil : request.output?.order
+        let messages = conversation(showingResults(of: request), order)
+        let echoes = request.echoes.places(in: messages)
         var body: [String: JSONValue] = [
             "model": .string(model),
             "messages": .array(
-                conversation(showingResults(of: request), order).map { message($0, request.attachments, dialect) }),
+                messages.enumerated().map { message($1, echoes[$0], request.attachments, dialect) }),
         ]
         if !request.tools.isEmpty {
             body["tools"] = .array(request.tools.map(tool))
@@ -74,9 +76,9 @@ enum OpenAIWire {
         return ["type": "file", "file": ["filename": .string(file.fileName), "file_data": .string(file.dataURL)]]
     }
 
-    private static func message(_ message: Message, _ attachments: [ModelAttachment], _ dialect: OpenAIDialect)
-        -> JSONValue
-    {
+    private static func message(
+        _ message: Message, _ echo: JSONValue?, _ attachments: [ModelAttachment], _ dialect: OpenAIDialect
+    ) -> JSONValue {
         switch message {
         case .system(let text): return ["role": "system", "content": .string(text)]
         case .user(let text):
@@ -89,14 +91,30 @@ enum OpenAIWire {
             // Some servers refuse null.
             var members: [String: JSONValue] = ["role": "assistant", "content": .string(text ?? "")]
             if dialect.refusesEmptyText, (text ?? "").allSatisfy(\.isWhitespace) { members["content"] = nil }
-            if !calls.isEmpty { members["tool_calls"] = .array(calls.map(call)) }
-            for (name, value) in calls.first?.echo?["message"]?.object ?? [:] { members[name] = value }
+            var written = calls.map(call)
+            if dialect.needsSignatures, let first = calls.first, !isSigned(first) {
+                written[0] = written[0].adding(["extra_content": foreignSignature])
+            }
+            if !calls.isEmpty { members["tool_calls"] = .array(written) }
+            for (name, value) in (calls.first?.echo ?? echo)?["message"]?.object ?? [:] { members[name] = value }
+            if let thoughts = members["content"]?.array, let text, !text.isEmpty {
+                members["content"] = .array(thoughts + [["type": "text", "text": .string(text)]])
+            }
             // Empty thoughts count as none.
             if dialect.needsThoughts, members["reasoning_content"]?.string?.isEmpty != false {
                 members["reasoning_content"] = " "
             }
             return .object(members)
         }
+    }
+
+    /// Google documents this signature for calls that another model has written.
+    private static let foreignSignature: JSONValue = [
+        "google": ["thought_signature": "skip_thought_signature_validator"]
+    ]
+
+    private static func isSigned(_ call: ToolCall) -> Bool {
+        (call.echo?.object ?? [:]).keys.contains { $0 == "function" || StreamedCalls.signatures.contains($0) }
     }
 
     private static func call(_ call: ToolCall) -> JSONValue {

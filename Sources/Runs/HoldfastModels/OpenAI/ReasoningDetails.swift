@@ -13,6 +13,12 @@ enum ReasoningDetails {
         return thoughts.map { $0.count == 1 ? $0[0] : whole($0) }
     }
 
+    /// Mistral streams each token of a thought as a part with a list of texts.
+    static func joined(parts: [JSONValue]) -> JSONValue {
+        let text = parts.compactMap { OpenAIAnswer.text($0["thinking"]) }.joined()
+        return (parts.last ?? [:]).adding(["thinking": [["type": "text", "text": .string(text)]]])
+    }
+
     private static func continues(_ fragment: JSONValue, _ last: JSONValue) -> Bool {
         ["reasoning.text", "reasoning.summary", "thinking"].contains(last["type"]?.string)
             && fragment["type"] == last["type"]

@@ -82,14 +82,31 @@ struct ResponsesAnswer: AnswerAssembler {
             $0["type"] != "reasoning" || $0["encrypted_content"]?.string != nil
                 || $0["content"]?.array?.isEmpty == false
         }
-        let calls = try AnswerItems(api: Self.api, model: model).calls(in: kept, Self.call)
+        try Self.refuseOtherCalls(in: items)
+        let answer = AnswerItems(api: Self.api, model: model)
+        let calls = try answer.calls(in: kept, Self.call)
         let thoughts: [JSONValue] = items.filter { $0["type"] == "reasoning" }.flatMap { $0["content"]?.array ?? [] }
         let hasCalls: Bool =
             !calls.isEmpty
             || WrittenCalls.isInThoughts(thoughts.compactMap { $0["text"]?.string }.joined(), text: texts.joined())
-        return ModelResponse(
+        var response = ModelResponse(
             text: texts.isEmpty ? nil : texts.joined(), calls: calls,
             finishReason: try Self.reason(root, hasCalls: hasCalls), usage: usage)
+        if calls.isEmpty, !texts.joined().isEmpty { response.echo = answer.echo(of: kept) }
+        return response
+    }
+
+    /// The model waits for the results of these items. A run must not complete as if it had answered.
+    private static func refuseOtherCalls(in items: [JSONValue]) throws(ModelError) {
+        let kinds = ["custom_tool_call", "local_shell_call", "shell_call", "apply_patch_call", "computer_call"]
+        for (place, item) in items.enumerated() {
+            let type = item["type"]?.string ?? ""
+            guard kinds.contains(type) || type == "mcp_approval_request" || item["execution"] == "client",
+                // A server that has made the call itself goes on with a message.
+                !items[place...].contains(where: { $0["type"] == "message" })
+            else { continue }
+            throw .malformedAnswer("it has a \(type), which Holdfast cannot answer: take that tool out of the options")
+        }
     }
 
     /// vLLM takes a call for one of an MCP server if the model has left out `functions.`. Nobody has made that call.

@@ -13,8 +13,12 @@ struct ResponsesWire {
         let messages: [Message] =
             formatsLastAnswerOnly
             ? request.messages : OpenAIWire.conversation(request.messages, isFormatted ? nil : request.output?.order)
+        let echoes = request.echoes.places(in: messages)
+        let input = messages.enumerated().flatMap { place, message in
+            echoes[place]?[ResponsesAnswer.api]?.array ?? items(message, request.attachments)
+        }
         var body: [String: JSONValue] = [
-            "model": .string(model), "input": .array(messages.flatMap { items($0, request.attachments) }),
+            "model": .string(model), "input": .array(input),
             "store": false,
             "include": ["reasoning.encrypted_content"],
         ]

@@ -13,6 +13,8 @@ public struct ModelResponse: Sendable, Hashable, Codable {
     public var calls: [ToolCall]
     public var finishReason: FinishReason
     public var usage: TokenUsage
+    /// Like ``ToolCall/echo``, for an answer without calls that has more than its text.
+    package var echo: JSONValue?
 
     public init(
         text: String?, calls: [ToolCall] = [], finishReason: FinishReason = .stop, usage: TokenUsage = TokenUsage()

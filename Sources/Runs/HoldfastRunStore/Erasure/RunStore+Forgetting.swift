@@ -35,6 +35,10 @@ extension RunStore {
         try [Message](memory: try cipher.open(stored, for: .memory(ofThread: thread), as: .text), of: thread)
     }
 
+    package func echoes(inMemory stored: [UInt8], of thread: String) throws(RunError) -> TextEchoes {
+        TextEchoes(memory: try cipher.open(stored, for: .memory(ofThread: thread), as: .text))
+    }
+
     /// - Returns: whether there was such a thread.
     package func delete(thread: String) async throws(RunError) -> Bool {
         try await write(Self.forgetScript) { _ in [RedisArgument(thread)] }.integer == 1
@@ -57,7 +61,7 @@ extension RunStore {
             }
             guard let range = Self.range(of: events, in: messages) else { return }
             messages.removeSubrange(range)
-            let rest: [UInt8] = JSONValue.array(messages.map(\.json)).bytes
+            let rest: [UInt8] = Array(try echoes(inMemory: bytes, of: thread).memory(of: messages).utf8)
             let reply: RedisReply = try await write(Self.forgetScript) {
                 [RedisArgument(thread), RedisArgument(bytes), $0.seal(rest, for: .memory(ofThread: thread), as: .text)]
             }

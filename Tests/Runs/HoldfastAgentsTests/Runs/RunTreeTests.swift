@@ -87,7 +87,7 @@ import Testing
             try await fixture.runs.start("test", "go", id: "r", thread: "t")
             try await fixture.runs.cancel("r")
             try await fixture.serving({ _ in nil }) { try await fixture.until(.cancelled) }
-            let remembered = try await RunMemory.recall("t", fixture.runs.store.first)
+            let remembered = try await RunMemory.recall("t", fixture.runs.store.first).messages
             try await fixture.runs.reopen("r")
             let model = TranscriptModel(.init(say: "ok"))
             _ = try await fixture.resume(Agent(model: model, instructions: "Be brief."))
