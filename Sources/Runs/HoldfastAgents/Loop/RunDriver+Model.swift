@@ -64,6 +64,7 @@ extension RunDriver {
                 executor.record(relief)
                 return false
             }
+            if error.verdict == .refusedInput { refusedCount = request.messages.count }
             let reasons = ["\(error)"] + otherFailures.withLock { $0 }
             return try await waitOut(error, reason: reasons.joined(separator: "; "))
         }

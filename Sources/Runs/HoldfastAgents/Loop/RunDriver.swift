@@ -11,6 +11,8 @@ struct RunDriver: Sendable {
     var attachments: [String: ModelAttachment?] = [:]
     /// Those of the conversation's earlier runs.
     var echoes: TextEchoes = TextEchoes()
+    /// The number of messages in the request, if the run ends because the provider has refused them.
+    var refusedCount: Int?
 
     var state: RunState {
         _read { yield executor.state }
@@ -113,7 +115,7 @@ struct RunDriver: Sendable {
         }
         let (agent, orders, store): (Agent, [CallOrder], RunStore) = (agent, orders, store)
         let tools: ToolSet = state.loop.offered(agent.tools)
-        let memory = RunMemory(agent: agent, echoes: echoes.adding(state.loop.steps))
+        let memory = RunMemory(agent: agent, echoes: echoes.adding(state.loop.steps), refusedCount: refusedCount)
         return try await executor.finish(end, orders, isPure: { tools[$0]?.effect == .pure }) {
             state throws(RunError) in try await memory.remember(state, store)
         }

@@ -7,6 +7,8 @@ struct RunMemory: Sendable {
 
     let agent: Agent
     let echoes: TextEchoes
+    /// See ``RunDriver/refusedCount``.
+    let refusedCount: Int?
 
     /// The messages with which a new run of a thread begins.
     static func recall(
@@ -30,7 +32,7 @@ struct RunMemory: Sendable {
         var run: RunState = run
         run.closeTurn()
         // The next run reads the messages that this one has not.
-        let messages = run.conversation
+        let messages = run.isUnread ? run.conversation : accepted(in: run)
         // A message that the model cannot read must not push the earlier runs out of the thread.
         let said = messages.prefix(run.isUnread ? run.older : .max).filter {
             if case .system(let text) = $0 { text != agent.instructions } else { true }
@@ -46,6 +48,19 @@ struct RunMemory: Sendable {
             memory.insert(contentsOf: notes ?? forgotten.filter(\.isNote), at: 0)
         }
         return echoes.memory(of: memory)
+    }
+
+    /// The conversation without the input that the provider has refused, with an error or in place of an answer.
+    private func accepted(in run: RunState) -> [Message] {
+        let messages = run.conversation
+        let isFiltered = run.loop.steps.map { $0.response.finishReason == .contentFilter }
+        if !isFiltered.isEmpty, !isFiltered.contains(false), run.request?.opening == nil {
+            return messages.prefix(run.older) + run.inbox.map { .user($0) }
+        }
+        guard let end = refusedCount ?? (isFiltered.last == true ? messages.lastIndex(where: \.isAssistant) : nil)
+        else { return messages }
+        return RefusedInput.removed(from: messages.prefix(end)) { agent.tools[$0]?.rules.isRead == true }
+            + messages.dropFirst(end)
     }
 
     /// Divides a conversation before a message of the user, so that calls and results stay together.
