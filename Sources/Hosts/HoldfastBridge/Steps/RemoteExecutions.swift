@@ -102,17 +102,21 @@ extension Fields {
         }
         let usage: TokenUsage = TokenUsage(
             input: TokenUsage.count(self["input"]), output: TokenUsage.count(self["output"]),
-            cacheRead: TokenUsage.count(self["cache_read"]))
+            cacheRead: TokenUsage.count(self["cache_read"]), cacheWrite: TokenUsage.count(self["cache_write"]))
         let price: ModelPrice? = self["price"].map {
             ModelPrice(
-                input: $0["input"]?.real ?? 0, output: $0["output"]?.real ?? 0, cacheRead: $0["cache_read"]?.real)
+                input: $0["input"]?.real ?? 0, output: $0["output"]?.real ?? 0, cacheRead: $0["cache_read"]?.real,
+                cacheWrite: $0["cache_write"]?.real)
         }
-        let response: ModelResponse = ModelResponse(
+        var response: ModelResponse = ModelResponse(
             text: try optionalText("text").flatMap { $0.isEmpty ? nil : $0 }, calls: calls,
             finishReason: calls.isEmpty ? .stop : .toolCalls, usage: usage)
+        if let size = self["input_bytes"] {
+            response.usage = response.completeUsage(inputBytes: TokenUsage.count(size))
+        }
         return ReportedTurn(
             key: try text("key"), model: try optionalText("model") ?? "", response: response,
-            cost: price?.cost(of: usage))
+            cost: price?.cost(of: response.usage))
     }
 
     /// The fields of a message `steps`, without the steps themselves.

@@ -130,7 +130,11 @@ struct AnthropicAnswer: AnswerAssembler {
     private func response(
         _ content: [JSONValue], _ stop: [String: JSONValue], _ usage: [String: JSONValue]
     ) throws(ModelError) -> ModelResponse {
-        func tokens(_ name: String) -> Int { TokenUsage.count(usage[name]) }
+        // A compaction and an advisor are billed too, but counted only among the iterations.
+        func tokens(_ name: String) -> Int {
+            let parts = (usage["iterations"]?.array ?? []).map { TokenUsage.count($0[name]) }
+            return max(TokenUsage.count(usage[name]), parts.reduce(0, +))
+        }
         let texts = content.filter { $0["type"] == "text" }.compactMap { $0["text"]?.string }
         // The API sends empty texts, and refuses to get them back. White space between signed thoughts must stay.
         let kept = content.filter { $0["type"] != "text" || $0["text"]?.string?.isEmpty == false }

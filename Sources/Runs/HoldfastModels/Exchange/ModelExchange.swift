@@ -37,7 +37,7 @@ struct ModelExchange: Sendable {
             do throws(Failure) {
                 let sent: ModelResponse = try await once(write(request), assembler, attempt, onText)
                 // Useless answers are billed too.
-                usage += sent.usage
+                usage += tokens(of: sent, to: request)
                 guard let written = check(sent) else { throw Failure(error: .endedEarly, isRetryable: true) }
                 var response: ModelResponse = WrittenCalls.found(in: WrittenThoughts.removed(from: written), request)
                 response.usage = usage

@@ -121,12 +121,19 @@ enum OpenAIAnswer {
         return .other(text ?? "")
     }
 
-    static func usage(_ value: JSONValue?) -> TokenUsage {
-        let input: Int = TokenUsage.count(value?["prompt_tokens"])
+    /// The Responses API has other names for the `input` and the `output`.
+    static func usage(
+        _ value: JSONValue?, input: String = "prompt_tokens", output: String = "completion_tokens"
+    ) -> TokenUsage {
+        let read = TokenUsage.count(value?[input])
         // xAI bills the model's thoughts, but counts them only in the total.
-        let rest: Int = TokenUsage.count(value?["total_tokens"]) - input
+        let rest = TokenUsage.count(value?["total_tokens"]) - read
+        let details = value?[input + "_details"]
+        // Kimi and Mistral count the cache beside the details.
+        let cached = [details?["cached_tokens"], value?["cached_tokens"], value?["num_cached_tokens"]]
         return TokenUsage(
-            input: input, output: max(TokenUsage.count(value?["completion_tokens"]), rest),
-            cacheRead: TokenUsage.count(value?["prompt_tokens_details"]?["cached_tokens"]))
+            input: read, output: max(TokenUsage.count(value?[output]), rest),
+            cacheRead: cached.map(TokenUsage.count).max() ?? 0,
+            cacheWrite: TokenUsage.count(details?["cache_write_tokens"]))
     }
 }

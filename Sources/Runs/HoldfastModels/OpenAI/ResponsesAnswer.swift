@@ -67,10 +67,7 @@ struct ResponsesAnswer: AnswerAssembler {
         guard let items = (items ?? root["output"]?.array)?.map(Self.corrected) else {
             throw .malformedAnswer("it has no output array")
         }
-        let usage = TokenUsage(
-            input: TokenUsage.count(root["usage"]?["input_tokens"]),
-            output: TokenUsage.count(root["usage"]?["output_tokens"]),
-            cacheRead: TokenUsage.count(root["usage"]?["input_tokens_details"]?["cached_tokens"]))
+        let usage = OpenAIAnswer.usage(root["usage"], input: "input_tokens", output: "output_tokens")
         let parts = Self.parts(ofMessagesIn: items)
         let refusals = parts.compactMap { $0["refusal"]?.string }
         if !refusals.isEmpty {

@@ -1,4 +1,4 @@
-/// The tokens of a request, as the model's server counts them. 0 if the server does not report them.
+/// The tokens of a request, as the model's server counts them. They are estimated if it reports none.
 public struct TokenUsage: Sendable, Hashable, Codable {
     public var input: Int
     public var output: Int
@@ -39,6 +39,9 @@ public struct TokenUsage: Sendable, Hashable, Codable {
     /// A count in a server's answer. A wrong one must not make sums overflow.
     package static func count(_ value: JSONValue?) -> Int { Int(min(max(0, value?.integer ?? 0), 1 << 40)) }
 
+    /// Counts four bytes as a token, which is about right for English.
+    fileprivate static func estimate(bytes: Int) -> Int { (bytes + 3) / 4 }
+
     package static func += (left: inout TokenUsage, right: TokenUsage) {
         left.input = left.input.addingReportingOverflow(right.input).partialValue
         left.output = left.output.addingReportingOverflow(right.output).partialValue
@@ -71,5 +74,19 @@ public struct ModelPrice: Sendable, Hashable {
         let plain: Double = max(0, Double(usage.input) - read - written)
         let cached: Double = read * (cacheRead ?? input) + written * (cacheWrite ?? input)
         return (plain * input + cached + Double(usage.output) * output) / 1_000_000
+    }
+}
+
+extension ModelResponse {
+    /// The usage with an estimate for each count that is missing, so that no answer is free for a budget.
+    package func completeUsage(inputBytes: @autoclosure () -> Int) -> TokenUsage {
+        var complete = usage
+        if usage.input == 0 { complete.input = TokenUsage.estimate(bytes: inputBytes()) }
+        if usage.output == 0 {
+            let thoughts = echo ?? calls.first?.echo
+            let texts = [text ?? "", thoughts?.text ?? ""] + calls.flatMap { [$0.tool, $0.arguments] }
+            complete.output = TokenUsage.estimate(bytes: texts.reduce(0) { $0 + $1.utf8.count })
+        }
+        return complete
     }
 }
