@@ -68,7 +68,9 @@ public struct AnthropicModel: Model {
             request in
             let wire = AnthropicWire(model: name, streams: streams, outputLimit: limit, dialect: dialect)
             body = options.added(to: wire.body(request))
-            return .toModel(baseURL, "/messages", authorized, body, streams: streams, silence: timeout, writer: AnthropicWire.writer(for: request))
+            return .toModel(
+                baseURL, "/messages", authorized, body, streams: streams, silence: timeout,
+                writer: AnthropicWire.writer(for: request))
         } check: { response in
             ends.whole(response, tools: request.tools, from: baseURL, retry)?.cut(at: body["max_tokens"])
         } learn: { status, message in

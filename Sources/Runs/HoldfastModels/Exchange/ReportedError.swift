@@ -59,7 +59,9 @@ package struct ReportedError {
         // MiMo has its sentence where others name a parameter.
         if let cause = json["param"]?.string, cause.contains(" ") { message += ": \(cause)" }
         let codes = ["code", "type"].compactMap { json[$0]?.string }
-        if let code = codes.first(where: (Self.wrongAnswers + Self.accountCodes).contains) { return "\(message) (\(code))" }
+        if let code = codes.first(where: (Self.wrongAnswers + Self.accountCodes).contains) {
+            return "\(message) (\(code))"
+        }
         // OpenRouter says "Provider returned error", and adds the provider's own answer.
         guard let raw = json["metadata"]?["raw"], raw != .null else { return message }
         return "\(message): \(AnswerText.errorMessage(Array((raw.string ?? raw.text).utf8)))"

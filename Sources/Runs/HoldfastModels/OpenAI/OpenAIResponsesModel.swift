@@ -58,7 +58,8 @@ public struct OpenAIResponsesModel: Model {
             let wire = ResponsesWire(
                 model: name, streams: streams, dialect: known, formatsLastAnswerOnly: dialect.formatsLastAnswerOnly)
             body = options.added(to: wire.body(request))
-            return .toModel(baseURL, "/responses", authorized, body, streams: streams, silence: timeout, writer: request.writer)
+            return .toModel(
+                baseURL, "/responses", authorized, body, streams: streams, silence: timeout, writer: request.writer)
         } check: { response in
             response.cut(at: body["max_output_tokens"], alsoText: true)
         } learn: { status, message in

@@ -294,6 +294,7 @@ extension ModelResponse {
             "finish": .string(finishReason.name), "input": .integer(Int64(usage.input)),
             "output": .integer(Int64(usage.output)),
         ]
+        members["echo"] = echo
         if usage.cacheRead > 0 { members["cacheRead"] = .integer(Int64(usage.cacheRead)) }
         if usage.cacheWrite > 0 { members["cacheWrite"] = .integer(Int64(usage.cacheWrite)) }
         members["text"] = text.map { .string($0) }
@@ -306,6 +307,7 @@ extension ModelResponse {
             text: reader.json["text"]?.string, calls: try reader.calls(),
             finishReason: FinishReason(name: try reader.string("finish")),
             usage: reader.usage)
+        echo = reader.json["echo"]
     }
 }
 

@@ -461,7 +461,8 @@ import Testing
         let answer = Self.streams([#"{"choices":[{"delta":{"content":"hi"}}]}"#, "[DONE]"])
         try await play(streams: true, [answer, answer, answer]) { model, log in
             let answers = [try await model.complete(request), try await model.complete(request)]
-            #expect(answers == [ModelResponse(text: "hi"), ModelResponse(text: "hi")] && log.all.count == 3)
+            #expect(answers == answers.map { ModelResponse(text: "hi", usage: $0.usage) } && log.all.count == 3)
+            #expect(answers.map(\.usage.output) == [2, 1])
         }
     }
 
