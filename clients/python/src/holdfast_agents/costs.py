@@ -13,11 +13,13 @@ class Price:
         input: For tokens that the model reads.
         output: For tokens that it writes.
         cache_read: For input that comes from the provider's cache; the same as `input` by default.
+        cache_write: For input that the provider writes to its cache; the same as `input` by default.
     """
 
     input: float
     output: float
     cache_read: float | None = None
+    cache_write: float | None = None
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -12,15 +12,17 @@ import base64
 import functools
 import hashlib
 import inspect
+import json
 import sys
 from collections.abc import AsyncIterator, Callable
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import Any, TypeVar
 
 import holdfast_agents as hf
 
+from ._adapters.failures import note
 from ._adapters.outages import request_step
-from ._adapters.server_events import EventReader
+from ._adapters.server_events import EventReader, error_in
 from ._adapters.tool_steps import digest, numbered, recording_run
 from ._blocking import finish
 
@@ -70,7 +72,7 @@ class _StatusError(Exception):
     """Fails the step, so that a run which is continued after this error asks again."""
 
     def __init__(self, status_code: int, headers: dict[str, str], text: str) -> None:
-        super().__init__(f"the model's server has answered with the status {status_code}")
+        super().__init__(f"the model's server has reported an error with the status {status_code}")
         self.status_code: int = status_code
         self.headers: dict[str, str] = headers
         self.text: str = text
@@ -154,12 +156,27 @@ class _Exchange:
 
     def _answer(self, response: Any) -> dict[str, Any]:
         if response.is_error:
-            raise _StatusError(*self._head, self._body.decode(errors="replace")[:_LONGEST_ERROR])
+            raise self._failure(bytes(self._body), self._body.decode(errors="replace"))
+        if self._events.failure is not None:
+            raise self._failure(*self._events.failure)
+        with suppress(ValueError):
+            if error := error_in(json.loads(self._body)):
+                raise self._failure(bytes(self._body), error)
         try:
             content: dict[str, str] = {"text": self._body.decode()}
         except UnicodeDecodeError:
             content = {"base64": base64.b64encode(self._body).decode()}
         return {"status": self._head[0], "headers": self._head[1]} | content
+
+    def _failure(self, content: bytes, error: Any) -> _StatusError:
+        """`content` is for the framework, which must still find the error if the status does not show it."""
+        text: str = content.decode(errors="replace")
+        if len(text) > _LONGEST_ERROR and self._head[0] < 400:
+            text = json.dumps({"type": "error", "error": {"message": ascii(error)[: _LONGEST_ERROR // 3]}})
+            text = text if self._events.failure is None else f"event: error\ndata: {text}\n\n"
+        failure = _StatusError(*self._head, text[:_LONGEST_ERROR])
+        note(failure, body=error)
+        return failure
 
     async def _stream(self, first: bytes, step: asyncio.Future[tuple[str, Any]]) -> AsyncIterator[bytes]:
         piece: bytes | None = first
@@ -168,6 +185,8 @@ class _Exchange:
                 yield piece
                 piece = await self._pieces.get()
             yield _body(step.result()[1])[self._passed :]
+        except _StatusError as error:
+            yield error.text.encode()
         finally:
             step.cancel()
 

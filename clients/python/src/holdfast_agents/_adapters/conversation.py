@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import logging
 import time
 from dataclasses import asdict, dataclass
@@ -16,6 +17,7 @@ from ..costs import Price
 from ..errors import Unavailable, storable
 from ..maps import AsyncMap
 from ..runs import Run, current_run
+from .usage import size_of
 
 _log: logging.Logger = logging.getLogger("holdfast_agents")
 _OUTAGE_PAUSE: float = 2.0
@@ -48,20 +50,35 @@ class ModelTurn:
     input_tokens: int
     output_tokens: int
     cached_tokens: int = 0
+    cache_write_tokens: int = 0
+    total_tokens: int = 0
+    """Some providers count the model's thoughts only here."""
 
 
-def record_turn(run: Run, key: str, turn: ModelTurn) -> None:
-    """Have the turn written to the journal before the next step, once for each key. This waits for nothing."""
+def record_turn(run: Run, key: str, turn: ModelTurn, request: Any = None) -> None:
+    """Have the turn written to the journal before the next step, once for each key. This waits for nothing.
+
+    `request` is what the model has read. The engine estimates missing tokens from its size.
+    """
     execution, price = run._execution, _price(run, turn.model)
     calls = [
         {"id": call.id, "tool": call.tool, "arguments": to_json(call.arguments, "the arguments", lenient=True)}
         for call in turn.calls
     ]
     fields = {"key": key, "model": turn.model, "text": storable(turn.text), "calls": calls}
-    tokens = {"input": turn.input_tokens, "output": turn.output_tokens, "cache_read": turn.cached_tokens}
+    tokens = {"input": turn.input_tokens, "output": max(turn.output_tokens, turn.total_tokens - turn.input_tokens)}
+    if request is not None and not (tokens["input"] and (tokens["output"] or not (turn.text or calls))):
+        _warn_of_estimates(turn.model)
+        tokens["input_bytes"] = size_of(request)
+    tokens |= {"cache_read": turn.cached_tokens, "cache_write": turn.cache_write_tokens}
     if not execution.is_suspended:
         message = {"op": "turn", "execution": execution.number, "price": price and asdict(price)}
         execution.owner.connection.send(message | fields | tokens)
+
+
+@functools.lru_cache(maxsize=256)
+def _warn_of_estimates(model: str) -> None:
+    _log.warning("the model %r reports no usage, so its tokens are estimated", model)
 
 
 def _price(run: Run, model: str) -> Price | None:

@@ -1,11 +1,8 @@
-"""Waits out the outage of a model. This module recognises the error, and the engine decides how long to wait."""
+"""Waits out the outage of a model. The engine decides what an outage is, and how long to wait."""
 
 from __future__ import annotations
 
-import contextlib
-import email.utils
-import time
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any
 
@@ -13,14 +10,8 @@ import holdfast_agents as hf
 
 from .._blocking import finish
 from ..emitting import Part
-from ..retries import is_outage
+from .failures import Verdict, retry_after, verdict_on
 from .tool_steps import digest, own_step
-
-# The classes of httpx and of the providers' packages for a connection that ended without an error of its socket.
-_LOST_CONNECTIONS: frozenset[str] = frozenset(
-    {"NetworkError", "RemoteProtocolError", "TimeoutException", "APIConnectionError"}
-)
-_LONGEST_RETRY_AFTER: float = 1e6
 
 
 class ModelOutage(Exception):
@@ -41,11 +32,11 @@ class Outage:
     def after(self, pause: int) -> Outage:
         return Outage(self.pauses + 1, self.waited + pause)
 
-    async def next_pause(self, run: hf.Run, error: Exception, blocks: bool) -> int | None:
+    async def next_pause(self, run: hf.Run, error: Exception, verdict: Verdict, blocks: bool) -> int | None:
         """None if the run should fail. A caller that executes its own run gets the error, and decides for itself."""
-        if run._execution.is_attached or not _is_passing(error):
+        if run._execution.is_attached or verdict != "outage":
             return None
-        fields: dict[str, Any] = {"pauses": self.pauses, "waited": self.waited, "retry_after": _retry_after(error)}
+        fields: dict[str, Any] = {"pauses": self.pauses, "waited": self.waited, "retry_after": retry_after(error)}
         pause: int | None = await run._execution.owner.connection.call(blocks, "run.outage", **fields)
         return pause
 
@@ -57,10 +48,11 @@ async def request_step(
     *,
     waits: bool = True,
     blocks: bool = False,
+    on_refusal: Callable[[], Awaitable[None]] | None = None,
 ) -> tuple[str, Any]:
     """Makes a request to a model a step, and another one after each pause. Returns the last key and the answer.
 
-    With `blocks`, neither this nor `request` suspends.
+    With `blocks`, neither this nor `request` suspends. `on_refusal` is called if the provider refuses the input.
     """
     outage: Outage = Outage()
 
@@ -68,7 +60,10 @@ async def request_step(
         try:
             return await request()
         except Exception as error:
-            if not waits or (pause := await outage.next_pause(run, error, blocks)) is None:
+            verdict: Verdict = await verdict_on(run, error, blocks)
+            if verdict == "refused_input" and on_refusal is not None:
+                await on_refusal()
+            if not waits or (pause := await outage.next_pause(run, error, verdict, blocks)) is None:
                 raise
             await announce(run, key, pause, blocks)
             raise ModelOutage(f"{type(error).__name__}: {error}", pause) from error
@@ -100,37 +95,5 @@ async def wait(run: hf.Run, key: str, pause: int, blocks: bool) -> None:
         pass  # Entering the part takes its announcement back.
 
 
-def causes(error: BaseException) -> Iterator[BaseException]:
-    """The error, the errors that it wraps, and the members of a group such as that of a fallback's models."""
-    found: list[BaseException] = [error]
-    for each in found:
-        yield each
-        members = each.exceptions if isinstance(getattr(each, "exceptions", None), tuple) else ()  # type: ignore[attr-defined]
-        found += [inner for inner in (each.__cause__, *members) if inner is not None and inner not in found]
-
-
 def _part(run: hf.Run, key: str) -> Part:
     return Part(run, f"outage:{digest(key)[:12]}")
-
-
-def _is_passing(error: Exception) -> bool:
-    if statuses := [status for each in causes(error) if (status := _status(each)) is not None]:
-        return any(status in (408, 429) or status >= 500 for status in statuses)
-    names: set[str] = {kind.__name__ for each in causes(error) for kind in type(each).__mro__}
-    return is_outage(error) or not names.isdisjoint(_LOST_CONNECTIONS)
-
-
-def _status(error: BaseException) -> int | None:
-    places = (getattr(owner, "status_code", None) for owner in (error, getattr(error, "response", None)))
-    return next((status for status in places if isinstance(status, int) and status >= 400), None)
-
-
-def _retry_after(error: Exception) -> float | None:
-    """The header has seconds or a date."""
-    owners = (owner for each in causes(error) for owner in (each, getattr(each, "response", None)))
-    headers = (found for owner in owners if hasattr(found := getattr(owner, "headers", None), "get"))
-    text: str = next(filter(None, (each.get("retry-after") for each in headers if each is not None)), "")
-    for read in (float, lambda date: email.utils.parsedate_to_datetime(date).timestamp() - time.time()):
-        with contextlib.suppress(TypeError, ValueError):
-            return min(max(0.0, read(text)), _LONGEST_RETRY_AFTER)
-    return None

@@ -12,6 +12,8 @@ _END_OF_EVENT: re.Pattern[bytes] = re.compile(rb"\r?\n\r?\n")
 
 class EventReader:
     def __init__(self) -> None:
+        self.failure: tuple[bytes, Any] | None = None
+        """The first event that has reported an error, and that error."""
         self._rest: bytes = b""
         self._start: int = 0
         self._has_calls: bool = False
@@ -24,6 +26,8 @@ class EventReader:
             self._start += end.end()
             try:
                 event: Any = json.loads(b"\n".join(line[5:] for line in lines if line.startswith(b"data:")))
+                if self.failure is None and (error := error_in(event)):
+                    self.failure = b"\n".join(lines) + b"\n\n", error
                 text: Any = self._text(event)
             except (AttributeError, LookupError, TypeError, ValueError):  # The event has another format.
                 continue
@@ -40,3 +44,13 @@ class EventReader:
         if event["type"] == "content_block_delta":
             return event["delta"].get("text")
         return event["delta"] if event["type"] == "response.output_text.delta" else None
+
+
+def error_in(event: Any) -> Any:
+    """The error that an event or a whole answer reports. Some servers send one with empty fields in every answer."""
+    if not isinstance(event, dict):
+        return None
+    if event.get("type") == "response.failed":
+        return error_in(event.get("response")) or {"type": event["type"]}
+    error: Any = event.get("error") or (event if event.get("type") == "error" else None)
+    return None if isinstance(error, dict) and not any(error.values()) else error

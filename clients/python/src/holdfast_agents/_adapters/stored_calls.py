@@ -20,7 +20,8 @@ Factory = Callable[[hf.Run], Any]
 """Makes an argument for each execution of a run on a worker. It may be `async`."""
 
 INPUT: str = "input"
-_LONGEST_VALUE: int = 4 << 20
+# A graph encodes a photo of 10 MiB in Base64 twice.
+_LONGEST_VALUE: int = 20 << 20
 
 
 @dataclass
@@ -48,7 +49,7 @@ class StoredCall:
     def text(self) -> str:
         """Raises `Invalid` for a run that is meant for the workers, but that none of them could execute."""
         if self.is_started and INPUT in self.lacking:
-            raise hf.Invalid("the input cannot be stored for a worker: keep it below 4 MiB, and leave secrets out")
+            raise hf.Invalid("the input cannot be stored for a worker: keep it below 20 MiB, and leave secrets out")
         if self.is_started and self.lacking:
             raise hf.Invalid(
                 f"{self.lacking[0]!r} cannot be stored for a worker: leave it out, and let the worker make it with "
@@ -76,7 +77,7 @@ class StoredCall:
         if (call := cls.read(run, framework)) is None:
             raise refusal(run, "it has no stored arguments", "begin new runs with the adapter's own start")
         if INPUT in call.lacking:
-            raise refusal(run, "its input is not stored", "keep inputs below 4 MiB, and leave secrets out")
+            raise refusal(run, "its input is not stored", "keep inputs below 20 MiB, and leave secrets out")
         if missing := [name for name in call.lacking if name not in factories]:
             remedy: str = f"serve the agent with served({missing[0]}=lambda run: …) and resume the run"
             raise refusal(run, f"its argument {missing[0]!r} is not stored", remedy)

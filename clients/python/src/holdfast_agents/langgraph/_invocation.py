@@ -4,6 +4,7 @@ It adds these keys to the map of its thread:
 
     invocation/latest           the run and the input of the latest invocation, which `invoke(None)` continues
     invocation/current          the latest invocation and its run, also if that is a workflow
+    invocation/refused          the latest checkpoint whose messages a provider has refused
     invocation/call/KEY         the record of a call from an earlier run, while the graph has unfinished tasks
     invocation/ID/started       exists once LangGraph has stored the input, which must then not be given again
     invocation/ID/ended         what the invocation returned
@@ -45,10 +46,11 @@ from ._records import Record, journal_records
 from ._saver import HoldfastSaver, Writer, current_writer
 from ._tokens import TextForwarder, TokenForwarder, current_forwarder
 from ._turns import TurnRecorder, current_recorder
-from ._unanswered import answer_open_calls
+from ._unanswered import answer_open_calls, remove_refused_input
 
 LATEST: str = "invocation/latest"
 _CURRENT: str = "invocation/current"
+_REFUSED: str = "invocation/refused"
 _CALLS: str = "invocation/call/"
 _RELEASED_CALLS: str = "invocation/carried"
 
@@ -151,6 +153,8 @@ class Invocation:
         # The user of a page may also write a message in place of the answer to an interrupt.
         elif (follows_unfinished or is_derived(self.id)) and not config["configurable"].get("checkpoint_id"):
             with setting(current_writer, Writer(self.thread, self.run.token, {}, {}, self.mask)):
+                if (refused := self._entries.read([_REFUSED])[0]) is not None:
+                    remove_refused_input(self._graph, self.saver, self._address(), refused)
                 answer_open_calls(self._graph, self.saver, self._address(), input, self.earlier, self.mask)
         return input, config
 
@@ -171,6 +175,10 @@ class Invocation:
         ):
             yield
         self.raise_failure()
+
+    def note_refusal(self) -> None:
+        """The input stays until a new one comes, because the run may be resumed with another model."""
+        self._entries.write(put={_REFUSED: self.saver._latest_id(self.thread) or ""}, token=self.run.token)
 
     def end(self) -> Ending:
         state = self._graph.get_state(self._address())

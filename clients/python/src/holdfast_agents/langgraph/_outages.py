@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import asyncio
 import json
+from collections.abc import Callable
 from dataclasses import asdict, dataclass
 
 import holdfast_agents as hf
 
-from .._adapters import outages
+from .._adapters import failures, outages
 from .._adapters.outages import Outage
 
 
@@ -43,23 +44,30 @@ class GraphOutage:
         if self._latest is not None:
             await outages.wait(self._run, f"{self.key}#{self._latest.number}", self._latest.seconds, blocks)
 
-    async def plan_pause(self, error: Exception, blocks: bool) -> bool:
+    async def plan_pause(self, error: Exception, on_refusal: Callable[[], None], blocks: bool) -> bool:
         """Returns whether the graph should begin again, after `wait`. The error must be that of a model."""
-        causes: list[BaseException] = list(outages.causes(error))
+        causes: list[BaseException] = list(failures.causes(error))
         if (task := next((task for raised, task in self.errors if raised in causes), None)) is None:
             return False
+        verdict: failures.Verdict = await failures.verdict_on(self._run, error, blocks)
+        if verdict == "refused_input":
+            await _call(on_refusal, blocks)
         latest: _Pause = self._latest or _Pause(0, 0, task, 0, 0)
         outage: Outage = Outage(latest.pauses, latest.waited) if latest.task == task else Outage()
-        if (seconds := await outage.next_pause(self._run, error, blocks)) is None:
+        if (seconds := await outage.next_pause(self._run, error, verdict, blocks)) is None:
             return False
         pause: _Pause = _Pause(latest.number + 1, seconds, task, **asdict(outage.after(seconds)))
 
         def store() -> None:
             self._entries.write(put={self.key: json.dumps(asdict(pause))}, token=self._run.token)
 
-        if blocks:
-            store()
-        else:
-            await asyncio.to_thread(store)
+        await _call(store, blocks)
         await outages.announce(self._run, f"{self.key}#{pause.number}", seconds, blocks)
         return True
+
+
+async def _call(function: Callable[[], None], blocks: bool) -> None:
+    if blocks:
+        function()
+    else:
+        await asyncio.to_thread(function)

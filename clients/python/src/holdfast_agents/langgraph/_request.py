@@ -122,7 +122,7 @@ class Request:
                 with invocation.active(call[0], self._streaming):
                     execute(*call, invocation)
             except Exception as error:
-                if not finish(invocation.outage.plan_pause(error, blocks=True)):
+                if not finish(invocation.outage.plan_pause(error, invocation.note_refusal, blocks=True)):
                     raise
             else:
                 return self._end(invocation)
@@ -137,7 +137,7 @@ class Request:
                 with invocation.active(call[0], self._streaming):
                     await execute(*call, invocation)
             except Exception as error:
-                if not await invocation.outage.plan_pause(error, blocks=False):
+                if not await invocation.outage.plan_pause(error, invocation.note_refusal, blocks=False):
                     raise
             else:
                 return await asyncio.to_thread(self._end, invocation)

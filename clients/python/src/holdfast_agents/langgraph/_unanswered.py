@@ -1,17 +1,20 @@
-"""Gives a result to each call that an unfinished run has left, because providers refuse a conversation without it."""
+"""Repairs what an unfinished run has left and providers refuse: calls without results, and input that was refused."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
+from itertools import takewhile
 from typing import Any
 
-from langchain_core.messages import AIMessage, ToolCall, ToolMessage
+from langchain_core.messages import AIMessage, HumanMessage, ToolCall, ToolMessage
 from langchain_core.runnables import RunnableConfig
-from langgraph.channels import LastValue
-from langgraph.checkpoint.base import WRITES_IDX_MAP
+from langgraph.channels import LastValue, Topic
+from langgraph.checkpoint.base import WRITES_IDX_MAP, CheckpointTuple
 from langgraph.prebuilt import ToolNode
 from langgraph.pregel import Pregel
+from langgraph.types import Overwrite
 
+from .._adapters.failures import REFUSED_RESULT
 from .._adapters.pages import NOT_MADE
 from .._adapters.tool_steps import as_text
 from ._descriptions import readable
@@ -59,11 +62,53 @@ def answer_open_calls(
         ]
         if results:
             writes.append((channel, messages + results if isinstance(graph.channels[channel], LastValue) else results))
+    _add_writes(saver, saved, writes)
+
+
+def remove_refused_input(graph: Pregel[Any], saver: HoldfastSaver, config: RunnableConfig, checkpoint: str) -> None:
+    """Takes out what follows the model's last answer, if the thread is still at the checkpoint of the refusal."""
+    if (saved := saver.get_tuple(config)) is None or saved.checkpoint["id"] != checkpoint:
+        return
+    repaired = {channel for channel, _ in _earlier_writes(saved)}
+    writes: list[tuple[str, Any]] = []
+    for channel, messages in _by_channel(graph, saved.config).items():
+        kind = graph.channels.get(channel)
+        if not isinstance(messages, list) or channel in repaired or isinstance(kind, Topic):
+            continue
+        if (accepted := _accepted(messages)) is not None:
+            writes.append((channel, accepted if isinstance(kind, LastValue) else Overwrite(accepted)))
+    _add_writes(saver, saved, writes)
+
+
+def _accepted(messages: list[Any]) -> list[Any] | None:
+    """None if the list ends neither with messages of the user nor with results."""
+    if said := list(takewhile(_is_of_user, reversed(messages))):
+        return messages[: -len(said)]
+    if open_calls(messages) or not (count := len(list(takewhile(_answered_id, reversed(messages))))):
+        return None
+    note = {"content": REFUSED_RESULT}
+    notes = [each | note if isinstance(each, dict) else each.model_copy(update=note) for each in messages[-count:]]
+    return messages[:-count] + notes
+
+
+def _is_of_user(message: Any) -> bool:
+    """A channel without `add_messages` has them as they were given."""
+    if isinstance(message, list | tuple) and len(message) == 2 and isinstance(message[0], str):
+        return message[0] in ("user", "human")
+    if isinstance(message, dict):
+        return "content" in message and message.get("role") in ("user", "human")
+    return isinstance(message, HumanMessage)
+
+
+def _earlier_writes(saved: CheckpointTuple) -> list[tuple[str, Any]]:
+    pending = saved.pending_writes or []
+    return [write[1:] for write in pending if write[0] == NULL_TASK_ID and write[1] not in WRITES_IDX_MAP]
+
+
+def _add_writes(saver: HoldfastSaver, saved: CheckpointTuple, writes: list[tuple[str, Any]]) -> None:
     if writes:
         # The saver knows a write by its position, so the earlier ones must come first.
-        pending = saved.pending_writes or []
-        earlier = [write[1:] for write in pending if write[0] == NULL_TASK_ID and write[1] not in WRITES_IDX_MAP]
-        saver.put_writes(saved.config, earlier + writes, NULL_TASK_ID)
+        saver.put_writes(saved.config, _earlier_writes(saved) + writes, NULL_TASK_ID)
 
 
 def open_calls(messages: Any) -> list[ToolCall]:

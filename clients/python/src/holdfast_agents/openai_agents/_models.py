@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 import json
 from collections.abc import AsyncIterator, Awaitable, Callable
+from dataclasses import replace
 from typing import Any
 
-from agents import Model, ModelBehaviorError, ModelResponse, Usage, UserError
+from agents import Model, ModelBehaviorError, ModelResponse, ModelSettings, Usage, UserError
 from agents.items import TResponseOutputItem
 from agents.usage import deserialize_usage, serialize_usage
 from openai.types.responses import ResponseCompletedEvent, ResponseOutputItemDoneEvent
@@ -15,7 +16,9 @@ from openai.types.responses import ResponseCompletedEvent, ResponseOutputItemDon
 import holdfast_agents as hf
 
 from .._adapters.conversation import AskedCall, ModelTurn, record_turn
+from .._adapters.failures import note
 from .._adapters.outages import request_step
+from .._adapters.usage import awith_usage
 from ._events import TURN_DECISION, completion_of, events_of
 from ._private import _response_usage_to_usage, construct_type
 from ._scope import Scope
@@ -39,21 +42,21 @@ class RecordedModel(Model):
     async def get_response(self, *arguments: Any, **options: Any) -> ModelResponse:
         async def request() -> ModelResponse:
             if self._scope.streaming == "tokens":
-                return await self._read(self._model.stream_response(*arguments, **options), lambda event: None, [])
+                return await self._read(self._stream(arguments, options), lambda event: None, [])
             response: ModelResponse = await self._model.get_response(*arguments, **options)
             self._emit(_turn(self._model, response).text)
             return response
 
-        return await self._recorded(request)
+        return await self._recorded(request, _prompt(arguments, options))
 
     async def stream_response(self, *arguments: Any, **options: Any) -> AsyncIterator[Any]:
         events: asyncio.Queue[Any] = asyncio.Queue()
         completed: list[ResponseCompletedEvent] = []
 
         async def request() -> ModelResponse:
-            return await self._read(self._model.stream_response(*arguments, **options), events.put_nowait, completed)
+            return await self._read(self._stream(arguments, options), events.put_nowait, completed)
 
-        step = asyncio.ensure_future(self._recorded(request))
+        step = asyncio.ensure_future(self._recorded(request, _prompt(arguments, options)))
         step.add_done_callback(lambda _: events.put_nowait(None))
         try:
             while (event := await events.get()) is not None:
@@ -67,6 +70,26 @@ class RecordedModel(Model):
         finally:
             step.cancel()
             await asyncio.wait([step])
+
+    async def _stream(self, arguments: tuple[Any, ...], options: dict[str, Any]) -> AsyncIterator[Any]:
+        """The model's events. The SDK raises a reported error without its fields, so they are noted here."""
+
+        def stream(asks_for_usage: bool) -> AsyncIterator[Any]:
+            def asking(value: Any) -> Any:
+                is_open = asks_for_usage and isinstance(value, ModelSettings) and value.include_usage is None
+                return replace(value, include_usage=True) if is_open else value
+
+            named = {name: asking(value) for name, value in options.items()}
+            return self._model.stream_response(*map(asking, arguments), **named)
+
+        reported: Any = None
+        try:
+            async for event in awith_usage(_name(self._model), stream):
+                reported = reported or _reported_error(event)
+                yield event
+        except Exception as error:
+            note(error, body=reported)
+            raise
 
     async def _read(
         self, events: AsyncIterator[Any], forward: Callable[[Any], None], completed: list[ResponseCompletedEvent]
@@ -97,7 +120,7 @@ class RecordedModel(Model):
         if text and self._scope.streaming != "off":
             hf.emit_text(text)
 
-    async def _recorded(self, request: Callable[[], Awaitable[ModelResponse]]) -> ModelResponse:
+    async def _recorded(self, request: Callable[[], Awaitable[ModelResponse]], prompt: Any) -> ModelResponse:
         scope, was_asked = self._scope, False
 
         async def ask() -> str:
@@ -112,7 +135,9 @@ class RecordedModel(Model):
 
         while True:
             try:
-                key, recorded = await request_step(scope.run, lambda: scope.key("model"), ask)
+                key, recorded = await request_step(
+                    scope.run, lambda: scope.key("model"), ask, on_refusal=scope.on_refusal()
+                )
                 response = _restored(recorded)
             except hf.StepFailed:
                 # Unless the model was asked, this failure is from before a crash. The SDK's next try has the next key.
@@ -120,8 +145,28 @@ class RecordedModel(Model):
                     raise
             else:
                 scope.calls = [(item.call_id, item.name) for item in response.output if item.type == "function_call"]
-                record_turn(scope.run, key, _turn(self._model, response))
+                record_turn(scope.run, key, _turn(self._model, response), prompt)
                 return response
+
+
+def _reported_error(event: Any) -> Any:
+    if event.type == "response.incomplete":
+        return {"code": getattr(event.response.incomplete_details, "reason", None)}
+    if event.type == "response.failed":
+        return event.response.error
+    return event if event.type in ("error", "response.error") else None
+
+
+def _prompt(arguments: tuple[Any, ...], options: dict[str, Any]) -> list[Any]:
+    """What the model reads of a request."""
+    given = dict(zip(("system_instructions", "input", "model_settings", "tools"), arguments, strict=False)) | options
+    parts = ("name", "description", "params_json_schema")
+    tools = [getattr(tool, part, None) for tool in given.get("tools") or () for part in parts]
+    return [given.get("system_instructions"), given.get("input"), tools]
+
+
+def _name(model: Model) -> str:
+    return name if isinstance(name := getattr(model, "model", None), str) else type(model).__name__
 
 
 def _stored(response: ModelResponse, scope: Scope) -> str:
@@ -157,7 +202,7 @@ def _response_of(completed: Any) -> ModelResponse:
 
 
 def _turn(model: Model, response: ModelResponse) -> ModelTurn:
-    name, usage = getattr(model, "model", None), response.usage
+    usage = response.usage
     items: list[Any] = response.output
     parts = [part for item in items if item.type == "message" for part in item.content or ()]
     text = "".join(getattr(part, "text", None) or getattr(part, "refusal", None) or "" for part in parts)
@@ -167,7 +212,8 @@ def _turn(model: Model, response: ModelResponse) -> ModelTurn:
         if item.type == "function_call"
     ]
     tokens = usage.input_tokens, usage.output_tokens, usage.input_tokens_details.cached_tokens or 0
-    return ModelTurn(name if isinstance(name, str) else type(model).__name__, text, calls, *tokens)
+    written = getattr(usage.input_tokens_details, "cache_write_tokens", 0) or 0
+    return ModelTurn(_name(model), text, calls, *tokens, written, usage.total_tokens)
 
 
 def qualified(name: str, namespace: str | None) -> str:

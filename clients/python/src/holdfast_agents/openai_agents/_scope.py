@@ -33,6 +33,8 @@ class Scope:
     """Such a journal has a step for each read of a session, and none for agents that the SDK's Runner has started."""
     is_recorded: bool = True
     session_id: str | None = None
+    on_refusal: Reference = lambda: None
+    """A weak reference to the function that tells the session that the provider has refused its latest items."""
     lacks_history: bool = False
     """Whether the session has lost what the run first read. Recorded answers do not need it, but a new request does."""
     streaming: Streaming = "off"

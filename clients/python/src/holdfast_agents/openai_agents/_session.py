@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Awaitable, Callable
 from typing import Any
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakMethod
 
 from agents import RunContextWrapper, Session, SessionSettings, TResponseInputItem
 
@@ -14,6 +14,7 @@ import holdfast_agents as hf
 from .._adapters.tool_steps import digest, own_step
 from ._open_calls import open_calls_of_earlier_run, remember_run
 from ._private import _call_session_method, _get_session_wrapper
+from ._refused_input import RefusedInput
 from ._scope import Scope
 
 _Items = list[TResponseInputItem]
@@ -33,6 +34,7 @@ class RecordedSession:
         self._scope: Scope = scope
         self._known: _Items = _known.setdefault(scope.run, {}).setdefault(self.session_id, [])
         self._has_read: bool = False
+        self._refused: RefusedInput | None = None
         scope.session_id = self.session_id
 
     async def get_items(self, limit: int | None = None, *, wrapper: _Wrapper = None) -> _Items:
@@ -42,8 +44,14 @@ class RecordedSession:
             return list(await self._call("get_items", wrapper, limit))
         self._has_read = True
         read: list[_Items] = []
+        refused = RefusedInput(self._scope.run, self.session_id, lambda: self._call("get_items", wrapper, ALL))
+        if not self._is_read_only:
+            self._refused = refused
+            self._scope.on_refusal = WeakMethod(refused.note)
 
         async def get() -> dict[str, Any]:
+            if self._refused is not None:
+                await self._refused.remove(lambda method, *arguments: self._call(method, wrapper, *arguments))
             await self._close_earlier_run(wrapper)
             read.append(await self._call("get_items", wrapper, limit))
             return {"items": len(read[-1]), "digest": digest(list(map(digest, read[-1])))}

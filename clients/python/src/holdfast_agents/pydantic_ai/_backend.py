@@ -27,7 +27,7 @@ from .._adapters.conversation import AskedCall, ModelTurn, record_turn
 from .._adapters.outages import request_step
 from .._adapters.tool_steps import Role, digest, numbered, own_step, recording_run
 from .._rules import CallRules
-from ._calls import Result, call_as_step
+from ._calls import Result, call_as_step, with_aliases
 from ._scope import asked_name, called_leaf, scope
 from ._table import Table
 from ._ui_events import with_events_as_metadata
@@ -102,8 +102,9 @@ class _BoundOperation:
         is_users = isinstance(params, WorkspaceCallParams) or isinstance(operation, CapabilityOperationId)
         try:
             if is_model:
+                waits: bool = not _has_fallback(context)
                 key, recorded = await request_step(
-                    run, lambda: numbered(run, stem), execute, waits=not _has_fallback(context)
+                    run, lambda: numbered(run, stem), execute, waits=waits, on_refusal=_note_refusal
                 )
             else:
                 key = numbered(run, stem)
@@ -119,7 +120,12 @@ class _BoundOperation:
         if is_model:
             scope().is_answer_released = isinstance(recorded, str)
         if is_model or isinstance(result, ModelResponse):  # A compaction costs tokens too.
-            record_turn(run, key, _turn(response_of(result)))
+            tools = getattr(getattr(params, "model_request_parameters", None), "function_tools", None)
+            parts = [message.parts for message in getattr(params, "messages", ())]
+            instructions = [getattr(last, "instructions", None) for last in getattr(params, "messages", ())[-1:]]
+            record_turn(run, key, _turn(response_of(result)), [instructions, parts, tools])
+        if is_model and response_of(result).finish_reason == "content_filter":
+            await _note_refusal()
         return result
 
     async def _call_tool(self, run: hf.Run, params: Any, rules: CallRules) -> Result:
@@ -139,9 +145,8 @@ class _BoundOperation:
             nonlocal has_declined
             has_declined = kind == "function"  # It stays so if the toolset refuses before it calls the function.
             changes = {"tool": replace(params.tool, call_func=watched)} if kind == "function" else {}
-            return self.operation.result_codec.dump(
-                await self._execute(replace(params, tool_args=arguments, **changes))
-            )
+            result = await self._execute(replace(params, tool_args=arguments, **changes))
+            return with_aliases(result, self.operation.result_codec.dump(result))
 
         async def had_no_effect(result: Result, arguments: dict[str, Any]) -> bool:
             # Pydantic AI raises the same errors for a timeout, a lost connection and an exception in an MCP server.
@@ -150,6 +155,11 @@ class _BoundOperation:
             return has_declined
 
         return await call_as_step(run, params.name, params.tool_args, params.ctx, tool, rules, execute, had_no_effect)
+
+
+async def _note_refusal() -> None:
+    if (turn := scope().turn) is not None:
+        await turn.note_refusal()
 
 
 def _has_fallback(context: Any) -> bool:
@@ -199,4 +209,4 @@ def _summary(response: ModelResponse) -> str:
 def _turn(response: ModelResponse) -> ModelTurn:
     calls = [AskedCall(call.tool_call_id, call.tool_name, call.args_as_dict()) for call in response.tool_calls]
     tokens = (response.usage.input_tokens, response.usage.output_tokens, response.usage.cache_read_tokens)
-    return ModelTurn(response.model_name or "", response.text or "", calls, *tokens)
+    return ModelTurn(response.model_name or "", response.text or "", calls, *tokens, response.usage.cache_write_tokens)

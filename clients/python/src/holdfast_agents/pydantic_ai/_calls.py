@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import copy
 import dataclasses
+import functools
 import json
 from collections.abc import Awaitable, Callable
 from typing import Any
 
 from pydantic import BaseModel, TypeAdapter, ValidationError
 from pydantic_ai import ModelResponse, RunContext, ToolsetTool
+from pydantic_ai.durable_exec import CallToolResult
 
 import holdfast_agents as hf
 
@@ -24,6 +26,7 @@ from ._readers import author
 from ._scope import asked_call, scope
 
 Result = dict[str, Any]
+_ALIASED: str = "aliased"
 _ERRORS: frozenset[str] = frozenset({"model_retry", "tool_failed", "validation_error"})
 
 
@@ -64,6 +67,21 @@ async def call_as_step(
     state = scope().kept_state(context)
     step = ToolStep(name, key, given, rules, answer, readable, place=_place(context), shared=shared, state=state)
     return _tool_result(await PageCall(run, step, context.tool_call_id).perform(call))
+
+
+def with_aliases(result: Any, dumped: Any) -> Result:
+    """Adds the result as a model reads it without Holdfast. Rules and stored digests know its fields by their names."""
+    stored: Result = dumped
+    if not isinstance(stored.get("result"), dict | list):
+        return stored
+    # The first dump has used up a generator, so a second one may have less.
+    plain, aliased = (_results().dump_python(result, mode="json", by_alias=each) for each in (None, True))
+    return stored | {_ALIASED: aliased} if stored["result"] == plain["result"] != aliased["result"] else stored
+
+
+@functools.cache
+def _results() -> TypeAdapter[Any]:
+    return TypeAdapter(CallToolResult)
 
 
 def _place(context: RunContext[Any]) -> Place | None:
@@ -119,6 +137,7 @@ def _tool_result(outcome: Outcome) -> Result:
     if outcome.kind == "failed":
         return {"kind": "tool_failed", "message": outcome.value}
     result: Result = {"kind": "tool_return", "result": outcome.value} if outcome.kind == "settled" else outcome.value
+    result = result.get(_ALIASED, result)
     if outcome.note and result["kind"] == "tool_return":
         return {"kind": "tool_return", "result": {"note": outcome.note, "result": result["result"]}}
     return result

@@ -10,13 +10,22 @@ from __future__ import annotations
 import asyncio
 import json
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any
 
-from pydantic_ai import ModelMessage, ModelMessagesTypeAdapter, ModelRequest, ModelResponse, ToolReturnPart
+from pydantic_ai import (
+    ModelMessage,
+    ModelMessagesTypeAdapter,
+    ModelRequest,
+    ModelResponse,
+    RetryPromptPart,
+    ToolReturnPart,
+)
 
 import holdfast_agents as hf
 
 from .._adapters.conversation import own_map, own_thread
+from .._adapters.failures import REFUSED_RESULT
 from .._adapters.masks import masked
 from .._adapters.tool_steps import digest, own_step
 
@@ -62,6 +71,14 @@ class ThreadTurn:
                 await _map(self._run.client, thread).write(put={key: text}, token=self._run.token)
                 self._count = len(messages)
 
+    async def note_refusal(self) -> None:
+        """Later runs leave the last request out, unless a fallback or a resumed run gets further and saves that."""
+        thread, key = self.address
+        entries: hf.AsyncMap = _map(self._run.client, thread)
+        async with self._writing:
+            if self._run.thread == thread and (text := (await entries.read([key]))[0]) is not None:
+                await entries.write(put={key: json.dumps(json.loads(text) | {"refused": True})}, token=self._run.token)
+
 
 async def last_turn(client: hf.Client, thread: str) -> str:
     """The key of the thread's last entry. It is empty if there is none."""
@@ -93,12 +110,22 @@ async def _messages(client: hf.Client, thread: str, before: str, is_closed: bool
             continue
         turn: dict[str, Any] = json.loads(text)
         own: list[ModelMessage] = ModelMessagesTypeAdapter.validate_python(turn["messages"])
-        if not (turn["complete"] or is_closed) and isinstance(own[-1], ModelResponse) and (calls := own[-1].tool_calls):
+        is_open: bool = not (turn["complete"] or is_closed)
+        if turn.get("refused") and isinstance(own[-1], ModelRequest):
+            own[-1:] = _without_input(own[-1])
+        elif is_open and isinstance(own[-1], ModelResponse) and (calls := own[-1].tool_calls):
             own.append(ModelRequest([ToolReturnPart(one.tool_name, _UNKNOWN, one.tool_call_id) for one in calls]))
         messages[:0] = own
         after = turn.get("after")
         is_closed = after is not None
     return messages
+
+
+def _without_input(refused: ModelRequest) -> list[ModelMessage]:
+    """Each call still needs a result."""
+    results = [part for part in refused.parts if isinstance(part, ToolReturnPart | RetryPromptPart)]
+    notes = [ToolReturnPart(part.tool_name, REFUSED_RESULT, part.tool_call_id) for part in results if part.tool_name]
+    return [replace(refused, parts=notes)] if notes else []
 
 
 class GivenHistory:

@@ -17,7 +17,7 @@ from .._execution.recording import setting
 from .._rules import NO_RULES
 from .._values.encoding import hints
 from ..tools import tool_behind
-from ._calls import Result, call_as_step
+from ._calls import Result, call_as_step, with_aliases
 from ._private import unwrap_tool_call_result, wrap_tool_call_result
 from ._scope import asked_call, asked_name, called_leaf, scope
 from ._table import LEAF_NAME, Table, is_built_in, leaf_name
@@ -78,8 +78,7 @@ class AllTools(WrapperToolset[Any]):
 
         async def execute(arguments: dict[str, Any]) -> Result:
             result = await wrap_tool_call_result(self.wrapped.call_tool(name, arguments, ctx, tool))
-            dumped: Result = JSON_CODEC.dump(_RESULT, result)
-            return dumped
+            return with_aliases(result, JSON_CODEC.dump(_RESULT, result))
 
         result = await call_as_step(run, name, tool_args, ctx, tool, rules, execute)
         return unwrap_tool_call_result(JSON_CODEC.load(_RESULT, result))

@@ -14,7 +14,7 @@ from pydantic_ai.capabilities import ModelFallback
 from pydantic_ai.models.function import FunctionModel
 
 import holdfast_agents as hf
-from holdfast_agents._adapters.outages import _is_passing, _retry_after
+from holdfast_agents._adapters.failures import facts_of, retry_after
 from holdfast_agents.pydantic_ai import HoldfastDurability, start
 
 from .test_serving import PAYMENT, client, in_loop, kind  # noqa: F401
@@ -105,16 +105,33 @@ def test_the_engine_ends_the_waiting_after_an_hour(client):  # noqa: F811
     assert pauses == [10, 20, 40, 80, 160, 320, 600, 600, 600, 600]
 
 
-def test_errors_are_told_apart_by_their_statuses_and_classes():
+def test_errors_are_told_apart_by_their_statuses_and_classes(client):  # noqa: F811
+    def verdict(error):
+        return asyncio.run(client.aio._call_unrecorded("model.verdict", failures=facts_of(error)))
+
+    def googles(status):
+        return type("APIError", (Exception,), {"code": status})()
+
+    def amazons(code, status=None):
+        error = type("ClientError", (Exception,), {})()
+        error.response = {"Error": {"Code": code, "Message": "No."}, "ResponseMetadata": {"HTTPStatusCode": status}}
+        return error
+
     request = httpx.Request("POST", "http://127.0.0.1:1")
 
     def status(code, **headers):
         return httpx.HTTPStatusError("", request=request, response=httpx.Response(code, headers=headers))
 
     passing = [status(429), status(529), httpx.RemoteProtocolError(""), openai.APIConnectionError(request=request)]
-    assert all(map(_is_passing, [*passing, ExceptionGroup("", [status(401), status(503)])]))  # noqa: F821
-    assert not any(map(_is_passing, [status(401), ValueError("503 overloaded"), json.JSONDecodeError("", "", 0)]))
+    passing += [amazons("ThrottlingException", 429), amazons("modelStreamErrorException"), status(424)]
+    # A gateway has cut an event, and a package has an error that nobody has listed.
+    passing += [json.JSONDecodeError("", "", 0), type("NewError", (Exception,), {})(), googles(503)]
+    assert set(map(verdict, [*passing, ExceptionGroup("", [status(401), status(503)])])) == {"outage"}  # noqa: F821
+    with pytest.raises(Exception, match="stop") as own:
+        raise type("Guardrail", (Exception,), {})("stop")
+    assert set(map(verdict, [status(401), ValueError("503 overloaded"), own.value])) == {"final"}
+    assert set(map(verdict, [status(413), amazons("validationException"), googles(400)])) == {"refused_input"}
     pauses = [
-        _retry_after(status(429, **{"Retry-After": text})) for text in ("7", "Mon, 01 Jan 2001 00:00:00 GMT", "x")
+        retry_after(status(429, **{"Retry-After": text})) for text in ("7", "Mon, 01 Jan 2001 00:00:00 GMT", "x")
     ]
     assert pauses == [7, 0, None]
