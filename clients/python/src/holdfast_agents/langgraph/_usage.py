@@ -13,9 +13,13 @@ from ._keys import current_task
 
 def ask_for_usage() -> None:
     """The package is optional, and may be imported at any time. If it changes these names, tokens are estimated."""
-    model = getattr(sys.modules.get("langchain_openai.chat_models.base"), "BaseChatOpenAI", None)
+    _install(getattr(sys.modules.get("langchain_openai.chat_models.base"), "BaseChatOpenAI", None))
+
+
+@functools.cache
+def _install(model: type | None) -> None:
     for name, asking in (("_stream", with_usage), ("_astream", awith_usage)):
-        if (original := getattr(model, name, None)) is not None and not hasattr(original, "_asks_for_usage"):
+        if (original := getattr(model, name, None)) is not None:
             setattr(model, name, _hooked(original, asking))
 
 
@@ -28,5 +32,4 @@ def _hooked(original: Callable[..., Any], asking: Callable[..., Any]) -> Callabl
         server = f"{model.openai_api_base} {model.model_name}"
         return asking(server, lambda asks: original(model, *arguments, stream_usage=asks, **options))
 
-    vars(stream)["_asks_for_usage"] = True
     return stream
