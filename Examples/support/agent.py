@@ -19,6 +19,13 @@ def own_order(session: Session, order: str) -> Order:
     return found
 
 
+@shop.read(browsing=True)
+def my_orders(session: Session) -> dict[str, str]:
+    """Lists the customer's orders, each with its status."""
+    own = session.query(Order).filter_by(customer=hf.call().context["customer"])
+    return {order.id: order.status for order in own.order_by(Order.id)}
+
+
 @shop.read
 def order_status(session: Session, order: str) -> str:
     """Tells whether an order is placed, paid, shipped, cancelled or refunded."""
@@ -60,7 +67,7 @@ agent = Agent(
     os.environ.get("SHOP_MODEL") or script.model,
     name="support",
     instructions="You help the customers of a shop. Look an order up before you refund it, or grant credit.",
-    tools=[order_status, refund, order_credit, grant_credit],
+    tools=[my_orders, order_status, refund, order_credit, grant_credit],
     capabilities=[HoldfastDurability()],
 )
 support = served(agent)

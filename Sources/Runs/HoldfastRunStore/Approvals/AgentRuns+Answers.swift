@@ -38,7 +38,7 @@ extension RunStore {
         if isCurrent, !decision.isDenial {
             guard isOperator || !approval.question.isForOperator else {
                 throw .wrongState(
-                    "a switch or a cap has stopped \(id), so only a token with the scope effects permits it")
+                    "a switch, a cap or a read has stopped \(id), so only a token with the scope effects permits it")
             }
             try approval.question.check(decision.verdict)
             try await checkApprover(decision.by, of: approval)

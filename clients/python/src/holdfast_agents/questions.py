@@ -21,7 +21,7 @@ class Question:
     asked: int
     """Microseconds since 1970. An answer counts for this question only, and for no later one about the same call."""
     is_for_operator: bool = False
-    """Whether a switch or a cap has stopped the call. Its `reason` is then "unknown", and `message` says more."""
+    """Whether a switch, a cap or a read has stopped the call. Its `reason` is then "unknown"; `message` says more."""
 
     @classmethod
     def _read(cls, fields: dict[str, Any]) -> Question:

@@ -64,7 +64,7 @@ def test_subagents_that_read_and_write_for_themselves_have_no_conflict(desk, sho
     together = {"calls": [clerk(id, lambda: have_read.wait(PATIENCE))["calls"][0] for id in (1, 2)]}
     desk.say(calling(together, clerk(1), clerk(3)))
     desk.say(calling(clerk(2), clerk(1), clerk(3)))
-    assert (len(shop.refunds()), desk.conflicts) == (7, [])
+    assert desk.conflicts == [] and len(shop.refunds()) == 7
 
 
 class Claim(TypedDict, total=False):
