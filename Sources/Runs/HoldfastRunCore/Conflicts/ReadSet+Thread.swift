@@ -21,6 +21,12 @@ extension ReadSet {
     package mutating func separateThreadsTags() -> String? {
         guard var all = detached[Self.tagKey], all.contains(where: { $0.origin == .thread }) else { return nil }
         reads[Self.tagKey]?[.root]?.removeAll { $0.origin == .thread }
+        // Each subagent that a stale read stops leaves a copy. Two different results make every further one needless.
+        var results: [String: Set<ReadTags?>] = [:]
+        all = all.filter { read in
+            let isNew = results[read.source, default: []].insert(read.reported).inserted
+            return !read.isUnasked || isNew && results[read.source, default: []].count <= 2
+        }
         all.keepWithinBounds()
         return all.json.text
     }

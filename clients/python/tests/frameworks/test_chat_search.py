@@ -7,13 +7,17 @@ nobody pays too much. An agent knows only what it has read, or has been told.
 import os
 import random
 import re
+from typing import TypedDict
 
 import pytest
 from desks import OWED, REFUND, SALE, Desk, calling
+from langgraph.graph import START, StateGraph
+from langgraph.types import Command, interrupt
 from test_transaction_agents import FRAMEWORKS, call
 
 import holdfast_agents as hf
 from holdfast_agents._adapters.cohorts import Cohorts
+from holdfast_agents.langgraph import durable
 
 COUNT = int(os.environ.get("HOLDFAST_SEEDS", "12"))
 SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
@@ -112,3 +116,48 @@ def test_each_conversation_is_serial_and_gets_its_writes_through(faults, framewo
 def test_the_search_finds_a_subagent_that_ignores_those_before_it(faults, monkeypatch):
     monkeypatch.setattr(Cohorts, "note_call", lambda *_: [])
     assert any("too much" in fault for fault in faults("pydantic_ai", range(1, 200)))
+
+
+class Claim(TypedDict, total=False):
+    cents: int
+
+
+def play_graph(shop, chance, name):
+    """A node looks, and a later one pays. Returns whether the payment had a conflict, and whether it should have."""
+
+    def pay(claim):
+        if looks_aside:
+            shop.get(2)
+        shop.refund(1, claim["cents"])
+
+    between = {
+        "staff": lambda claim: shop.sql(REFUND, 1, 50),
+        "sale": lambda claim: shop.sql(SALE),
+        "pause": lambda claim: interrupt("Go on?") and None,
+        "aside": lambda claim: shop.get(3) and None,
+    }
+    looks_aside, chosen = chance.random() < 0.7, chance.choices(list(between), k=chance.randint(1, 4))
+    builder, previous = StateGraph(Claim), START
+    for number, node in enumerate([lambda claim: {"cents": 100 - shop.refunded(1)}, *map(between.get, chosen), pay]):
+        if chance.random() < 0.3:
+            node = StateGraph(Claim).add_node("inner", node).add_edge(START, "inner").compile()
+        builder.add_node(f"node{number}", node).add_edge(previous, f"node{number}")
+        if chance.random() < 0.5:
+            builder.add_node(f"beside{number}", between["aside"]).add_edge(previous, f"beside{number}")
+        previous = f"node{number}"
+    graph = durable(builder.compile(), name=name)
+    shop.sql("DELETE FROM refunds")
+    try:
+        for given in [{}] + [Command(resume=True)] * chosen.count("pause"):
+            graph.invoke(given, {"configurable": {"thread_id": name}})
+    except hf.Conflict:
+        return True, "staff" in chosen
+    assert shop.refunds()[-1] == (1, 100)
+    return False, "staff" in chosen
+
+
+def test_each_graph_with_interrupts_has_a_conflict_only_after_a_stale_read(open_shop, name):
+    shop = open_shop("psycopg", strict=True)
+    for seed in range(SEED, SEED + COUNT):
+        has_conflict, is_stale = play_graph(shop, random.Random(seed), f"{name}-{seed}")
+        assert has_conflict == is_stale, f"seed {seed}"

@@ -191,6 +191,15 @@ def test_a_message_stores_none_of_the_reads_before_it(desk, shop, client):
     assert "owed(id=1) now gives: 0" in desk.say(calling(PAY))
 
 
+def test_subagents_that_one_old_read_stops_do_not_pile_up_its_copies(desk, shop, client):
+    desk.say(calling(call("sales")))
+    for _ in range(5):
+        shop.sql(SALE)
+        assert desk.say(calling(desk.subagent(calling(PAY, PAY), "pay"))) == "paid"
+    [conflict] = [one["data"] for one in client.journal(desk.runs[-1]) if one["kind"] == "conflicted"]
+    assert len(*conflict["sources"].values()) == 2
+
+
 def test_a_resumed_run_has_not_seen_what_later_messages_have_read(shop, client, name):
     def pay(run):
         run.step(shop.refund, 1, 100)
