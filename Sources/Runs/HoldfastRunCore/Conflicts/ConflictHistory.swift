@@ -42,7 +42,8 @@ struct ConflictHistory: Sendable {
     mutating func take(for call: ToolCall, by author: Author) -> Record {
         guard !records.isEmpty, let record = records[Self.key(of: call)] else { return Record(author: author) }
         let counts = Record(author: author, stops: record.stops)
-        guard record.author == author else { return counts }
+        // A supervisor can get the new results that its subagents could not, so it needs no operator yet.
+        guard record.author == author else { return author.contains(record.author) ? Record(author: author) : counts }
         records[Self.key(of: call)] = counts
         return record
     }

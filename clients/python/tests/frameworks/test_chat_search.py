@@ -37,7 +37,7 @@ class Conversation:
         desk.begin_conversation()
         pace = chance.choice([0, 0.5, 1])
         desk.on_request = lambda: chance.random() < pace and desk.shop.sql(SALE)
-        desk.on_question = lambda question: (self.let_staff_refund(), hf.default_client().approve(question))
+        desk.on_question = self.answer
         for _ in range(chance.randint(1, 3)):
             # The conversation may have been handed to an agent that cannot read what is owed.
             tools = [name for name in desk.tools if name != "owed" or chance.random() < 0.5]
@@ -45,6 +45,13 @@ class Conversation:
             if chance.random() < 0.5:
                 desk.remove("legacy")
         return self.faults + [f"order {id} was refunded too much" for id in ORDERS if self.owed(id) < 0]
+
+    def answer(self, question):
+        self.let_staff_refund()
+        if question.is_for_operator and "owed(" in question.message:
+            hf.default_client().deny(question, "a refund depends on that read")
+        else:
+            hf.default_client().approve(question)
 
     def owed(self, id):
         return self.desk.shop.sql(OWED, id)[0][0]

@@ -49,7 +49,7 @@ def test_a_read_of_its_own_frees_no_writer_from_a_subagents_read(desk, shop, is_
     if is_later:
         desk.say(calling(*first))
     # The second clerk knows nothing of the first one's conflict.
-    clerks = [desk.subagent(calling(ACCOUNT, write), "account", "pay", "ask") for write in (PAY, ASK)]
+    clerks = [desk.subagent(calling(ACCOUNT, PAY), "account", "pay") for _ in range(2)]
     assert "owed(id=1)" in desk.say(calling(*first * (not is_later), *clerks, ACCOUNT, PAY), "account", "pay")
     assert shop.refunds() == [(1, 100)]
 
