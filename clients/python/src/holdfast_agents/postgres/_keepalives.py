@@ -38,7 +38,7 @@ def bound_silence(connection: Any) -> None:
 def _descriptor(connection: Any) -> int | None:
     if not hasattr(connection, "fileno"):
         # asyncpg has neither these parameters nor a public way to its socket.
-        transport = getattr(connection, "_transport", None)
+        transport: Any = getattr(connection, "_transport", None)
         link = transport and transport.get_extra_info("socket")
         return link.fileno() if link and not transport.is_closing() else None
     info = connection.info
