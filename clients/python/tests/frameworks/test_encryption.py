@@ -11,8 +11,10 @@ import zlib
 
 import pytest
 from archive_support import command
+from desks import Desk, calling
 from support import PATIENCE, holdfast, worker
 from test_archive import FRAMEWORKS, PICTURE, gateway, served
+from test_transaction_agents import call
 
 import holdfast_agents as hf
 
@@ -273,3 +275,14 @@ def test_only_the_command_activates_another_key(pair, keys):
         assert '"action":"activate_key"' in command("agent", "encrypt", HOLDFAST_AUDIT="")[1]
         early.map("own").write(put={"d": "4"})
     assert [key["needed"] for key in encrypt("--dry-run")["keys"]] == [False, True]
+
+
+def test_the_reads_of_earlier_messages_stay_encrypted(open_shop, pair, scripted, keys):
+    keys()
+    desk = Desk(shop := open_shop("psycopg", strict=True), "pydantic_ai", scripted)
+    for id in (1, 987654321):
+        desk.say(calling(call("owed", id=id)))
+    [thread] = pair.store.client.keys(f"*:hf:thread:{desk.thread}")
+    assert "987654321" not in str(pair.store.client.hgetall(thread))
+    shop.refund(1, 5)
+    assert "now gives: 95" in desk.say(calling(call("pay", id=1, cents=100)))
