@@ -28,6 +28,8 @@ struct StepRunner: Sendable {
             case .changed(let step, let recorded, let wanted):
                 throw .changed(.changed(run: executor.run, step: step, recorded: recorded, wanted: wanted))
             case .live(let hasNewSteps, let isWaiting):
+                // The code runs on another thread, and may have asked for its last recorded step only just now.
+                source.takeRequests(&executor, mayAsk: false)
                 if executor.state.undoing != nil || isCheck {
                     if isWaiting { throw isCheck ? .waits : .undoing }
                     return
