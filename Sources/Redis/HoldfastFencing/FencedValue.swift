@@ -11,7 +11,7 @@ public import HoldfastRedis
 ///     }
 ///
 /// The value is stored as JSON, and its lock has the same name. So Python reads and writes it with
-/// `with hf.lock(name) as lease`.
+/// `with hf.lock(name) as lease`. An update keeps the fields that `Value` does not know, such as those of newer code.
 public struct FencedValue<Value: Codable & Sendable>: Sendable {
     /// A token that is stale this often is not the work of pauses: other lock nodes have raised the fence.
     private static var mostAttempts: Int { 5 }
@@ -87,9 +87,28 @@ public struct FencedValue<Value: Codable & Sendable>: Sendable {
             return result
         case .new(let stored):
             var value: Value = try decoded(stored)
+            let known = try stored.map { _ in try Self.json(value) }
             let result: Result = try await change(&value)
-            _ = try await resource.apply(try Self.json(value), token: token, key: key, result: try Self.json(result))
+            let json = try keepingUnknownFields(try Self.json(value), of: stored, known: known)
+            _ = try await resource.apply(json, token: token, key: key, result: try Self.json(result))
             return result
+        }
+    }
+
+    private func keepingUnknownFields(_ json: [UInt8], of stored: [UInt8]?, known: [UInt8]?) throws -> [UInt8] {
+        guard let stored, let known, stored != known else { return json }
+        let new = try StoredJSON(json)
+        do {
+            let merged = try new.keepingUnknownFields(of: StoredJSON(stored), known: StoredJSON(known))
+            if merged == new { return json }
+            // A type may still read a field that it no longer writes, and that must not override the change.
+            let bytes = try Self.json(merged)
+            guard let read = try? StoredJSON(Self.json(decoded(bytes))), read.agrees(with: new) else { return json }
+            return bytes
+        } catch is StoredJSON.Ambiguity {
+            throw ResourceError.invalid(
+                "the update of \(resource.name) would erase fields in a list that \(Value.self) does not know: add "
+                    + "them to the type, or give the list's elements an id")
         }
     }
 

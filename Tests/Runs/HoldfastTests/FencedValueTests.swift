@@ -33,6 +33,33 @@ import Testing
         }
     }
 
+    @Test func oldCodeKeepsTheFieldsOfNewCode() async throws {
+        struct Line: Codable {
+            var id: Int?
+            var count: Int
+        }
+        struct Cart: Codable {
+            var note: String?
+            var lines: [Line] = []
+        }
+        try await withClient { holdfast, _ in
+            let new = try holdfast.value("cart", initially: JSONValue.null)
+            let old = try holdfast.value("cart", initially: Cart())
+            let unnamed: JSONValue = ["count": 5, "gift": false]
+            try await new.update(key: "1") {
+                $0 = ["note": "a", "frozen": true, "lines": [["id": 1, "count": 1, "gift": true], unnamed]]
+            }
+            try await old.update(key: "2") { cart in
+                cart.note = nil
+                cart.lines[0].count = 2
+                cart.lines.reverse()
+            }
+            await #expect(throws: ResourceError.self) { try await old.update(key: "3") { $0.lines[0].count = 6 } }
+            let expected: JSONValue = ["frozen": true, "lines": [unnamed, ["id": 1, "count": 2, "gift": true]]]
+            #expect(try await new.read() == expected)
+        }
+    }
+
     @Test func aHolderThatWasOvertakenChangesTheNewerValue() async throws {
         try await withClient { holdfast, _ in
             let list = try holdfast.value("list", initially: [String]())
