@@ -195,7 +195,9 @@ add(
                 "HoldfastJobs", "HoldfastLocks", "HoldfastModels", "HoldfastRedis", "HoldfastResources",
                 "HoldfastRunArchive", "HoldfastRuntime", "HoldfastValues", log, metrics, tracing,
             ]),
-        module("HoldfastWorkflows", ["HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastRuntime"]),
+        module(
+            "HoldfastWorkflows",
+            ["HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime"]),
         module("HoldfastCompatibility", ["HoldfastAgents"]),
         module(
             "HoldfastConnection",
@@ -513,8 +515,9 @@ add(
         tests(
             "HoldfastWorkflowsTests",
             [
-                "AgentFaults", "HoldfastAgents", "HoldfastJobs", "HoldfastProcess", "HoldfastRedis", "HoldfastRunCore",
-                "HoldfastRuntime", "HoldfastTesting", "HoldfastWorkflows", "RedisFixture", "TestWorld", "agent-worker",
+                "AgentFaults", "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
+                "HoldfastRunCore", "HoldfastRuntime", "HoldfastTesting", "HoldfastWorkflows", "RedisFixture",
+                "TestWorld", "agent-worker",
             ]),
         tests(
             "HoldfastAgentsTests",

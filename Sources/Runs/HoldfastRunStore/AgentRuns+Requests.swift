@@ -1,3 +1,4 @@
+import HoldfastJobs
 import HoldfastRedis
 import HoldfastRuntime
 
@@ -16,6 +17,8 @@ extension AgentRuns {
         by: String = ""
     ) async throws -> RunReply? {
         try EventRules.check(name, data, limit: RunJournal.largestResult)
+        var key = key
+        if key == nil { key = try await ClientCall.recorder?.key(for: name, content: [.string(run), data]) }
         let id: String = try Self.digest(of: key ?? client.runtime.randomHex(bytes: 16), ["request", name, ""])
         guard let record = try await store.holding(run).record(of: run) else { throw Self.notFound(run) }
         let event = RunEvent(sending: name, data, request: id, by: by)

@@ -1,3 +1,4 @@
+import HoldfastJobs
 import HoldfastRedis
 import HoldfastRuntime
 
@@ -21,6 +22,13 @@ extension AgentRuns {
         guard let thread = request.thread else { throw .invalid("the event needs a thread, by which it finds its run") }
         if key?.isEmpty == true { throw .invalid("the key of an event is empty: give it a value, or leave it out") }
         try EventRules.check(name, data, limit: RunJournal.largestResult)
+        if let recorder = ClientCall.recorder {
+            let shown: [String: JSONValue] = ["name": .string(name), "thread": .string(thread)]
+            let run = try await recorder.record("thread.send", shown, content: data) {
+                .string(try await send(name, data, orStart: request, key: key ?? $0, by: by))
+            }
+            return run.string ?? ""
+        }
         let digest: String? = key.map { String(RunNames.digest(JSONValue.texts([thread, name, $0]).text).prefix(32)) }
         // All deliveries of a key go to one run, which takes it once. Another is chosen only if that run has ended
         // without the event, and so can never get it.

@@ -96,6 +96,15 @@ public struct AgentRuns: Sendable {
         if let webhook {
             do { try Webhook(webhook, on: .finished).validate() } catch { throw .invalid(error.message) }
         }
+        if let recorder = ClientCall.recorder {
+            let content: JSONValue = ["input": request.comparedInput, "thread": .string(request.thread ?? "")]
+            let shown: [String: JSONValue] = ["name": .string(request.agent), "run": id.map(JSONValue.string) ?? .null]
+            let result = try await recorder.record("run.start", shown, content: content) { key in
+                let started = try await start(request, id: id ?? key, policy: policy, by: by, webhook: webhook)
+                return ["run": .string(started.id), "new": .bool(started.isNew || id == nil)]
+            }
+            return Started(id: result["run"]?.string ?? "", isNew: result["new"] == true)
+        }
         let begun: Begun = try await start(request, id: id, policy, by: by, as: "", webhook: webhook)
         return Started(id: begun.id, isNew: begun.isNew)
     }

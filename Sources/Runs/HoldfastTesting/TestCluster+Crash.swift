@@ -1,10 +1,10 @@
-import HoldfastAgents
+public import HoldfastAgents
 import HoldfastJobs
 import HoldfastRedis
 import HoldfastRuntime
 public import HoldfastWorkflows
 
-/// The moment at which a worker under test crashes. It is the first attempt of a step with this name.
+/// The moment at which a worker under test crashes. It is the first attempt of a step or a tool with this name.
 public enum CrashPoint: Sendable, Hashable {
     /// The attempt is recorded, and the step's code has not begun.
     case before(String)
@@ -22,13 +22,44 @@ extension TestCluster {
         _ workflow: Workflow<Input, Output>, _ input: Input, crashing point: CrashPoint,
         timeout: Duration = .seconds(60), person: Person? = nil
     ) async throws -> Output {
-        let id: String = try await runs.start(workflow, input).id
-        try await crash(id, workflow, at: point, timeout: timeout, person: person)
-        return try await output(of: id, workflow, patience: timeout, person: person)
+        try await run(workflow, input, agents: [:], crashing: point, timeout: timeout, person: person)
     }
 
-    private func crash<Input, Output>(
-        _ run: String, _ workflow: Workflow<Input, Output>, at point: CrashPoint, timeout: Duration, person: Person?
+    /// Like the other `run` that crashes, for a workflow that starts other runs. The point may lie in any of them.
+    /// - Parameters:
+    ///   - children: The workflows that it starts.
+    ///   - agents: The agents that it starts, by their names.
+    @_disfavoredOverload
+    public func run<Input, Output, each ChildInput, each ChildOutput>(
+        _ workflow: Workflow<Input, Output>, _ input: Input,
+        children: repeat Workflow<each ChildInput, each ChildOutput>, agents: [String: Agent] = [:],
+        crashing point: CrashPoint, timeout: Duration = .seconds(60),
+        person: Person? = nil
+    ) async throws -> Output {
+        let id: String = try await runs.start(workflow, input).id
+        var code = CodeUnderTest(agents: agents)
+        code.add(workflow)
+        for child in repeat each children { code.add(child) }
+        try await crash(id, code, at: point, timeout: timeout, person: person)
+        return try await output(of: id, workflow, among: code, patience: timeout, person: person)
+    }
+
+    /// Executes an agent on a worker that crashes at a tool, lets another worker continue, and returns the run's end.
+    /// - Throws: ``UnfinishedRun``, also if the agent never reaches the point.
+    public func run(
+        _ agent: Agent, _ input: String, crashing point: CrashPoint, timeout: Duration = .seconds(60),
+        person: Person? = nil
+    ) async throws -> RunEnd {
+        let id: String = try await runs.start("agent", input).id
+        let code = CodeUnderTest(agents: ["agent": agent])
+        try await crash(id, code, at: point, timeout: timeout, person: person)
+        return try await withWorker(code.handlers(on: runs)) {
+            try await end(of: id, patience: timeout, person: person)
+        }
+    }
+
+    private func crash(
+        _ run: String, _ code: CodeUnderTest, at point: CrashPoint, timeout: Duration, person: Person?
     ) async throws {
         let client: RedisClient = Self.connect(store.configuration, clock: clock)
         let isReached = OneWayFlag()
@@ -41,17 +72,14 @@ extension TestCluster {
             // A process that has died begins no other step either.
             if isReached.isSet { try await client.runtime.sleep(for: timeout) }
         }
-        var doomed: Workflow<Input, Output> = workflow
-        doomed.aroundSteps = { step, body in
+        var handlers = code.handlers(on: AgentRuns(client)) { step, body in
             try await pass(.before(step))
             let result: Result<JSONValue, any Error>
             do { result = .success(try await body()) } catch { result = .failure(error) }
             try await pass(.after(step))
             return try result.get()
         }
-        var handlers = HandlerRegistry()
         handlers.locks = locks
-        AgentRuns(client).serve(in: &handlers, workflows: doomed)
         var configuration = WorkerConfiguration()
         configuration.maintenanceInterval = .milliseconds(50)
         configuration.logsEvents = false

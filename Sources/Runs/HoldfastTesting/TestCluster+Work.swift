@@ -63,26 +63,35 @@ extension TestCluster {
         return try await withWorker(handlers) { try await end(of: id, patience: patience, person: person) }
     }
 
-    /// Executes a workflow, and returns its output.
+    /// Executes a workflow, and returns its output. It then replays the code against the journal, without its steps.
     /// - Parameter person: Answers the run's questions. Without one, a question fails the test.
-    /// - Throws: ``UnfinishedRun``, also if the workflow fails.
+    /// - Throws: ``UnfinishedRun``, also if the workflow fails, or if a replay asks for other steps.
     public func run<Input, Output>(
         _ workflow: Workflow<Input, Output>, _ input: Input, patience: Duration = .seconds(60), person: Person? = nil
     ) async throws -> Output {
-        try await output(of: try await runs.start(workflow, input).id, workflow, patience: patience, person: person)
+        var code = CodeUnderTest()
+        code.add(workflow)
+        let id: String = try await runs.start(workflow, input).id
+        return try await output(of: id, workflow, among: code, patience: patience, person: person)
     }
 
     /// Lets a worker execute a run to its end.
     func output<Input, Output>(
-        of run: String, _ workflow: Workflow<Input, Output>, patience: Duration, person: Person?
+        of run: String, _ workflow: Workflow<Input, Output>, among code: CodeUnderTest, patience: Duration,
+        person: Person?
     ) async throws -> Output {
-        var handlers = HandlerRegistry()
-        runs.serve(in: &handlers, workflows: workflow)
-        let end: RunEnd = try await withWorker(handlers) {
+        let end: RunEnd = try await withWorker(code.handlers(on: runs)) {
             try await self.end(of: run, patience: patience, person: person)
         }
         guard end.status == .completed, let output = try await runs.result(of: run, workflow, patience: patience) else {
             throw UnfinishedRun(description: "the workflow is \(end.status.rawValue): \(end.reason)")
+        }
+        let entries = try await runs.wholeEntries(of: run)
+        // The order of a small Dictionary or Set is often the same by chance.
+        for _ in 1...4 {
+            if let reason = try await runs.replay(run, entries, with: workflow.program) {
+                throw UnfinishedRun(description: "the workflow would not survive a wait or a crash: \(reason)")
+            }
         }
         return output
     }

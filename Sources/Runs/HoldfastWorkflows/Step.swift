@@ -16,16 +16,16 @@ public struct StepLimits: Sendable {
 
 /// A step that runs beside others, see ``WorkflowRun/all(_:)`` and ``WorkflowRun/race(_:)``.
 public struct Step<Value: Codable & Sendable>: Sendable {
-    private(set) var order: StepOrder
+    var order: StepOrder
 
-    private init(_ order: StepOrder) { self.order = order }
+    init(_ order: StepOrder) { self.order = order }
 
     /// A step that waits for some time, and then has this result.
     public static func pause(_ name: String, for span: Duration, then value: Value) -> Step {
         var order: StepOrder = .pause(name, for: span)
         order.conclude = { report in
             _ = try report.value
-            return try JSONValue(encoding: value)
+            return try JSONValue(recording: value)
         }
         return Step(order)
     }
@@ -36,7 +36,7 @@ public struct Step<Value: Codable & Sendable>: Sendable {
         _ name: String, about details: some Encodable, expires: Duration? = nil,
         value: @escaping @Sendable (PersonsAnswer) throws -> Value
     ) throws -> Step {
-        Step(.question(name, about: try JSONValue(encoding: details), expires: expires, result: value))
+        Step(try .question(name, showing: details, expires: expires, result: value))
     }
 
     /// A step that waits for an event, like ``WorkflowRun/receive(_:as:timeout:)``. If it loses a race, the run keeps
@@ -44,7 +44,7 @@ public struct Step<Value: Codable & Sendable>: Sendable {
     /// - Parameter value: Makes the step's result from the event's data.
     public static func receive(_ name: String, value: @escaping @Sendable (JSONValue) throws -> Value) throws -> Step {
         var order: StepOrder = try .receive(name, timeout: nil)
-        order.conclude = { try JSONValue(encoding: value($0.value["data"] ?? .null)) }
+        order.conclude = { try JSONValue(recording: value($0.value["data"] ?? .null)) }
         return Step(order)
     }
 
@@ -56,7 +56,7 @@ public struct Step<Value: Codable & Sendable>: Sendable {
     ) throws -> Step {
         let tool: AnyTool = AnyTool(tool)
         return Step(
-            StepOrder(tool, try tool.parameters.checked(arguments)) { try JSONValue(encoding: value($0.value)) })
+            StepOrder(tool, try tool.parameters.checked(arguments)) { try JSONValue(recording: value($0.value)) })
     }
 
     /// - Parameters:
@@ -68,9 +68,10 @@ public struct Step<Value: Codable & Sendable>: Sendable {
         _ body: @escaping @Sendable (ToolContext) async throws -> Value
     ) {
         let tool = AnyTool(name: name, description: name, effect: effect, timeLimit: limits.time) { _, context in
-            try JSONValue(encoding: try await body(context))
+            try JSONValue(recording: try await context.keepingError { try await body(context) })
         }
         order = StepOrder(tool, retry: limits.retry)
+        order.closureInput = .captures
     }
 
     /// A step that is undone if the run fails or is cancelled later.
@@ -84,11 +85,19 @@ public struct Step<Value: Codable & Sendable>: Sendable {
         undo: @escaping @Sendable (Value, ToolContext) async throws -> Void
     ) {
         self.init(name, effect, limits: limits, body)
+        setUndo(undoEffect, limits: limits, undo)
+    }
+
+    mutating func setUndo(
+        _ undoEffect: ToolEffect, limits: StepLimits,
+        _ undo: @escaping @Sendable (Value, ToolContext) async throws -> Void
+    ) {
+        let name = order.tool.name
         order.undo = { result in
             Step<NoResult>("undo \(name)", undoEffect, limits: limits) { context in
                 let value: Value
                 // A step whose outcome is unknown has no result.
-                do { value = try NoResult() as? Value ?? result.decoded() } catch {
+                do { value = try NoResult() as? Value ?? result.restored() } catch {
                     throw ToolError.refused("the recorded result of \(name) is no \(Value.self): \(error)")
                 }
                 try await undo(value, context)
@@ -131,6 +140,8 @@ public struct StepFailure: Error, Sendable, Hashable, CustomStringConvertible {
     /// See `CallDetails`.
     let isDecided: Bool
     let thrownType: String?
+    /// The JSON of a ``KeptError``.
+    let kept: JSONValue?
 
     public var description: String {
         "the step \(step) failed\(mayHaveTakenEffect ? ", and may have taken effect" : ""): \(message)"

@@ -8,8 +8,10 @@ public import HoldfastAgents
 /// ``WorkflowRun/random()``, and put other such work into a step.
 ///
 ///     let refund = Workflow("refund") { (run, order: Order) in
-///         let payment = try await run.step("find payment", .pure) { try await bank.payment(of: order) }
-///         try await run.step("pay back", .idempotent) { step in
+///         let payment = try await run.step("find payment", .pure, with: order) { order, _ in
+///             try await bank.payment(of: order)
+///         }
+///         try await run.step("pay back", .idempotent, with: payment) { payment, step in
 ///             try await bank.payBack(payment, key: step.idempotencyKey)
 ///         }
 ///         return payment.cents
@@ -46,7 +48,7 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
 
     package var program: RunProgram {
         var program = RunProgram(limits: limits) { driver, request in
-            let result = await CodeExecution.run(on: driver, around: aroundSteps) { execution in
+            let result = await CodeExecution.run(name, on: driver, around: aroundSteps) { execution in
                 await end(of: WorkflowRun(execution, context: request.context), request.input)
             }
             if refusalNames == nil, await driver.hasUndos { warnOfMissingRefusals() }
@@ -86,16 +88,16 @@ enum Stored {
     }
 
     static func text(_ value: some Encodable) throws -> String {
-        let json = try JSONValue(encoding: value)
+        let json = try JSONValue(recording: value)
         return json.string ?? json.text
     }
 
     static func input<Value: Decodable>(_ text: String, as type: Value.Type) throws -> Value {
         let isNil = text == "null" && type != String.self
         if !isNil, let text = text as? Value { return text }
-        do { return try JSONValue(text: text).decoded(as: type) } catch {
+        do { return try JSONValue.restore(text, as: type) } catch {
             // A UUID, a URL or a case of an enum is a text too, and was stored without quotes.
-            if let value = try? JSONValue.string(text).decoded(as: type) { return value }
+            if let value = try? JSONValue.string(text).restored(as: type) { return value }
             throw Mistake(description: "the input does not fit the workflow, which takes \(type) as JSON: \(error)")
         }
     }

@@ -20,7 +20,7 @@ extension WorkflowRun {
         _ name: String, as type: Value.Type = Value.self, timeout: Duration? = nil
     ) async throws -> Value? {
         guard let data = try await perform([.receive(name, timeout: timeout)])[0].get()["data"] else { return nil }
-        do { return try data.decoded() as Value } catch {
+        do { return try data.restored() as Value } catch {
             throw RunError.invalid("the data of the event \(name) is no \(Value.self): \(error)")
         }
     }
@@ -40,7 +40,8 @@ extension WorkflowRun {
     /// Gives a value of up to 512 KiB to the sender of a request. It does nothing for an event.
     /// - Throws: ``StepFailure`` if the request has a reply already.
     public func reply(to event: ReceivedEvent, with value: some Encodable) async throws {
-        try await send(.answered(try JSONValue(encoding: value)), to: event)
+        let earlier = try? RunReply.answered(JSONValue(encoding: value))
+        try await send(.answered(try JSONValue(recording: value)), to: event, earlier: earlier)
     }
 
     /// Like ``reply(to:with:)``, but the sender gets a refusal.
@@ -48,7 +49,9 @@ extension WorkflowRun {
         try await send(.refused(reason: reason), to: event)
     }
 
-    func send(_ reply: RunReply, to event: ReceivedEvent, refusesData: Bool = false) async throws {
+    func send(
+        _ reply: RunReply, to event: ReceivedEvent, refusesData: Bool = false, earlier: RunReply? = nil
+    ) async throws {
         guard let request = event.request else { return }
         // The code has acted on the request, so its sender must learn that, even if the task is cancelled.
         var branch = Branch.current
@@ -56,6 +59,9 @@ extension WorkflowRun {
         _ = try await Branch.$current.withValue(branch) {
             var order = try StepOrder.reply(reply, to: request, named: event.name)
             order.refusesData = refusesData
+            if let earlier, earlier != reply {
+                order.accept(earlier: try StepOrder.reply(earlier, to: request, named: event.name).arguments)
+            }
             return try await perform([order])[0].get()
         }
     }

@@ -25,7 +25,7 @@ extension WorkflowRun {
     /// Makes a value of up to 512 KiB the newest one of its name; see `AgentRuns.published(by:)`.
     /// - Throws: ``StepFailure`` for more than 100 names.
     public func publish(_ name: String, _ value: some Encodable) async throws {
-        _ = try await perform([.publish(name, try JSONValue(encoding: value))])[0].get()
+        _ = try await perform([.publish(name, try JSONValue(recording: value))])[0].get()
     }
 
     private func draw() async throws -> [UInt8] {

@@ -6,7 +6,8 @@ public import HoldfastAgents
 /// the same order. Cancelling such a task cancels its step, unless the step's effect has begun.
 ///
 /// A step throws ``WorkflowPause`` when the worker must leave the run, for example because it waits. Let that error
-/// pass: the code is executed again later. Whatever the code does after it is ignored.
+/// pass: the code is executed again later. Whatever the code does after it is ignored, and a loop that keeps catching
+/// it is stopped.
 public struct WorkflowRun: Sendable {
     let execution: CodeExecution
     /// The values and secrets with which the run was started.
@@ -21,7 +22,10 @@ public struct WorkflowRun: Sendable {
 
     public var id: String { driver.run }
 
-    /// Executes a step once, and returns its recorded result from then on.
+    /// Executes a step without arguments once, and returns its recorded result from then on.
+    ///
+    /// A replay knows such a step only by its name, so a name that repeats in a run logs a warning. Pass what differs
+    /// to ``step(_:_:with:names:lookUp:limits:_:)``.
     ///
     /// - Parameters:
     ///   - name: The name in the journal. Runs that wait need it after a change of the code.
@@ -166,7 +170,7 @@ public struct WorkflowRun: Sendable {
     ///
     ///     if try await run.patched("check stock") { try await run.step("check stock", .pure) { … } }
     public func patched(_ name: String) async throws -> Bool {
-        try execution.isPatched(name)
+        try await execution.isPatched(name)
     }
 
     /// Calls a tool once. This is also how a workflow starts jobs, with `AnyTool.job`, and agents or other workflows,
@@ -178,8 +182,12 @@ public struct WorkflowRun: Sendable {
     }
 
     /// Calls a tool as a step, whose undo is that of the tool.
-    package func result<Value: Decodable>(of tool: AnyTool, _ arguments: JSONValue) async throws -> Value {
+    /// - Parameter earlier: See ``StepOrder/accept(earlier:)``.
+    package func result<Value: Decodable>(
+        of tool: AnyTool, _ arguments: JSONValue, earlier: JSONValue? = .none
+    ) async throws -> Value {
         var order = StepOrder(tool, arguments)
+        order.accept(earlier: earlier)
         order.undo = tool.undo.map { undo in
             { @Sendable result in
                 let undoing: AnyTool = undo.tool(result, tool.name)
@@ -198,7 +206,7 @@ public struct WorkflowRun: Sendable {
     public func ask(
         _ name: String, about details: some Encodable, expires: Duration? = nil
     ) async throws -> PersonsAnswer {
-        try await perform(.question(name, about: try JSONValue(encoding: details), expires: expires) { $0 })
+        try await perform(.question(name, showing: details, expires: expires) { $0 })
     }
 
     /// Waits for some time. The run gives up its worker unless that is a second or less.
@@ -217,7 +225,7 @@ public struct WorkflowRun: Sendable {
     }
 
     func value<Value: Decodable>(
-        _ result: JSONValue, of order: StepOrder, decode: (JSONValue) throws -> Value = { try $0.decoded() }
+        _ result: JSONValue, of order: StepOrder, decode: (JSONValue) throws -> Value = { try $0.restored() }
     ) throws -> Value {
         do { return try decode(result) } catch {
             let misfit: RunError = .wrongState(
@@ -242,12 +250,27 @@ extension StepResult {
             .failure(
                 StepFailure(
                     step: step, message: message, mayHaveTakenEffect: details.mayHaveTakenEffect, conflict: conflict,
-                    isDecided: details.isDecided, thrownType: details.thrownType))
+                    isDecided: details.isDecided, thrownType: details.thrownType, kept: details.type?[KeptError.member])
+            )
         }
     }
 }
 
 extension StepOrder {
+    /// Lets a replay accept these arguments too. Releases up to 0.5.0 have recorded long numbers rounded.
+    mutating func accept(earlier: JSONValue?) {
+        if let earlier, earlier != arguments { earlierForm = (earlier, nil) }
+    }
+
+    static func question<Result: Encodable & SendableMetatype>(
+        _ name: String, showing details: some Encodable, expires: Duration?,
+        result: @escaping @Sendable (PersonsAnswer) throws -> Result
+    ) throws -> StepOrder {
+        var order = question(name, about: try JSONValue(recording: details), expires: expires, result: result)
+        order.accept(earlier: try? JSONValue(encoding: details))
+        return order
+    }
+
     package static func question<Result: Encodable & SendableMetatype>(
         _ name: String, about details: JSONValue, expires: Duration?,
         result: @escaping @Sendable (PersonsAnswer) throws -> Result
@@ -256,7 +279,7 @@ extension StepOrder {
         tool.approval = ToolApproval(expires: expires) { _ in true }
         var order = StepOrder(tool, details) { report in
             guard case .decided(let decision) = report else { return try report.value }
-            return try JSONValue(encoding: try result(PersonsAnswer(decision, about: details)))
+            return try JSONValue(recording: try result(PersonsAnswer(decision, about: details)))
         }
         order.isQuestion = true
         return order

@@ -61,7 +61,8 @@ enum Scripts {
     ]
 
     static let others: [RedisScript] = [
-        FencedMap.write, FencedMap.read, FencedMap.range, RedisBroker.send, StoreMemory.script, FactScripts.reseal,
+        StoredMap.writeScript, StoredMap.readScript,
+        FencedMap.range, RedisBroker.send, StoreMemory.script, FactScripts.reseal,
         FactScripts.get, FactScripts.put, FactScripts.delete, FactScripts.page, FactScripts.addVectors,
         FactScripts.search, FactScripts.namespaces, FactScripts.erase, FactScripts.copy, JobEffects.happen,
         ResourceScripts.raise, ResourceScripts.begin, ResourceScripts.read, ResourceScripts.apply, RequestScripts.begin,

@@ -49,12 +49,14 @@ struct Claim: GraphState {
         try await WorkflowFixture.with { fixture in
             let (client, bank) = (fixture.client, Bank())
             let refund = Workflow("refund") { (run, order: Order) in
-                let cents = try await run.step("find the payment", .pure) { try await bank.payment(for: order.id) }
+                let cents = try await run.step("find the payment", .pure, with: order) { order, _ in
+                    try await bank.payment(for: order.id)
+                }
                 if cents > 10_000 {
                     let answer = try await run.ask("refund", about: ["order": order.id, "cents": "\(cents)"])
                     guard answer.isApproved else { return 0 }
                 }
-                try await run.step("pay back", .idempotent) { step in
+                try await run.step("pay back", .idempotent, with: cents) { cents, step in
                     try await bank.payBack(cents, for: order.id, key: step.idempotencyKey)
                 }
                 return cents
@@ -78,7 +80,9 @@ struct Claim: GraphState {
     @Test func tasksRun() async throws {
         let bank = Bank()
         let quote = Workflow("quote") { (run, order: Order) in
-            async let paid = run.step("find the payment", .pure) { try await bank.payment(for: order.id) }
+            async let paid = run.step("find the payment", .pure, with: order) { order, _ in
+                try await bank.payment(for: order.id)
+            }
             async let answer = run.ask("quote", about: order.id)
             return try await answer.isApproved ? paid : 0
         }
@@ -164,7 +168,7 @@ struct Claim: GraphState {
         try await WorkflowFixture.with { fixture in
             let bank = Bank()
             let purchase = Workflow("purchase") { (run, order: Order) in
-                try await run.step("charge", undoEffect: .idempotent) { _ in
+                try await run.step("charge", with: order, undoEffect: .idempotent) { order, _ in
                     try await bank.payment(for: order.id)
                 } undo: { cents, step in
                     try await bank.payBack(cents, for: order.id, key: step.idempotencyKey)

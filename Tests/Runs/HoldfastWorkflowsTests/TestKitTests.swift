@@ -37,6 +37,28 @@ import Testing
         #expect(log.all == ["reserve", "pay 1"])
     }
 
+    @Test func aChildCrashes() async throws {
+        let child = purchase(.idempotent)
+        let parent = Workflow("order") { (run, _: String) in try await run.child(child, "go") }
+        let output = try await TestCluster.with { cluster in
+            try await cluster.run(parent, "go", children: child, crashing: .after("pay"))
+        }
+        #expect(output == 7)
+        #expect(log.all == ["reserve", "pay 1", "pay 2"])
+    }
+
+    @Test func anAgentCrashes() async throws {
+        let pay = AnyTool(name: "pay", description: "Pays.", effect: .idempotent) { [log] _, call in
+            log.add("pay \(call.attempt)")
+            return "paid"
+        }
+        let model = ScriptedModel(turns: [.init(calls: [.init("pay", [:])]), .init(say: "Done.")])
+        let clerk = Agent(model: model, tools: try ToolSet([pay]))
+        let end = try await TestCluster.with { try await $0.run(clerk, "Pay.", crashing: .after("pay")) }
+        #expect(end.text == "Done.")
+        #expect(log.all == ["pay 1", "pay 2"])
+    }
+
     @Test func aPointThatIsNeverReachedFailsTheTest() async throws {
         try await TestCluster.with { cluster in
             let error = await #expect(throws: UnfinishedRun.self) {

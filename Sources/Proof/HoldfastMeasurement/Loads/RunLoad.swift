@@ -38,7 +38,7 @@ package struct RunLoad: Sendable {
     }
 
     private static let workflow: Workflow<Int, Int> = Workflow("bench-run") { run, steps in
-        for _ in 0..<steps { _ = try await run.step("nothing") { true } }
+        for _ in 0..<steps { _ = try await run.step("nothing", with: NoResult()) { _, _ in true } }
         return steps
     }
 

@@ -41,7 +41,10 @@ extension Queue {
     /// - Returns: their ids, in the order of `jobs`.
     /// - Throws: as ``enqueue(_:_:)``. ``JobsError/ids`` contains the live jobs.
     @discardableResult
-    public func enqueue(_ jobs: [NewJob]) async throws(JobsError) -> [JobID] { try await enqueue(jobs, beside: nil) }
+    public func enqueue(_ jobs: [NewJob]) async throws(JobsError) -> [JobID] {
+        if let recorder = ClientCall.recorder { return try await enqueue(jobs, through: recorder) }
+        return try await enqueue(jobs, beside: nil)
+    }
 
     private func enqueue(_ jobs: [NewJob], beside partition: RedisClient?) async throws(JobsError) -> [JobID] {
         guard jobs.count <= Self.maximumBatch else {

@@ -56,7 +56,15 @@ extension LockCluster {
         if reentrant, let outer = try ReentrantLeases.lease(covering: request, of: self) {
             return try await outcome(under: outer, await Self.capture { try await body(outer) })
         }
-        return try await hold(try await take(request, wait: wait), atMost: holdAtMost, body)
+        let lease = try await take(request, wait: wait)
+        guard let observer = Self.blockObserver else { return try await hold(lease, atMost: holdAtMost, body) }
+        let revoke: @Sendable () async -> Void = {
+            self.declareLost(lease, "its holder was stopped")
+            await self.release(lease)
+        }
+        return try await hold(lease, atMost: holdAtMost) { lease in
+            try await observer.observe(lease, revoke: revoke) { try await body(lease) }
+        }
     }
 
     /// Runs `body` under a new lease, and releases it.

@@ -36,6 +36,8 @@ package actor StepDriver {
     package nonisolated let due: WallTime?
     /// See ``StepState/unfitRequests``.
     package nonisolated let unfitRequests: Set<String>
+    /// See ``StepRunner/isCheck``.
+    package nonisolated let isCheck: Bool
     private nonisolated let codeOutput: StreamPart
     private nonisolated let leaseEnd: @Sendable () -> Instant
     /// Nil while steps are executed, or results written.
@@ -53,6 +55,7 @@ package actor StepDriver {
         self.runner = runner
         self.runs = runs
         run = runner.executor.run
+        isCheck = runner.isCheck
         unfitRequests = runner.executor.state.unfitRequests
         (runtime, due) = (runner.executor.runtime, runner.executor.state.request?.due)
         (mask, stop) = (runner.executor.mask, runner.executor.host.stop)

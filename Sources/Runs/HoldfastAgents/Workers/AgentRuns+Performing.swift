@@ -35,6 +35,8 @@ extension AgentRuns {
     package func begin(
         _ request: RunRequest, id: String?, policy: ThreadPolicy, by: String
     ) async throws(RunError) -> Begun {
+        var id = id
+        if id == nil { id = try await ClientCall.recorder?.key(for: request.agent, content: request.comparedInput) }
         do {
             var begun: Begun = try await start(request, id: id, policy, by: by, as: newExecution())
             begun.timeLimit = request.limits.deadline.map { $0 + (request.delay ?? .zero) }

@@ -73,6 +73,16 @@ package struct RecordedSteps: Sendable {
         return steps[Identity(step.call.wanted)]?.popFirst()
     }
 
+    /// Takes the first step that has one of the two forms.
+    mutating func take(_ wanted: ToolCall, or earlier: ToolCall?) -> Step? {
+        guard let earlier, let old = firstPlace(of: earlier) else { return take(wanted) }
+        return take(firstPlace(of: wanted).map { $0 < old } == true ? wanted : earlier)
+    }
+
+    private func firstPlace(of call: ToolCall) -> CallPlace? {
+        [Identity(call), .arguments(name: call.tool, call.arguments)].compactMap { steps[$0]?.first?.place }.min()
+    }
+
     mutating func take(_ wanted: ToolCall) -> Step? {
         var identity: Identity = Identity(wanted)
         if case .identity = identity {

@@ -22,6 +22,12 @@ package struct StepOrder: Sendable {
     /// Makes the result that is recorded. If it throws, the step has failed.
     package typealias Conclusion = @Sendable (CallReport) throws -> JSONValue
 
+    package enum ClosureInput: Sendable {
+        case arguments
+        /// The journal does not see them, so a replay knows the step only by its name.
+        case captures
+    }
+
     /// Stands in the place of the key of a step that is known by its name alone, because its arguments change.
     package static let anyArguments: String = "*"
 
@@ -50,6 +56,10 @@ package struct StepOrder: Sendable {
     package var key: String?
     /// Stands for the arguments when a later execution looks for this step, if the client has something better.
     package var identity: String?
+    /// The form in which earlier code has recorded this step. A replay accepts it too.
+    package var earlierForm: (arguments: JSONValue, identity: String?)?
+    /// How Swift code has given a closure its values. Nil for all other steps.
+    package var closureInput: ClosureInput?
     /// See ``CallOrder/answer``.
     package var answer: String?
     package var answerPlace: AnswerPlace?

@@ -34,6 +34,13 @@ package struct StepSequencer: Sendable {
 
         /// Whether the code has gone on without the step.
         var isAbandoned: Bool { isWithdrawn && !order.isAlwaysAwaited }
+
+        var earlierCall: ToolCall? {
+            guard let form = order.earlierForm else { return nil }
+            var earlier = ToolCall(id: call.id, tool: call.tool, arguments: form.arguments.text)
+            earlier.identity = form.identity
+            return earlier
+        }
     }
 
     private enum Item: Sendable {
@@ -300,7 +307,8 @@ package struct StepSequencer: Sendable {
         }
         if asked.identity.isKey { followers[asked.identity] = [] }
         let isWait: Bool = asked.order.keepsFirstArguments && asked.order.key == nil
-        var step: RecordedSteps.Step? = isWait ? recorded.take(wait: asked.call) : recorded.take(asked.call)
+        var step: RecordedSteps.Step? =
+            isWait ? recorded.take(wait: asked.call) : recorded.take(asked.call, or: asked.earlierCall)
         for earlier in recorded.count > 0 ? copies.earlierForms(of: asked.call) : [] where step == nil {
             step = recorded.take(copyOf: earlier)
         }

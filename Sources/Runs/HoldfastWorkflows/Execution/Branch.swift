@@ -11,6 +11,15 @@ struct Branch: Sendable {
     var isCleanup: Bool = false
     /// Whether cancelling the task cancels its steps.
     var isCancellable: Bool = true
+    /// The blocks of `withLock` that the task is in.
+    var locks: [OpenLockBlock] = []
+
+    /// The author without the read scopes that the task is in. A scope does not tell a task from those beside it.
+    var named: Author {
+        var parts = author.path.split(separator: "/")
+        while parts.last?.first == "~" { parts.removeLast() }
+        return Author(parts.joined(separator: "/"))
+    }
 
     static var currentTask: Int? { withUnsafeCurrentTask { $0?.hashValue } }
 

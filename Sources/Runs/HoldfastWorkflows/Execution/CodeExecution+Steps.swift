@@ -10,19 +10,22 @@ extension CodeExecution {
     func perform(_ given: [StepOrder], _ mode: StepRequest.Mode) async throws -> (results: [StepResult], first: Int) {
         if driver.isInStep { throw OverlappingSteps(step: given[0].tool.name) }
         let branch = Branch.current
-        if !branch.isCleanup, let halt = state.withLock({ $0.halt }) { throw halt }
+        let name = given[0].tool.name
+        if !branch.isCleanup, let halt = state.withLock({ $0.halt }) { throw await repeating(halt, at: name) }
         if branch.isCancellable { try Task.checkCancellation() }
         let orders: [StepOrder] = orders(given, of: branch)
         let request = StepRequest(
-            orders: orders, mode: mode, author: branch.author, isOfOwner: branch.owner == Branch.currentTask)
+            orders: orders, mode: mode, author: branch.named, isOfOwner: branch.owner == Branch.currentTask)
         var end: StepRequest.End = await end(of: request, isCancellable: branch.isCancellable)
         if let error = end.error {
-            guard branch.isCleanup, error is WorkflowPause, mode != .race, end.begun.isEmpty else { throw error }
+            guard branch.isCleanup, error is WorkflowPause else { throw error }
+            guard mode != .race, end.begun.isEmpty else { throw await repeating(error, at: name) }
             for index in orders.indices where end.results[index] == nil {
-                guard let result = await resultOfCleanup(orders[index]) else { throw error }
+                guard let result = await resultOfCleanup(orders[index]) else { throw await repeating(error, at: name) }
                 end.results[index] = result
             }
         }
+        if !orders.allSatisfy(\.isPassive) { for block in branch.locks { block.noteStep() } }
         return (end.results.compactMap(\.self), end.first ?? 0)
     }
 
@@ -49,22 +52,46 @@ extension CodeExecution {
         return try await Branch.$current.withValue(branch) { try await body() }
     }
 
+    /// The current branch inside a new read scope.
+    func nextScope() -> Branch {
+        var branch = Branch.current
+        let outer = branch.author
+        branch.author = Author((outer == .root ? "" : outer.path + "/") + "~\(count(.scope(outer)))")
+        branch.author.predecessors = outer.predecessors
+        return branch
+    }
+
+    private func warnIfRepeated(_ step: String, in branch: Branch) {
+        guard count(.stepWithoutArguments(step, branch.named)) == 2 else { return }
+        OneTimeWarning.log(
+            "the workflow \(workflow) repeats the step \(step) without arguments, so a replay cannot tell whether the "
+                + "order has changed, as that of a Dictionary or a Set does. Pass what differs: "
+                + "run.step(name, with: value)",
+            about: "steps without arguments in \(workflow)")
+    }
+
     private func orders(_ given: [StepOrder], of branch: Branch) -> [StepOrder] {
         let caller: CallerTask? = given.allSatisfy(\.isPassive) ? nil : CallerTask(driver.runtime)
         let isInsideLock: Bool = ReentrantLeases.isAnyHeld
         if given.contains(where: \.tool.sharedNames.isStrict) {
-            state.withLock { _ = $0.strictBranches.insert(branch.author) }
+            state.withLock { _ = $0.strictBranches.insert(branch.named) }
         }
         return given.map { order in
             var order: StepOrder = wrapper.map(order.wrapped) ?? order
             order.caller = caller
             order.isInsideLock = isInsideLock
             order.isAlwaysAwaited = true
+            if order.closureInput == .captures { warnIfRepeated(order.tool.name, in: branch) }
+            if order.closureInput == .arguments { order.maskArguments(with: driver.mask) }
+            if !branch.locks.isEmpty, state.withLock({ $0.halt == nil }) { order.guardAgainstGaps(in: branch.locks) }
             guard branch.author != .root else { return order }
             order.author = order.tool.effect == .pure ? Author(branch.author.path) : branch.author
             // The argument of a wait is its end, which differs in each execution.
             let arguments: String = order.keepsFirstArguments ? "" : order.arguments.text
-            order.identity = String(RunNames.digest("\(branch.author.path)\n\(arguments)").prefix(32))
+            order.identity = Self.key("\(branch.author.path)\n\(arguments)")
+            if let earlier = order.earlierForm?.arguments {
+                order.earlierForm = (earlier, Self.key("\(branch.author.path)\n\(earlier.text)"))
+            }
             return order
         }
     }
@@ -101,6 +128,15 @@ extension CodeExecution {
 }
 
 extension StepOrder {
+    /// Keeps the run's secrets out of the journal. The step's code still gets them.
+    fileprivate mutating func maskArguments(with mask: SecretMask) {
+        let plain = arguments
+        let masked = mask.masked(plain)
+        guard masked != plain else { return }
+        arguments = masked
+        tool = tool.wrappingBody { body, given, context in try await body(given == masked ? plain : given, context) }
+    }
+
     fileprivate func wrapped(in wrapper: @escaping StepWrapper) -> StepOrder {
         var order: StepOrder = self
         order.tool = tool.wrappingBody { [name = tool.name] body, arguments, context in

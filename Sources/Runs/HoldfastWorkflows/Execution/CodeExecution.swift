@@ -24,12 +24,26 @@ final class CodeExecution: Sendable {
         /// The branches with strict reads, and those of them that have ended.
         var strictBranches: Set<Author> = []
         var endedBranches: [Author] = []
+        var counts: [Counted: Int] = [:]
+        var lockBlocks: [OpenLockBlock] = []
+        /// How often the code has asked for a step after its halt, and whether it was stopped for that.
+        var repeatedHalts: Int = 0
+        var isAbandoned: Bool = false
+    }
+
+    /// What the code may do several times, and a replay tells apart by its number.
+    enum Counted: Hashable {
+        case stepWithoutArguments(String, Author)
+        case lock(String, Author)
+        case scope(Author)
+        case call(String)
     }
 
     /// Code with several tasks may be busy outside of a step, which nothing shows. It has so long to ask for the next
     /// recorded step.
     private static let stallLimit = Duration.seconds(10)
 
+    let workflow: String
     let driver: StepDriver
     let channel: StepChannel
     let executor: CodeExecutor
@@ -37,8 +51,14 @@ final class CodeExecution: Sendable {
     let state = Mutex(State())
     /// Is signalled when the code ends, or asks for a step that cleans up.
     let unwinding = WakeUp()
+    /// False for code that was abandoned.
+    let hasReturned = OneShot<Bool>()
 
-    private init(_ driver: StepDriver, _ channel: StepChannel, _ executor: CodeExecutor, _ wrapper: StepWrapper?) {
+    private init(
+        _ workflow: String, _ driver: StepDriver, _ channel: StepChannel, _ executor: CodeExecutor,
+        _ wrapper: StepWrapper?
+    ) {
+        self.workflow = workflow
         self.wrapper = wrapper
         self.driver = driver
         self.channel = channel
@@ -47,7 +67,8 @@ final class CodeExecution: Sendable {
 
     /// Executes the code, and passes its steps to the journal.
     static func run(
-        on driver: StepDriver, around wrapper: StepWrapper?, _ code: @escaping @Sendable (CodeExecution) async -> RunEnd
+        _ workflow: String, on driver: StepDriver, around wrapper: StepWrapper?,
+        _ code: @escaping @Sendable (CodeExecution) async -> RunEnd
     ) async -> RunEnd {
         let executor = CodeExecutor()
         let receiver = Receiver()
@@ -55,7 +76,7 @@ final class CodeExecution: Sendable {
         { reply in
             executor.schedule { receiver.execution.withLock { $0 }?.receive(reply) }
         }
-        let execution = CodeExecution(driver, channel, executor, wrapper)
+        let execution = CodeExecution(workflow, driver, channel, executor, wrapper)
         receiver.execution.withLock { $0 = execution }
         executor.onRest { execution.rest() }
         defer {
@@ -65,14 +86,15 @@ final class CodeExecution: Sendable {
         // This is no child task, because a worker that stops must not look like code that cancels its steps.
         let task: OwnedTask = driver.runtime.own(on: executor) {
             let end: RunEnd = await Branch.$current.withValue(Branch(author: .root, owner: Branch.currentTask)) {
-                await code(execution)
+                await CodeObserver.watching(execution) { await code(execution) }
             }
             execution.change { $0.end = end }
+            execution.hasReturned.resolve(true)
             execution.unwinding.signal()
         }
         let hasEnded: Bool = await execution.advance()
-        await execution.cleanUp()
-        await task.end()
+        await execution.cleanUp(task)
+        await execution.end(task)
         if let end = channel.end, end.isChanged || hasEnded { return end }
         // Code that has swallowed its halt has not come to a real end.
         return RunEnd(.failed, reason: "the worker has left the run")
@@ -81,8 +103,16 @@ final class CodeExecution: Sendable {
     /// See ``StepDriver/skipEnded(in:)``.
     func skipEnded() async -> (ended: [[CallTable.Call]], begun: [String]) { await driver.skipEnded(in: channel) }
 
-    func isPatched(_ name: String) throws -> Bool {
-        if let halt = state.withLock({ $0.halt }) { throw halt }
+    /// - Returns: how often the code has done this, with this time.
+    func count(_ counted: Counted) -> Int {
+        state.withLock { state in
+            state.counts[counted, default: 0] += 1
+            return state.counts[counted, default: 0]
+        }
+    }
+
+    func isPatched(_ name: String) async throws -> Bool {
+        if let halt = state.withLock({ $0.halt }) { throw await repeating(halt, at: name) }
         if driver.isInStep { throw OverlappingSteps(step: name) }
         return channel.isPatched(name)
     }
@@ -135,12 +165,13 @@ final class CodeExecution: Sendable {
     }
 
     /// Makes the steps that the code asks for while it unwinds, until it has ended.
-    private func cleanUp() async {
+    private func cleanUp(_ code: OwnedTask) async {
         while !Task.isCancelled {
+            if state.withLock({ $0.repeatedHalts }) >= Self.haltsBeforeCancelling { code.cancel() }
             if let (order, waiter) = state.withLock({ $0.cleanups.isEmpty ? nil : $0.cleanups.removeFirst() }) {
                 let result: StepResult? = await driver.cleanUp(order)
                 executor.schedule { waiter.resolve(result) }
-            } else if state.withLock({ $0.end != nil }) {
+            } else if state.withLock({ $0.end != nil || $0.isAbandoned }) {
                 break
             } else {
                 await unwinding.wait()

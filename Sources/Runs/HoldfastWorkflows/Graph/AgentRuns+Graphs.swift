@@ -26,7 +26,7 @@ extension AgentRuns {
     public func fork<State>(
         _ run: String, _ graph: Graph<State>, at step: Int, updating updates: [State.Update]
     ) async throws -> Fork {
-        guard let changes = try JSONValue(encoding: updates).array else { return try await fork(run, at: step) }
+        guard let changes = try JSONValue(recording: updates).array else { return try await fork(run, at: step) }
         return try await fork(run, at: step, adding: changes)
     }
 }

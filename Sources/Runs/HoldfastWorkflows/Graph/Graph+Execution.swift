@@ -47,7 +47,10 @@ extension Graph {
     private func orders(_ names: [String], _ state: State) throws -> [StepOrder] {
         try names.map { name in
             guard let node = nodes[name] else { throw GraphMistake.unknown(name) }
-            return try node(name, state)
+            var order = try node(name, state)
+            // The edges decide the order of the nodes, so their names may repeat.
+            order.closureInput = nil
+            return order
         }
     }
 
@@ -89,7 +92,7 @@ public struct GraphMoment<State: GraphState>: Sendable {
 
     mutating func apply(_ updates: JSONValue) throws {
         let list: [State.Update]
-        do { list = try updates.decoded() } catch {
+        do { list = try updates.restored() } catch {
             throw RunError.damaged(
                 "the update \(updates.text.prefix(200)) does not fit \(State.Update.self): \(error). Let the type read "
                     + "old updates too, then continue the run with 'holdfast agent resume --detach'")

@@ -74,7 +74,7 @@ public struct Graph<State: GraphState>: Sendable {
         let tool = AnyTool(tool)
         add(name) { name, state in
             StepOrder(AnyTool(tool).with(name: name), try tool.parameters.checked(try arguments(state))) { report in
-                try JSONValue(encoding: try result(state, try report.value))
+                try JSONValue(recording: try result(state, try report.value))
             }
         }
     }
@@ -91,7 +91,7 @@ public struct Graph<State: GraphState>: Sendable {
     ) {
         shape.questions.insert(name)
         add(name) { name, state in
-            .question(name, about: try JSONValue(encoding: try details(state)), expires: expires) { answer in
+            try .question(name, showing: details(state), expires: expires) { answer in
                 try result(state, answer)
             }
         }
@@ -125,8 +125,8 @@ public struct Graph<State: GraphState>: Sendable {
                 var order = try node(name, part(state))
                 let conclude = order.conclude
                 order.conclude = { report in
-                    let updates: [Part.Update] = try conclude(report).decoded()
-                    return try JSONValue(encoding: updates.map(update))
+                    let updates: [Part.Update] = try conclude(report).restored()
+                    return try JSONValue(recording: updates.map(update))
                 }
                 return order
             }

@@ -30,7 +30,7 @@ public struct WorkflowHandle<Output: Codable & Sendable>: Sendable {
     /// Sends an event. The run keeps it until its code receives it.
     /// - Parameter key: An idempotency key. A repeated call with this event and key sends nothing.
     public func send<Payload>(_ event: WorkflowEvent<Payload>, _ payload: Payload, key: String? = nil) async throws {
-        try await runs.send(event.name, try JSONValue(encoding: payload), to: id, key: key)
+        try await runs.send(event.name, try JSONValue(recording: payload), to: id, key: key)
     }
 
     /// Sends a request, and waits for the workflow's reply.
@@ -41,9 +41,9 @@ public struct WorkflowHandle<Output: Codable & Sendable>: Sendable {
         _ request: WorkflowRequest<Payload, Reply>, _ payload: Payload, key: String? = nil,
         timeout: Duration = .seconds(60)
     ) async throws -> Reply {
-        let data = try JSONValue(encoding: payload)
+        let data = try JSONValue(recording: payload)
         switch try await runs.request(request.name, data, to: id, key: key, patience: timeout) {
-        case .answered(let reply): return try reply.decoded()
+        case .answered(let reply): return try reply.restored()
         case .refused(let reason): throw RequestRefusal(reason)
         case nil: throw WorkflowTimeout(run: id, timeout: timeout, missing: "reply to \(request.name)")
         }
@@ -55,6 +55,6 @@ public struct WorkflowHandle<Output: Codable & Sendable>: Sendable {
         guard let json = try await runs.value(value.name, of: id, patience: timeout) else {
             throw WorkflowTimeout(run: id, timeout: timeout, missing: "value \(value.name)")
         }
-        return try json.decoded()
+        return try json.restored()
     }
 }

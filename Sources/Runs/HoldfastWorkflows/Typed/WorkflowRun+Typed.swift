@@ -17,7 +17,8 @@ extension WorkflowRun {
         let request: RunRequest = try workflow.request(input, options: options)
         let tool = AnyTool.child(
             name: workflow.name, description: workflow.name, input: .string(), like: request, runs: driver.runs)
-        let order = StepOrder(tool, ["input": .string(request.input)])
+        var order = StepOrder(tool, ["input": .string(request.input)])
+        order.accept(earlier: (try? JSONValue(encoding: input)).map { ["input": .string($0.string ?? $0.text)] })
         return try value(await perform([order])[0].get(), of: order) {
             try Stored.input($0.string ?? $0.text, as: Output.self)
         }
@@ -50,7 +51,7 @@ extension WorkflowRun {
             preconditionFailure("a wait without a timeout ends with its event")
         }
         guard event.request.map(driver.unfitRequests.contains) != true,
-            let payload = try? event.data.decoded(as: Payload.self)
+            let payload = try? event.data.restored(as: Payload.self)
         else {
             let reason = "the data of \(request.name) is no \(Payload.self)"
             try await send(.refused(reason: reason), to: event, refusesData: true)

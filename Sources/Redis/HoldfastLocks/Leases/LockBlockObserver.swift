@@ -1,0 +1,12 @@
+/// Surrounds the bodies of `withLock` in a workflow's code, which gives up its locks whenever its run waits.
+package protocol LockBlockObserver: Sendable {
+    /// Calls `body` while the lease is held.
+    /// - Parameter revoke: Frees the lock of a body that will never return.
+    func observe<Value: Sendable>(
+        _ lease: Lease, revoke: @escaping @Sendable () async -> Void, _ body: @Sendable () async throws -> Value
+    ) async throws -> Value
+}
+
+extension LockCluster {
+    @TaskLocal package static var blockObserver: (any LockBlockObserver)?
+}
