@@ -101,7 +101,10 @@ public final class Database: Sendable {
         isolation: Isolation? = nil, timeLimit: Duration = .seconds(60), undo: ToolUndo? = nil,
         _ function: @escaping @Sendable (Transaction, Input) async throws -> Output
     ) -> TransactionTool<Input, Output> {
-        let writer = Writer(name: name, isolation: isolation, function: Self.erased(function))
+        let writer = Writer(name: name, isolation: isolation) { [erased = Self.erased(function)] transaction, input in
+            guard let step = transaction.step else { return try await erased(transaction, input) }
+            return try await step.keepingError { try await erased(transaction, input) }
+        }
         var tool = TransactionTool<Input, Output>(
             name, description: description, effect: .idempotent, timeLimit: timeLimit
         ) { [self] input, step in
@@ -139,6 +142,6 @@ public final class Database: Sendable {
     private static func erased<Input: Codable & Sendable, Output: Codable & Sendable>(
         _ function: @escaping @Sendable (Transaction, Input) async throws -> Output
     ) -> Function {
-        { transaction, input in try JSONValue(encoding: try await function(transaction, try input.decoded())) }
+        { transaction, input in try JSONValue(recording: try await function(transaction, try input.restored())) }
     }
 }

@@ -45,7 +45,7 @@ public struct TransactionTool<Input: Codable & Sendable, Output: Codable & Senda
         step.retry = retry
         step.undo = undo
         step.rules.countsRows = true
-        return try await run.result(of: step, JSONValue(encoding: input))
+        return try await run.result(of: step, JSONValue(recording: input), earlier: try? JSONValue(encoding: input))
     }
 
     /// Holdfast calls this. Inside another step or tool it refuses, because the effects of that one cannot be rolled

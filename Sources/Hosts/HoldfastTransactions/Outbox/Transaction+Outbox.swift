@@ -11,7 +11,7 @@ extension Transaction {
     public func start<Input, Output>(
         _ workflow: Workflow<Input, Output>, _ input: Input, id: String? = nil
     ) async throws -> String {
-        let json = try JSONValue(encoding: input)
+        let json = try JSONValue(recording: input)
         return try await start(RunRequest(agent: workflow.name, input: json.string ?? json.text), id: id)
     }
 
@@ -44,7 +44,7 @@ extension Transaction {
         _ name: String, _ data: some Encodable = JSONValue.null, to run: String, key: String? = nil
     ) async throws {
         let key: String = key ?? outbox.runs.client.runtime.randomHex(bytes: 16)
-        try await add(try OutboxRequest(sending: name, JSONValue(encoding: data), to: run, key: key))
+        try await add(try OutboxRequest(sending: name, JSONValue(recording: data), to: run, key: key))
     }
 
     private func add(_ request: OutboxRequest) async throws {

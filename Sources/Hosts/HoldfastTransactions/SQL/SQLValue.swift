@@ -40,6 +40,14 @@ extension Date: SQLValue {
     }
 }
 
+/// For a column of the type `bytea`.
+extension Data: SQLValue {
+    public var sqlText: String? {
+        let digits = Array("0123456789abcdef".utf8)
+        return "\\x" + String(decoding: flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
+    }
+}
+
 /// For a column of the type `json` or `jsonb`.
 extension JSONValue: SQLValue {
     public var sqlText: String? { text }
