@@ -60,24 +60,6 @@ def add_one(name, stored):
     return add_one
 
 
-@pytest.mark.parametrize("taken_during", ["first", "second", None])
-def test_code_learns_that_somebody_had_its_lock_while_it_waited(client, name, add_one, stored, taken_during):
-    notes = client.map("holdfast/waiting-locks").range()
-    for _ in range(2):
-        question = until_asked(name, add_one)
-        if question.tool == taken_during:
-            with hf.lock(name):
-                pass
-        client.approve(question)
-    if taken_during:
-        with pytest.raises(hf.LeaseLost, match="was free while the run waited"):
-            hf.run_sync(name, add_one, id=name)
-    else:
-        hf.run_sync(name, add_one, id=name)
-    assert stored == ([] if taken_during else [1])
-    assert client.map("holdfast/waiting-locks").range() == notes
-
-
 def test_a_block_whose_first_step_waits_has_lost_nothing(client, name):
     def code(run):
         with hf.lock(name):

@@ -1,0 +1,96 @@
+import Checkout
+import Foundation
+import HoldfastAgents
+import HoldfastJobs
+import HoldfastLocks
+import HoldfastTesting
+import HoldfastWorkflows
+import TestWorld
+import Testing
+
+/// Tests/Conformance/README.md describes the scenarios.
+@Suite("The scenarios that Python's workflows pass too", .timeLimit(.minutes(3))) struct ConformanceTests {
+    private struct Instruction: Decodable {
+        enum Kind: String, Decodable { case step, read, refuse, wait, start, enqueue, lock, retry }
+
+        let `do`: Kind
+        let name: String?
+        let with: String?
+        let undo: Bool?
+        let body: [Instruction]?
+    }
+
+    private struct Scenario: Decodable {
+        let rule: String
+        let code: [Instruction]
+        let replay: [Instruction]?
+        let lockTakenDuring: String?
+        let end: String
+        let effects: [String]
+        let runs: Int?
+        let jobs: Int?
+    }
+
+    private struct Player {
+        let cluster: TestCluster
+        let id: String
+        let effects = Log<String>()
+
+        func play(_ code: [Instruction], in run: WorkflowRun) async throws {
+            let act: @Sendable (String, ToolContext) -> String = { argument, _ in
+                effects.add(argument)
+                return argument
+            }
+            for instruction in code {
+                let name = instruction.name ?? ""
+                let argument = instruction.with ?? ""
+                let body = instruction.body ?? []
+                switch instruction.do {
+                case .step where instruction.undo == true:
+                    try await run.step(name, with: argument, act) { result, _ in effects.add("undo \(result)") }
+                case .step: try await run.step(name, with: argument, act)
+                case .read: try await run.step(name, .pure) { 0 }
+                case .refuse: try await run.step(name) { () -> Int in throw ToolError.refused("sold out") }
+                case .wait: _ = try await run.ask(name, about: 0)
+                case .start: try await cluster.runs.start("\(id)-other", "7")
+                case .enqueue: try await cluster.queue(id).enqueue("mail.send", 7)
+                case .lock: try await cluster.locks.withLock(id) { _ in try await play(body, in: run) }
+                case .retry: while (try? await play(body, in: run)) == nil {}
+                }
+            }
+        }
+
+        func end(of scenario: Scenario, _ code: [Instruction]) async throws -> String {
+            let workflow = Workflow(id) { (run, _: String) in try await play(code, in: run) }
+            do { _ = try await cluster.runs.run(workflow, "go", id: id) } catch { return Self.end("\(error)") }
+            if let end = try await cluster.runs.end(of: id) { return Self.end(end.reason) }
+            let open = try #require(try await cluster.runs.approvals(of: id).first)
+            if open.question.tool == scenario.lockTakenDuring { try await cluster.locks.withLock(id) { _ in } }
+            try await cluster.runs.decide(open.id, RunDecision(.approve(arguments: nil), by: "eve"))
+            return try await end(of: scenario, scenario.replay ?? code)
+        }
+
+        private static func end(_ reason: String) -> String {
+            let signs = ["was free while the run waited": "gap", "has changed since": "changed", "sold out": "refused"]
+            return signs.first { reason.contains($0.key) }?.value ?? reason
+        }
+    }
+
+    @Test func eachScenarioHasItsResult() async throws {
+        let file = try Data(contentsOf: Checkout.root.appending(path: "Tests/Conformance/workflows.json"))
+        let scenarios = try JSONDecoder().decode([Scenario].self, from: file)
+        try await TestCluster.with { cluster in
+            for (number, scenario) in scenarios.enumerated() {
+                let player = Player(cluster: cluster, id: "s\(number)")
+                let rule = Comment(rawValue: scenario.rule)
+                let end = try await player.end(of: scenario, scenario.code)
+                let runs = try await cluster.runs.list().count { $0.agent == "\(player.id)-other" }
+                let jobs = try await cluster.queue(player.id).counts().queued
+                #expect(end == scenario.end, rule)
+                #expect(player.effects.all == scenario.effects, rule)
+                #expect(runs == scenario.runs ?? 0, rule)
+                #expect(jobs == scenario.jobs ?? 0, rule)
+            }
+        }
+    }
+}

@@ -1,0 +1,88 @@
+"""Plays the scenarios that Swift's workflows pass too. Tests/Conformance/README.md describes them."""
+
+import contextlib
+import json
+from pathlib import Path
+
+import pytest
+from support import store
+
+import holdfast_agents as hf
+
+SCENARIOS = json.loads((Path(__file__).parents[3] / "Tests/Conformance/workflows.json").read_text())
+ENDS = {
+    hf.LeaseLost: ("was free while the run waited", "gap"),
+    hf.RunFailed: ("has changed since", "changed"),
+    hf.StepFailed: ("sold out", "refused"),
+}
+
+
+class Player:
+    def __init__(self, client, name):
+        self.client = client
+        self.name = name
+        self.effects = []
+
+    def act(self, argument):
+        self.effects.append(argument)
+        return argument
+
+    def undo(self, result):
+        self.effects.append(f"undo {result}")
+
+    def refuse(self):
+        raise hf.Refused("sold out")
+
+    def play(self, run, code):
+        for instruction in code:
+            match instruction:
+                case {"do": "step", "name": name, "with": argument}:
+                    run.step(self.act, argument, name=name, undo=self.undo if instruction.get("undo") else None)
+                case {"do": "read", "name": name}:
+                    run.step(lambda: 0, name=name, effect="pure")
+                case {"do": "refuse", "name": name}:
+                    run.step(self.refuse, name=name)
+                case {"do": "wait", "name": name}:
+                    run.ask(name)
+                case {"do": "start"}:
+                    self.client.start(f"{self.name}-other", "7").cancel()
+                case {"do": "enqueue"}:
+                    self.client.enqueue("mail.send", 7, queue=self.name)
+                case {"do": "lock", "body": body}:
+                    with hf.lock(self.name):
+                        self.play(run, body)
+                case {"do": "retry", "body": body}:
+                    while True:
+                        with contextlib.suppress(Exception):
+                            self.play(run, body)
+                            break
+                case _:
+                    pytest.fail(f"unknown instruction {instruction}")
+
+    def end(self, scenario, code):
+        try:
+            hf.run_sync(self.name, lambda run: self.play(run, code), id=self.name)
+        except hf.RunWaiting as waiting:
+            (question,) = waiting.questions
+        except hf.Error as error:
+            sign, end = ENDS[type(error)]
+            assert sign in str(error)
+            return end
+        else:
+            return "completed"
+        if question.tool == scenario.get("lockTakenDuring"):
+            with hf.lock(self.name):
+                pass
+        self.client.approve(question)
+        return self.end(scenario, scenario.get("replay", code))
+
+
+@pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda scenario: scenario["rule"])
+def test_a_scenario_has_its_result(client, name, scenario):
+    notes = client.map("holdfast/waiting-locks").range()
+    player = Player(client, name)
+    assert player.end(scenario, scenario["code"]) == scenario["end"]
+    assert player.effects == scenario["effects"]
+    assert client.count(name=f"{name}-other") == scenario.get("runs", 0)
+    assert store("LLEN", f"rq:queue:{name}") == scenario.get("jobs", 0)
+    assert client.map("holdfast/waiting-locks").range() == notes
