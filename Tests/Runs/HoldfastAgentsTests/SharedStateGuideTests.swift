@@ -29,12 +29,12 @@ private actor Stock {
         let take = Workflow("take") { (run, item: String) -> Bool in
             let name: NameTemplate = "stock/\(item)"
             while true {
-                let left = try await run.step("look", .pure, names: SharedNames(reads: [name])) { _ in
+                let left = try await run.step("look", .pure, with: item, names: SharedNames(reads: [name])) { item, _ in
                     await stock.count(of: item)
                 }
                 if left == 0 { return false }
                 do {
-                    try await run.step("take", .idempotent, names: SharedNames(writes: [name])) { _ in
+                    try await run.step("take", .idempotent, with: item, names: SharedNames(writes: [name])) { item, _ in
                         await stock.set(item, to: left - 1)
                     }
                     return true
