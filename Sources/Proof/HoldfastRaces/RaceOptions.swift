@@ -8,6 +8,10 @@ public struct RaceOptions: Sendable {
     public var acceptsExpiry: Bool
     /// The name of the only interleaving to run, as a finding tells it.
     public var only: String?
+    /// The faults to inject. Nil stands for `expiry`, and with three lock nodes or more also for the faults of nodes.
+    public var faults: Set<RaceFault>?
+    /// Whether the test has named its refusals, so that every other error and answer of a race is a finding.
+    var namesRefusals: Bool = false
 
     public init(
         budget: Duration = .seconds(5), timeout: Duration = .seconds(30), acceptsExpiry: Bool = false,
@@ -20,10 +24,30 @@ public struct RaceOptions: Sendable {
     }
 
     /// The options as the command line and Python give them, with times in seconds.
-    package init(budget: Double, timeout: Double, acceptsExpiry: Bool, only: String?) throws(RaceError) {
+    package init(
+        budget: Double, timeout: Double, acceptsExpiry: Bool, only: String?, faults: [String]?, namesRefusals: Bool
+    ) throws(RaceError) {
         func duration(_ seconds: Double) -> Duration { .seconds(abs(seconds) < 1e9 ? seconds : -1) }
         self.init(budget: duration(budget), timeout: duration(timeout), acceptsExpiry: acceptsExpiry, only: only)
+        if let unknown = faults?.first(where: { RaceFault(rawValue: $0) == nil }) {
+            let known = RaceFault.allCases.map(\.rawValue).joined(separator: ", ")
+            throw RaceError("'\(unknown)' is no fault: choose from \(known)")
+        }
+        self.faults = faults.map { Set($0.compactMap(RaceFault.init)) }
+        self.namesRefusals = namesRefusals
         try validate()
+    }
+
+    /// The faults of a search on so many lock nodes, in the order in which they are tried.
+    func faults(on nodeCount: Int) throws(RaceError) -> [RaceFault] {
+        let replayed = only.flatMap(Interleaving.init(name:)).map { Set([$0.fault].compactMap(\.self)) }
+        let chosen = RaceFault.allCases.filter {
+            (replayed ?? faults)?.contains($0) ?? ($0 == .expiry || $0.needsNodes && nodeCount >= 3)
+        }
+        if nodeCount < 3, let fault = chosen.first(where: \.needsNodes) {
+            throw RaceError("the fault '\(fault.rawValue)' needs three lock nodes or more: ask the test for them")
+        }
+        return chosen
     }
 
     func validate() throws(RaceError) {

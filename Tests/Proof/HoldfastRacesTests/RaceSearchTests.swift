@@ -3,12 +3,20 @@ import HoldfastRedis
 import Testing
 
 @Suite(.timeLimit(.minutes(3))) struct RaceSearchTests {
+    private struct Busy: Error {}
+
     @discardableResult
     private static func send(_ command: RedisCommand, to addresses: RaceAddresses) async throws -> RedisReply {
-        let client = RedisClient(try RedisConfiguration(url: addresses.redis))
-        let reply = try await client.send(command)
+        try await send(command, to: addresses.redis)
+    }
+
+    @discardableResult
+    private static func send(_ command: RedisCommand, to url: String) async throws -> RedisReply {
+        let client = RedisClient(try RedisConfiguration(url: url))
+        let reply: Result<RedisReply, RedisError>
+        do { reply = .success(try await client.send(command)) } catch { reply = .failure(error) }
         await client.close()
-        return reply
+        return try reply.get()
     }
 
     private static func balance(at addresses: RaceAddresses) async throws -> Int {
@@ -45,6 +53,49 @@ import Testing
             }
             #expect(repaired.hasPassed, "\(repaired)")
         }
+    }
+
+    private static func underRedlock(_ cents: Int, at addresses: RaceAddresses) async throws {
+        var granted: [String] = []
+        for node in addresses.redisNodes {
+            let reply = try await send(RedisCommand("SET", "ann", RedisArgument(cents), "NX", "PX", 60_000), to: node)
+            if !reply.isNull { granted.append(node) }
+        }
+        if granted.count >= 2 { try await readAndWrite(cents, at: addresses) }
+        for node in granted { try await send(RedisCommand("DEL", "ann"), to: node) }
+        if granted.count < 2 { throw Busy() }
+    }
+
+    @Test func aRedlockFailsOnlyUnderFaultsOrWithoutItsRefusal() async throws {
+        try await RaceServers.with(lockNodes: 3, testPostgres: "none") { servers in
+            func search(_ faults: Set<RaceFault>, mayBeBusy: Bool = true) async throws -> RaceReport {
+                var options = RaceOptions(budget: .zero)
+                options.faults = faults
+                return try await servers.race(
+                    { try await Self.underRedlock(10, at: $0) }, { try await Self.underRedlock(5, at: $0) },
+                    setup: { try await Self.send(RedisCommand("SET", "balance", 100), to: $0) }, observe: Self.balance,
+                    refusals: { mayBeBusy && $0 is Busy }, options: options)
+            }
+            let sound = try await search([])
+            #expect(sound.hasPassed && sound.warnings.isEmpty, "\(sound)")
+            #expect(try await search([], mayBeBusy: false).findings.first?.kind == .error)
+            for fault in [RaceFault.expiry, .restart] {
+                let report = try await search([fault])
+                #expect(report.findings.first?.fault == fault, "\(report)")
+            }
+        }
+    }
+
+    @Test func anIncrementSurvivesACrashButNoRetry() async throws {
+        var options = RaceOptions()
+        options.faults = [.crash, .retry]
+        let report = try await RaceServers.with(testPostgres: "none") { servers in
+            try await Self.search(on: servers, options) { cents, addresses in
+                try await Self.send(RedisCommand("INCRBY", "balance", RedisArgument(cents)), to: addresses)
+            }
+        }
+        #expect(report.faultRuns["crash"] == 2, "\(report)")
+        #expect(report.findings.map { [$0.interleaving, $0.found] } == [["a2b1-retry", "125"]])
     }
 
     @Test(arguments: [

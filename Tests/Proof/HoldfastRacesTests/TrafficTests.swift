@@ -61,10 +61,48 @@ struct TrafficTests {
         }
     }
 
-    @Test(arguments: ["", "a3", "a0b1", "a1a1b1", "a1b1-", "a99999999999999999999b1", "ab"])
+    @Test(arguments: [
+        "", "a3", "a0b1", "a1a1b1", "a1b1-", "a99999999999999999999b1", "ab", "a1b1-reach0", "a1b1-crash-at2",
+    ])
     func onlyTheNameOfAnInterleavingIsRead(text: String) {
         #expect(Interleaving(name: text) == nil)
-        #expect(Interleaving(name: "b2a1-expiry") == Interleaving(steps: [.b, .b, .a], expires: true))
+        #expect(Interleaving(name: "b2a1-expiry") == Interleaving(steps: [.b, .b, .a], fault: .expiry))
+    }
+
+    @Test(arguments: RaceFault.allCases) func aPlanIsReadFromItsName(fault: RaceFault) {
+        for plan in [Interleaving(.a, 3, fault: fault, reach: 2), Interleaving(.b, 4, fault: fault, moment: 2)] {
+            #expect(Interleaving(name: plan.name) == plan)
+        }
+    }
+
+    @Test func aLateThreadOfARoundStillBelongsToItsCaller() {
+        var traffic = Traffic(to: .redisNode)
+        let command = "SET ann owner-of-a NX\r\n"
+        traffic.feed(command, from: .client)
+        traffic.step(.b, source: nil)
+        for node in 1...2 {
+            traffic.open(node + 1, to: .redisNode, node: node, for: nil)
+            traffic.receive(ByteBuffer(string: command), from: .client, on: node + 1)
+        }
+        #expect(!traffic.canStep(.b) && traffic.takeWritten() == "")
+        traffic.step(.a, source: nil, reach: 2)
+        #expect(traffic.takeWritten() == command + command)
+        traffic.step(.a, source: nil)
+        #expect(traffic.takeWritten() == command)
+    }
+
+    @Test(arguments: [
+        (#"SELECT 'from x' FROM "shop"."Seat" s JOIN hall ON true FOR UPDATE OF s"#, "seat hall", ""),
+        (
+            "INSERT INTO log(n) SELECT n FROM (SELECT n FROM seat) s ON CONFLICT (n) DO UPDATE SET n = 1", "log seat",
+            "log"
+        ),
+        ("delete from only seat", "seat", "seat"), ("SELECT * FROM book(7)", "", ""),
+    ])
+    func theTablesOfAStatementAreFound(sql: String, tables: String, targets: String) {
+        let names = SQLNames(sql)
+        #expect(names.tables.joined(separator: " ") == tables && names.targets.joined(separator: " ") == targets)
+        #expect(names.isOpaque == tables.isEmpty)
     }
 }
 

@@ -9,19 +9,22 @@ struct VerifyRace: AsyncParsableCommand {
         discussion: """
             Runs two command lines one after the other, to learn the right states. Then it holds each of them before \
             each command that it sends to a server, and lets the other one run. It does that again while the locks of \
-            the held one expire. Each run must end in the state of a serial order.
+            the held one expire, or with other faults. Each run must end as a serial order does.
 
             The programs can be in any language, and need no Holdfast. They must take their servers from REDIS_URL and \
             DATABASE_URL. Those servers are started for the test, unless you name test servers. See \
             docs/verify/application-races.md.
 
-            Exit status: 0 no race was found, 1 a run has ended in a wrong state, 2 there is no verdict, or the \
+            Exit status: 0 no race was found, 1 a run has ended wrongly, 2 there is no verdict, or the \
             command line is wrong.
 
             Examples:
               holdfast verify race './deposit 10' './deposit 5' --setup ./reset --observe ./balance
               holdfast verify race ./buy ./buy --setup ./reset --observe ./stock --html race.html
               holdfast verify race ./buy ./buy --setup ./reset --observe ./stock --only a3b1
+              holdfast verify race ./buy ./buy --setup ./reset --observe ./stock --lock-nodes 5 --refusal 75
+              holdfast verify race ./pay ./pay --setup ./reset --observe ./paid --fault crash --fault retry
+              holdfast verify race ./post ./post --setup ./reset --observe ./stock --serve 'flask run -p $PORT'
             """)
 
     @Argument(help: "The command line of caller A.")
@@ -48,29 +51,62 @@ struct VerifyRace: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Run only the interleaving that a finding names.", valueName: "name"))
     var only: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Start so many nodes for a Redlock, in REDIS_NODES, and for Holdfast, in HOLDFAST_NODES.",
+            valueName: "count"))
+    var lockNodes: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "A fault to inject: \(RaceFault.allCases.map(\.rawValue).joined(separator: ", ")), or 'none'. Repeat it "
+                + "for more. Default: expiry, and with --lock-nodes the next three.", valueName: "kind"),
+        completion: .list(RaceFault.allCases.map(\.rawValue)))
+    var fault: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "An exit status or an output with which a caller may refuse its work, or 'none'. Repeat it for more. Any "
+                + "other that no serial order has is then a finding.", valueName: "result"))
+    var refusal: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "A web server to keep for the whole test. It listens at PORT, and the other commands get SERVER_URL.",
+            valueName: "command"))
+    var serve: String?
+
     @OptionGroup var servers: TestServerOptions
     @OptionGroup var common: VerifyOptions
     @OptionGroup var output: OutputOptions
     @ParentCommand var parent: VerifyCommand
 
     func validate() throws {
-        if [first, second, setup, observe].contains("") { throw ValidationError("A command line is empty.") }
+        if [first, second, setup, observe, serve].contains("") { throw ValidationError("A command line is empty.") }
         // The parser accepts the options of 'holdfast verify' here too.
         if parent.hasOptionsForLocks {
             throw ValidationError(
                 "An option of 'holdfast verify' does not apply to races. They have --budget, --accept-expiry, "
-                    + "--test-redis and --test-postgres.")
+                    + "--fault, --lock-nodes, --test-redis and --test-postgres.")
         }
     }
 
     func run() async throws { try await judging(verify) }
 
     private func verify() async throws {
-        let options = try RaceOptions(budget: budget, timeout: timeout, acceptsExpiry: acceptExpiry, only: only)
+        let options = try RaceOptions(
+            budget: budget, timeout: timeout, acceptsExpiry: acceptExpiry, only: only,
+            faults: fault.isEmpty ? nil : fault.filter { $0 != "none" }, namesRefusals: !refusal.isEmpty)
         try OutputFile.check([common.junit, common.html].compactMap(\.self))
-        let report: RaceReport = try await servers.use { servers in
+        func search(on servers: RaceServers) async throws -> RaceReport {
             try output.remark("Running the two commands one after the other, and then interleaved.")
-            return try await servers.race(commands: first, second, setup: setup, observe: observe, options: options)
+            return try await servers.race(
+                commands: first, second, setup: setup, observe: observe, serve: serve,
+                refusals: Set(refusal).subtracting(["none"]), options: options)
+        }
+        let report: RaceReport = try await servers.use { servers in
+            guard let lockNodes else { return try await search(on: servers) }
+            return try await servers.withNodes(lockNodes, search)
         }
         try conclude(report.verdict, files: [(common.junit, { report.junit }), (common.html, { report.html })]) {
             if output.json { return try Output.standard.json(report) }

@@ -29,7 +29,7 @@ final class Proxy: Sendable {
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { client in
                 ClientBootstrap(group: self.loop).connect(host: server.host, port: server.port)
-                    .flatMapThrowing { try self.join([.client: client, .server: $0], server.role, caller) }
+                    .flatMapThrowing { try self.join([.client: client, .server: $0], server, caller) }
                     .flatMap { client.setOption(.autoRead, value: true) }
             }
             .bind(host: "127.0.0.1", port: 0).get()
@@ -49,11 +49,11 @@ final class Proxy: Sendable {
         }
     }
 
-    private func join(_ channels: [Traffic.Side: any Channel], _ server: ServerRole, _ caller: Racer?) throws {
+    private func join(_ channels: [Traffic.Side: any Channel], _ server: Upstream, _ caller: Racer?) throws {
         let id: Int = state.withLock { state in
             state.connectionCount += 1
             state.channels[state.connectionCount] = channels
-            state.traffic.open(state.connectionCount, to: server, for: caller)
+            state.traffic.open(state.connectionCount, to: server.role, node: server.node, for: caller)
             return state.connectionCount
         }
         for (side, channel) in channels {

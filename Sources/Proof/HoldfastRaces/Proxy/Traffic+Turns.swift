@@ -4,6 +4,7 @@ extension Traffic {
     struct Outstanding: Sendable {
         let request: Request
         let server: ServerRole
+        let node: Int
         let backend: Int32?
     }
 
@@ -11,12 +12,16 @@ extension Traffic {
     var outstanding: [Outstanding] {
         connections.values.compactMap { connection in
             guard let request = connection.unanswered.first, request.owner != nil else { return nil }
-            return Outstanding(request: request, server: connection.server, backend: connection.decoder.backend)
+            return Outstanding(
+                request: request, server: connection.server, node: connection.node, backend: connection.decoder.backend)
         }
     }
 
     /// The command that the caller's next step sends; nil if that step delivers a reply, or if there is none.
     func nextCommand(of caller: Racer) -> RunEvent? {
+        if let round = suspendedRound(of: caller) {
+            return RunEvent(caller, .command(rounds[round].command, rounds[round].server))
+        }
         guard !hasReplies(for: caller), let id = nextConnection(of: caller), let connection = connections[id] else {
             return nil
         }
@@ -26,30 +31,44 @@ extension Traffic {
     func canStep(_ caller: Racer) -> Bool { hasReplies(for: caller) || nextConnection(of: caller) != nil }
 
     /// Starts the caller, or gives it the replies that have come meanwhile, or sends its oldest command.
-    mutating func step(_ caller: Racer, source: String?) {
+    /// - Parameter reach: How many nodes a command to several lock nodes reaches in this step; nil for all.
+    mutating func step(_ caller: Racer, source: String?, reach: Int? = nil) {
         turn = caller
         silent.remove(caller)
         if active.insert(caller).inserted { return }
-        if hasReplies(for: caller) {
-            for (id, connection) in connections where connection.heldReplies?.owner == caller { deliverReplies(on: id) }
-            return events.append(RunEvent(caller, .woke))
+        guard canStep(caller) else { return }
+        defer { resumeRenewals(of: caller) }
+        let next = nextCommand(of: caller)
+        let event = events.count
+        events.append(next.map { RunEvent(caller, $0.kind, source: source) } ?? RunEvent(caller, .woke))
+        for (id, connection) in connections where connection.heldReplies?.owner == caller { deliverReplies(on: id) }
+        guard next != nil else { return }
+        let id = nextConnection(of: caller)
+        if let round = suspendedRound(of: caller) ?? id.flatMap({ connections[$0]?.held[0].round }) {
+            rounds[round].event = event
+            rounds[round].allowance = reach ?? .max
+            for (id, connection) in connections where !connection.held.isEmpty { forward(on: id) }
+        } else if let id {
+            events[event].connection = id
+            connections[id]?.held[0].event = event
+            forward(on: id)
         }
-        guard let id = nextConnection(of: caller), let next = nextCommand(of: caller) else { return }
-        connections[id]?.held[0].event = events.count
-        events.append(RunEvent(caller, next.kind, source: source))
-        forward(on: id)
     }
 
-    mutating func end(_ caller: Racer, error: String?) {
+    mutating func end(_ caller: Racer, with result: PartResult) {
         guard active.remove(caller) != nil else { return }
-        silent.remove(caller)
-        events.append(RunEvent(caller, .ended(error: error)))
+        if crashed == caller { return disconnect(caller) }
+        if silent.remove(caller) == nil, turn != caller, result.error != nil {
+            for id in connections.keys { noteTimeout(of: caller, on: id) }
+        }
+        events.append(RunEvent(caller, .ended(result)))
         // A caller that has ended waits for no request. So the other one has woken, and has sent what is left.
         let hasHeir: Bool = silent.remove(caller.other) != nil
         if hasHeir { turn = caller.other }
         for (id, connection) in connections {
             for place in connection.held.indices where hasHeir && connection.caller == nil {
                 connections[id]?.held[place].owner = caller.other
+                if let round = connection.held[place].round { rounds[round].owner = caller.other }
             }
             if connection.heldReplies?.owner == caller { deliverReplies(on: id) }
             forward(on: id)
@@ -70,12 +89,19 @@ extension Traffic {
         active = []
         silent = []
         turn = nil
+        rounds = []
+        renewals = Renewals()
+        lostNodes = []
+        crashed = nil
+        timeouts = []
         for id in connections.keys {
             deliverReplies(on: id)
             forward(on: id)
         }
         return exchange(&events, with: [])
     }
+
+    private func suspendedRound(of caller: Racer) -> Int? { rounds.firstIndex { $0.owner == caller && $0.isSuspended } }
 
     private func hasReplies(for caller: Racer) -> Bool {
         connections.values.contains { $0.heldReplies?.owner == caller }

@@ -13,6 +13,9 @@ struct Traffic: Sendable {
         case close(Side, connection: Int)
     }
 
+    /// When a client gets the reply to a request.
+    enum Delivery: Sendable { case inTurn, atOnce, atNextStep }
+
     struct Request: Sendable {
         /// Its place in the order of arrival.
         let number: Int
@@ -20,10 +23,16 @@ struct Traffic: Sendable {
         var owner: Racer?
         /// Its place in ``Traffic/events``, once it has had its turn.
         var event: Int?
+        /// Its place in ``Traffic/rounds``, if it goes to a lock node.
+        var round: Int?
+        /// The caller whose lease it renews.
+        var renewer: Racer?
+        var delivery: Delivery = .inTurn
     }
 
     struct Connection: Sendable {
         let server: ServerRole
+        let node: Int
         /// The only caller that has this address; nil for the address that both share.
         let caller: Racer?
         var decoder: any WireDecoder
@@ -35,6 +44,8 @@ struct Traffic: Sendable {
         var unanswered: [Request] = []
         var heldReplies: (owner: Racer, bytes: ByteBuffer)?
         var isClientGone: Bool = false
+        /// Whether a fault has ended it. It is forgotten when the server has noticed that.
+        var isCut: Bool = false
     }
 
     var connections: [Int: Connection] = [:]
@@ -47,11 +58,23 @@ struct Traffic: Sendable {
     var turn: Racer?
     /// The callers that wait for something that the proxy does not see, and so may wake by themselves.
     var silent: Set<Racer> = []
+    var rounds: [Round] = []
+    /// The texts of commands to lock nodes that a thread of an earlier run may still retry.
+    var outdated: Set<String> = []
+    var renewals: Renewals = .init()
+    /// The lock nodes that no client can reach.
+    var lostNodes: Set<Int> = []
+    /// The caller whose commands reach no server any more.
+    var crashed: Racer?
+    /// The servers for which a client has stopped waiting while its command was held.
+    var timeouts: Set<ServerRole> = []
+    /// Collects the commands of `observe`, while it is not nil.
+    var observation: Observation?
     private var requestCount: Int = 0
 
-    mutating func open(_ id: Int, to server: ServerRole, for caller: Racer?) {
+    mutating func open(_ id: Int, to server: ServerRole, node: Int = 0, for caller: Racer?) {
         let decoder: any WireDecoder = server == .postgres ? PostgresDecoder() : RedisDecoder()
-        connections[id] = Connection(server: server, caller: caller, decoder: decoder)
+        connections[id] = Connection(server: server, node: node, caller: caller, decoder: decoder)
     }
 
     mutating func receive(_ bytes: ByteBuffer, from side: Side, on id: Int) {
@@ -65,6 +88,7 @@ struct Traffic: Sendable {
             readReplies(&connection, id)
         }
         connections[id] = connection
+        if side == .client, isUnreachable(connection) { cut(id) }
         forward(on: id)
     }
 
@@ -75,6 +99,7 @@ struct Traffic: Sendable {
             return effects.append(.close(.client, connection: id))
         }
         refusal = refusal ?? connections[id]?.decoder.complaint
+        if let waiting = turn?.other { noteTimeout(of: waiting, on: id) }
         connections[id]?.isClientGone = true
         forward(on: id)
     }
@@ -83,9 +108,7 @@ struct Traffic: Sendable {
     mutating func forward(on id: Int) {
         guard var connection = connections.removeValue(forKey: id) else { return }
         var bytes: ByteBuffer?
-        while let request = connection.held.first,
-            request.wire.command == nil || request.event != nil || request.owner.map(active.contains) != true
-        {
+        while var request = connection.held.first, admit(&request) {
             connection.held.removeFirst()
             bytes.setOrWriteImmutableBuffer(request.wire.bytes)
             if connection.decoder.send(request.wire) { connection.unanswered.append(request) }
@@ -98,6 +121,13 @@ struct Traffic: Sendable {
     mutating func deliverReplies(on id: Int) {
         guard let replies = connections[id]?.heldReplies.take() else { return }
         effects.append(.write(replies.bytes, to: .client, connection: id))
+    }
+
+    private mutating func admit(_ request: inout Request) -> Bool {
+        if let paused = renewals.paused, request.renewer == paused { return false }
+        if request.wire.command == nil || request.owner.map(active.contains) != true { return true }
+        guard let round = request.round else { return request.event != nil }
+        return rounds[round].admit(&request)
     }
 
     private func sender(on id: Int) -> Racer? {
@@ -114,14 +144,22 @@ struct Traffic: Sendable {
     private mutating func readRequests(of sender: Racer?, _ connection: inout Connection, _ id: Int) {
         connection.user = sender
         do {
-            while let request = try connection.decoder.request(from: &connection.fromClient) {
+            while var request = try connection.decoder.request(from: &connection.fromClient) {
                 if case .local(let answer) = request.completion {
                     effects.append(.write(ByteBuffer(string: answer), to: .client, connection: id))
                     continue
                 }
+                if connection.server == .redisNode, let command = request.command, outdated.contains(command.text) {
+                    // The server refuses this unknown command, and so the replies keep their order.
+                    request = WireRequest(bytes: ByteBuffer(string: "OUTDATED\r\n"), completion: request.completion)
+                }
                 requestCount += 1
-                connection.held.append(Request(number: requestCount, wire: request, owner: sender))
-                if let sender, request.command != nil { silent.remove(sender) }
+                var held = Request(number: requestCount, wire: request, owner: sender)
+                assign(&held, on: connection)
+                connection.held.append(held)
+                guard let command = request.command else { continue }
+                if let owner = held.owner { silent.remove(owner) }
+                observation?.add(command, to: connection.server)
             }
             connection.fromClient.discardReadBytes()
         } catch {
@@ -132,10 +170,14 @@ struct Traffic: Sendable {
 
     private mutating func readReplies(_ connection: inout Connection, _ id: Int) {
         let receiver: Racer? = connection.unanswered.first?.owner ?? connection.caller ?? connection.user
+        let delivery = connection.unanswered.first?.delivery ?? .inTurn
+        let waits = delivery == .atNextStep || delivery == .inTurn && receiver != turn
         var rest: ByteBuffer = connection.fromServer
         while let answers = connection.decoder.answers(from: &rest) {
             for answer in answers {
-                if let event = connection.unanswered.removeFirst().event { events[event].answer = answer }
+                guard let event = connection.unanswered.removeFirst().event else { continue }
+                events[event].answers[connection.node] = answer
+                renewals.forget(answer.text, readBy: events[event].caller)
             }
         }
         let length: Int = connection.fromServer.readableBytes - rest.readableBytes
@@ -143,7 +185,7 @@ struct Traffic: Sendable {
         connection.fromServer.discardReadBytes()
         if connection.heldReplies != nil {
             connection.heldReplies?.bytes.writeImmutableBuffer(bytes)
-        } else if let receiver, receiver != turn, active.contains(receiver) {
+        } else if let receiver, waits, active.contains(receiver) {
             connection.heldReplies = (receiver, bytes)
         } else {
             effects.append(.write(bytes, to: .client, connection: id))

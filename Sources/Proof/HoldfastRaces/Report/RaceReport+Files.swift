@@ -10,7 +10,7 @@ extension RaceReport {
         <title>Holdfast: races of two callers</title>
         <style>\(HTMLStyle.sheet)\(Self.style)</style></head><body><main>
         <header><p class="kicker">Holdfast</p><h1>Races of two callers</h1>
-        <p class="summary \(verdict.rawValue)">\(escape(headline))</p>\(paragraphs(notes))</header>
+        <p class="summary \(verdict.rawValue)">\(escape(headline))</p>\(paragraphs(remarks))</header>
         \(findings.reversed().map(section).joined(separator: "\n"))
         </main></body></html>
 

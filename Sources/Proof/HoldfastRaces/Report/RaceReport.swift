@@ -11,21 +11,25 @@ public struct RaceReport: Sendable, Encodable, CustomStringConvertible {
     public let runs: Int
     /// In so many of them a lease was made to expire.
     public let expiryRuns: Int
+    /// In how many of them each fault has happened, by the names of ``RaceFault``.
+    public let faultRuns: [String: Int]
     /// All interleavings with at most so many switches were run.
     public let switches: Int
     /// How many commands the callers "a" and "b" send when they run alone.
     public let commands: [String: Int]
     /// Sentences about the extent of the search and its gaps.
     public let notes: [String]
+    /// The doubts that remain although the search has passed.
+    public let warnings: [String]
     public let seconds: Double
     let spelling: OptionSpelling
 
     private enum CodingKeys: CodingKey {
-        case verdict, findings, doubt, runs, expiryRuns, switches, commands, notes, seconds
+        case verdict, findings, doubt, runs, expiryRuns, faultRuns, switches, commands, notes, warnings, seconds
     }
 
     init(
-        findings: [RaceFinding], doubt: String?, _ coverage: Coverage, _ baseline: Baseline,
+        findings: [RaceFinding], doubt: String?, _ coverage: Coverage, _ baseline: Baseline, _ options: RaceOptions,
         _ spelling: OptionSpelling, seconds: Double
     ) {
         let failures: [Verdict] = findings.filter { !$0.isAccepted }.map { $0.kind == .stuck ? .unknown : .invalid }
@@ -35,13 +39,16 @@ public struct RaceReport: Sendable, Encodable, CustomStringConvertible {
         self.spelling = spelling
         self.seconds = (seconds * 10).rounded() / 10
         runs = coverage.runs
-        expiryRuns = coverage.expiryRuns
+        expiryRuns = coverage.faultRuns[.expiry] ?? 0
+        faultRuns = Dictionary(uniqueKeysWithValues: coverage.faultRuns.map { ($0.rawValue, $1) })
+        warnings = verdict == .valid ? coverage.warnings(options, spelling) : []
         switches = coverage.switches
         commands = Dictionary(
             uniqueKeysWithValues: Racer.allCases.map { ($0.rawValue, baseline.runs[[$0]]?.commands(of: $0).count ?? 0) }
         )
         let accepted: [String] = findings.filter(\.isAccepted).map {
-            "Accepted: an expired lease leaves a wrong state, in the interleaving \($0.interleaving)."
+            let harm = [.error, .answer].contains($0.kind) ? "changes a caller's result" : "leaves a wrong state"
+            return "Accepted: an expired lease \(harm), in the interleaving \($0.interleaving)."
         }
         let unsteady: String = "The same interleaving ended well a second time, so chance or time plays a part too."
         notes =
@@ -53,6 +60,8 @@ public struct RaceReport: Sendable, Encodable, CustomStringConvertible {
     public var hasPassed: Bool { verdict == .valid }
 
     var failure: RaceFinding? { findings.first { !$0.isAccepted } }
+
+    var remarks: [String] { warnings.map { "Warning: \($0)" } + notes }
 
     package var headline: String {
         let counts: String = "\(commands["a"] ?? 0) and \(commands["b"] ?? 0) commands"
@@ -70,6 +79,6 @@ public struct RaceReport: Sendable, Encodable, CustomStringConvertible {
             }
             lines += failure.advice(spelling)
         }
-        return (lines + notes).joined(separator: "\n").visible
+        return (lines + remarks).joined(separator: "\n").visible
     }
 }

@@ -1,15 +1,23 @@
 import HoldfastChaos
+import HoldfastTerminal
 
 /// Tells the events of a run in two columns.
 enum RaceStory {
     private static let columnWidth: Int = 54
     private static let mostLines: Int = 200
 
-    static func lines(of events: [RunEvent]) -> [RaceFinding.Line] {
+    static func lines(of run: RunRecord) -> [RaceFinding.Line] {
         var lateAnswers: [Racer: String] = [:]
-        let lines: [RaceFinding.Line] = events.map { event in
+        let hasNodes = run.events.contains { $0.answers.keys.contains { $0 > 0 } }
+        let lines: [RaceFinding.Line] = StoryOutline(run).passages.map { events in
+            let event = events[0]
+            guard events.count == 1 else {
+                return RaceFinding.Line(
+                    caller: event.caller.rawValue, text: "(\(events.count.counted("other command")))")
+            }
             var line = RaceFinding.Line(caller: event.caller.rawValue, text: text(of: event), source: event.source)
             line.answer = event.answer.map { abbreviated($0.text, to: 100) }
+            if hasNodes, event.server?.isNode == true { line.answer = answersOfNodes(event.answers) }
             if event.wasBlocked { lateAnswers[event.caller] = exchange(&line.answer, with: "(is blocked)") }
             if case .woke = event.kind { line.answer = lateAnswers.removeValue(forKey: event.caller) }
             if line.answer == line.text { line.answer = nil }
@@ -40,12 +48,49 @@ enum RaceStory {
 
     private static func text(of event: RunEvent) -> String {
         switch event.kind {
-        case .command(let command, _): abbreviated(command.text, to: 260)
+        case .command(let command, _): abbreviated(withoutColumns(command.text), to: 260)
         case .woke: "(goes on)"
         case .fellSilent: "(waits)"
-        case .expired(let keys): "(stands still until \(keys.map(\.name).sorted().joined(separator: ", ")) expires)"
-        case .ended(let error): error.map { "(fails: \($0.beginning(200)))" } ?? "(ends)"
+        case .fault(let fault, let keys, let nodes): "(\(text(of: fault, keys, on: nodes)))"
+        case .ended(let result):
+            result.error.map { "(fails: \($0.beginning(200)))" } ?? result.value.map {
+                "(answers \($0.beginning(100)))"
+            }
+                ?? "(ends)"
         }
+    }
+
+    private static func text(of fault: RaceFault, _ keys: Set<ServerKey>, on nodes: [Int]) -> String {
+        let names = keys.map(\.name).sorted().joined(separator: ", ")
+        let crash = keys.isEmpty ? "crashes" : "crashes, and \(names) expires"
+        return switch fault {
+        case .expiry: "stands still until \(names) expires"
+        case .minority: "from now on nobody reaches \(list(nodes))"
+        case .restart: "\(list(nodes)) restarts empty"
+        case .earlyExpiry: "\(names) expires early on \(list(nodes))"
+        case .crash: crash
+        case .retry: "\(crash); it is called again"
+        case .keyExpiry: "\(names) expires"
+        }
+    }
+
+    /// Such as "OK on nodes 1, 2, 3; nil on nodes 4, 5".
+    private static func answersOfNodes(_ answers: [Int: WireAnswer]) -> String {
+        let groups = Dictionary(grouping: answers.keys.sorted()) { abbreviated(answers[$0]?.text ?? "", to: 40) }
+        let parts = groups.sorted { $0.value[0] < $1.value[0] }.map { "\($0) on \(list($1))" }
+        return parts.isEmpty ? "(reaches no further node)" : parts.joined(separator: "; ")
+    }
+
+    private static func list(_ nodes: [Int]) -> String {
+        (nodes.count == 1 ? "node " : "nodes ") + nodes.map { String($0 + 1) }.joined(separator: ", ")
+    }
+
+    /// An ORM lists every column, which hides the table and the condition.
+    private static func withoutColumns(_ text: String) -> String {
+        let line = text.shortened(to: .max)
+        guard line.hasPrefix("SELECT "), let from = line.firstRange(of: " FROM "), line[..<from.lowerBound].count > 80
+        else { return line }
+        return "SELECT …" + line[from.lowerBound...]
     }
 
     /// Random values and digests are long, and their beginnings tell them apart.

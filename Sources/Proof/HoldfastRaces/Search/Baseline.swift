@@ -4,40 +4,76 @@ struct Baseline: Sendable {
     var runs: [[Racer]: RunRecord] = [:]
     /// The places at which a caller has been seen to wait for something else than a server.
     var silences: Set<CodePlace> = []
+    /// The serial runs in which a Redis key has expired before, between or after the callers.
+    var expiredRuns: [(order: [Racer], run: RunRecord)] = []
+    /// The callers whose answers differ between equal runs, as times and new ids do.
+    var unsteady: Set<Racer> = []
+    /// The verbs of the commands that release a lease.
+    private(set) var releases: Set<String> = []
+    /// Whether each caller takes its leases with a value that the other one does not use.
+    private(set) var hasPrivateOwners: Bool = true
+    /// The verbs of the lock commands that are new in each run, because they have a random owner value.
+    private var freshVerbs: Set<String> = []
+
+    static let orders: [[Racer]] = [[.a, .b], [.b, .a], [.a], [.b], []]
 
     /// The Redis keys with a time to live that a caller sets and removes again. One that it leaves behind is data.
-    var leases: Set<ServerKey> { Set(runs.values.flatMap(\.leases)) }
+    var leases: Set<ServerKey> { Set(Racer.allCases.flatMap { runs[[$0]]?.ledger.released(by: $0) ?? [] }) }
 
-    /// The plans that hold a caller before each command at which it has a lease, and let that expire.
-    var expiries: [Interleaving] {
-        Racer.allCases.flatMap { caller -> [Interleaving] in
-            guard let run = runs[[caller]] else { return [] }
-            return run.expiringKeys.indices.filter { !run.expiringKeys[$0].isDisjoint(with: run.leases) }.map {
-                Interleaving(steps: Array(repeating: caller, count: $0 + 1) + [caller.other], expires: true)
+    mutating func add(_ run: RunRecord, of order: [Racer]) {
+        if let first = order.first, let earlier = runs[[first, first.other]] { compare(run, earlier, for: order) }
+        if let earlier = runs[order] {
+            let texts = Set(earlier.events.compactMap(\.command?.text))
+            let commands = run.events.filter { $0.server == .redisNode }.compactMap(\.command)
+            freshVerbs = Set(commands.map(\.verb)).subtracting(commands.filter { texts.contains($0.text) }.map(\.verb))
+        }
+        runs[order] = run
+        let leases = run.ledger.released(by: .a).union(run.ledger.released(by: .b))
+        releases.formUnion(
+            run.events.filter { !$0.change.removed.isDisjoint(with: leases) }.compactMap(\.command?.verb))
+        let owners = Racer.allCases.map { caller in
+            let acquisitions = run.commands(of: caller).filter {
+                $0.server != .lockNode && !$0.change.created.isDisjoint(with: leases)
             }
+            return Set(acquisitions.flatMap { $0.command?.longValues ?? [] })
         }
+        if !owners[0].isDisjoint(with: owners[1]) { hasPrivateOwners = false }
     }
 
-    /// The serial runs that may explain a run. A caller that has given up may be missing from them.
-    func explanations(of run: RunRecord) -> [(order: [Racer], state: String?)] {
-        let needed: [Racer] = Racer.allCases.filter { run.error(of: $0) == nil || hasDoneItsWork($0, in: run) }
-        let orders: [[Racer]] = [[.a, .b], [.b, .a], [.a], [.b], []]
-        return orders.filter { needed.allSatisfy($0.contains) }.compactMap { order in
-            guard let state = runs[order]?.state, state.error == nil else { return nil }
-            return (order, state.value)
+    /// The leases that a caller has taken in a run. One with a new name is known by its place among the caller's keys.
+    func leases(of caller: Racer, in run: RunRecord) -> Set<ServerKey> {
+        guard let usual = (runs[[caller]] ?? runs[[caller, caller.other]])?.ledger else { return [] }
+        let known = usual.timed[caller] ?? []
+        let released = usual.released(by: caller)
+        let leases = run.ledger.timed[caller, default: []].enumerated().filter { place, key in
+            if usual.named.contains(key) { return released.contains(key) }
+            return place < known.count && released.contains(known[place]) && !run.ledger.named.contains(known[place])
         }
+        return Set(leases.map(\.element))
     }
 
-    func isRight(_ run: RunRecord) -> Bool {
-        guard let state = run.state, state.error == nil else { return false }
-        return explanations(of: run).contains { $0.state == state.value }
+    func leases(in run: RunRecord) -> Set<ServerKey> {
+        leases.union(leases(of: .a, in: run)).union(leases(of: .b, in: run))
+    }
+
+    /// The texts of a run's commands to a Redlock that no later run can send, as they have a long random owner value.
+    func uniqueLockCommands(of run: RunRecord) -> [String] {
+        let leases = leases(in: run)
+        return run.events.filter { $0.server == .redisNode && !$0.isWork(beside: leases) }.compactMap(\.command)
+            .filter { freshVerbs.contains($0.verb) && $0.longValues.contains { $0.count >= 16 } }.map(\.text)
     }
 
     /// Whether the caller wants to repeat a command more often than it does alone, while nobody else has acted.
     func isPolling(_ caller: Racer, with next: WireCommand, after events: [RunEvent]) -> Bool {
-        func isSame(_ event: RunEvent) -> Bool { event.caller == caller && event.command?.signature == next.signature }
-        let count: Int = events.reversed().prefix { $0.caller == caller }.count(where: isSame)
-        return count > 0 && runs.values.allSatisfy { $0.events.count(where: isSame) <= count }
+        let count = events.reversed().prefix { $0.caller == caller }.count { $0.command?.signature == next.signature }
+        guard count > 0 else { return false }
+        let repetitions = runs.values.flatMap { run in
+            let similar = run.commands(of: caller).compactMap(\.command).filter { $0.verb == next.verb }
+            return Dictionary(grouping: similar, by: \.signature)
+        }
+        // A Redis key whose name is new in each run has no equal in the serial runs.
+        let same = repetitions.filter { $0.key == next.signature }
+        return (same.isEmpty ? repetitions : same).allSatisfy { $0.value.count <= count }
     }
 
     /// How long a caller may be silent before the other one goes on. This chooses an order, and never a verdict.
@@ -48,16 +84,7 @@ struct Baseline: Sendable {
         return .milliseconds(1200) + (runs.values.flatMap(\.pauses.values).max() ?? .zero) * 3
     }
 
-    /// A caller that fails only when it releases its lock has not given up. If it counted as absent, the loss of one of
-    /// two equal updates would look right.
-    private func hasDoneItsWork(_ caller: Racer, in run: RunRecord) -> Bool {
-        let leases: Set<ServerKey> = leases
-        func work(in run: RunRecord) -> [[String?]] {
-            run.commands(of: caller)
-                .filter { $0.server != .lockNode && ($0.keys.isEmpty || !$0.keys.isSubset(of: leases)) }
-                .map { [$0.command?.signature, $0.answer?.status] }
-        }
-        let done: [[String?]] = work(in: run)
-        return !done.isEmpty && runs[[caller]].map(work) == done
+    private mutating func compare(_ run: RunRecord, _ earlier: RunRecord, for callers: [Racer]) {
+        unsteady.formUnion(callers.filter { run.result(of: $0)?.value != earlier.result(of: $0)?.value })
     }
 }

@@ -1,12 +1,17 @@
 /// The plan of one run: who takes the first steps. A caller's start is its first step.
 struct Interleaving: Sendable, Equatable {
-    private static let expirySuffix: String = "-expiry"
-
     var steps: [Racer]
-    /// Whether the leases of the first caller expire before the second one starts.
-    var expires: Bool = false
+    var fault: RaceFault?
+    /// How many lock nodes the first caller's last command before the switch reaches; nil for all.
+    var reach: Int?
+    /// After how many steps the fault happens, if that is before the first switch.
+    var moment: Int?
 
-    /// Such as `a3b1` or `b2a1-expiry`.
+    var first: Racer { steps[0] }
+    /// The number of steps before the first switch.
+    var lead: Int { steps.prefix { $0 == first }.count }
+
+    /// Such as `a3b1`, `b2a1-expiry`, `a2b1-reach3-restart` or `a4b1-key-expiry-at2`.
     var name: String {
         var name: String = ""
         var rest: ArraySlice<Racer> = steps[...]
@@ -15,16 +20,25 @@ struct Interleaving: Sendable, Equatable {
             name += "\(caller.rawValue)\(count)"
             rest = rest.dropFirst(count)
         }
-        return name + (expires ? Self.expirySuffix : "")
+        let parts: [String?] = [name, reach.map { "reach\($0)" }, fault?.rawValue, moment.map { "at\($0)" }]
+        return parts.compactMap(\.self).joined(separator: "-")
     }
 }
 
 extension Interleaving {
+    /// The caller takes so many steps, and then the other one starts.
+    init(_ caller: Racer, _ count: Int, fault: RaceFault? = nil, reach: Int? = nil, moment: Int? = nil) {
+        self.init(steps: Array(repeating: caller, count: count) + [caller.other], fault: fault, reach: reach)
+        self.moment = moment
+    }
+
     init?(name: String) {
         steps = name.prefix(200).matches(of: /([ab])([0-9]{1,4})/).flatMap { match in
             Array(repeating: match.1 == "a" ? Racer.a : .b, count: Int(match.2) ?? 0)
         }
-        expires = name.hasSuffix(Self.expirySuffix)
-        guard Set(steps).count == 2, self.name == name else { return nil }
+        fault = name.firstMatch(of: /-([a-z-]+?)(?:-at[0-9]+)?$/).flatMap { RaceFault(rawValue: String($0.1)) }
+        reach = name.firstMatch(of: /-reach([1-9])/).flatMap { Int($0.1) }
+        moment = name.firstMatch(of: /-at([1-9][0-9]{0,3})/).flatMap { Int($0.1) }
+        guard Set(steps).count == 2, self.name == name, moment ?? 0 <= lead else { return nil }
     }
 }

@@ -4,54 +4,83 @@ import HoldfastRuntime
 struct RaceRun {
     enum Plan {
         /// These callers run one after the other.
-        case serial([Racer])
+        case serial([Racer], SerialExpiry? = nil)
         case interleaved(Interleaving)
     }
 
+    /// The expiry of a Redis key while no caller is in the middle of its work on it.
+    struct SerialExpiry {
+        /// The place of the Redis key in ``KeyLedger/named``.
+        let place: Int
+        let endedCallers: Int
+    }
+
+    /// The next step waits so long for the late threads of a round. This chooses an order, and never a verdict.
+    private static let longestRound: Duration = .milliseconds(250)
     /// A server that has not answered for so long is asked whether the request is blocked.
     private static let inspectionInterval: Duration = .milliseconds(5)
 
-    private let plan: Plan
-    private let search: RaceSearch
+    let search: RaceSearch
+    var record: RunRecord
+    var unstarted: [Racer]
+    /// Whether a caller starts only when the other one has ended.
+    var isSerial: Bool
+    var serialExpiry: SerialExpiry?
+    private var interleaving: Interleaving?
     private let locates: Bool
-    private var record: RunRecord
-    private var unstarted: [Racer]
-    /// The keys that did not exist when the caller named them.
-    private var newKeys: Set<ServerKey> = []
+    /// The last round whose late threads did not come.
+    private var abandonedRound: Int?
 
-    private var proxy: Proxy { search.servers.proxy }
-    private var inspector: ServerInspector { search.servers.inspector }
+    var proxy: Proxy { search.servers.proxy }
+    var inspector: ServerInspector { search.servers.inspector }
     private var runtime: any Runtime { search.servers.runtime }
 
     /// - Parameter locates: Whether the source line of each command is recorded.
     init(_ plan: Plan, in search: RaceSearch, locates: Bool) {
-        self.plan = plan
         self.search = search
         self.locates = locates
         switch plan {
-        case .serial(let order):
+        case .serial(let order, let expiry):
+            isSerial = true
+            serialExpiry = expiry
             unstarted = order
             record = RunRecord(schedule: Schedule([]))
         case .interleaved(let interleaving):
+            isSerial = false
+            self.interleaving = interleaving
             unstarted = Racer.allCases
             record = RunRecord(schedule: Schedule(interleaving.steps))
         }
     }
 
     mutating func run() async throws -> RunRecord {
+        // An earlier search may have been cancelled in the middle of a fault.
+        try await inspector.restoreNodes()
         if let error = try await perform(.setup).error { throw RaceError("setup has failed: \(error)") }
         let ended: Result<Bool, any Error> = await withTaskGroup(of: Void.self) { callers in
             let ended: Result<Bool, any Error>
             do { ended = .success(try await takeSteps(&callers)) } catch { ended = .failure(error) }
-            record.events = await proxy.change { $0.finishRun() }
+            record.timeouts = proxy.traffic.timeouts
+            record.events = proxy.traffic.events
+            let outdated = search.baseline.uniqueLockCommands(of: record)
+            record.events = await proxy.change { traffic in
+                traffic.outdated.formUnion(outdated)
+                return traffic.finishRun()
+            }
             callers.cancelAll()
             return ended
         }
-        let expiring = Set(record.expiringKeys.joined())
-        record.leases = expiring.subtracting(try await inspector.expiries(of: expiring).keys)
-        if try ended.get() { record.state = try await perform(.observe) }
+        try await inspector.restoreNodes()
+        try await expireSerially(after: record.events)
+        let copies = try await inspector.copies(of: record.ledger.named)
+        record.ledger.finish(with: copies, nodeCount: search.servers.nodeCount)
+        if try ended.get() {
+            await proxy.change { $0.observation = Observation() }
+            record.state = try await perform(.observe)
+            record.observation = await proxy.change { $0.observation.take() } ?? Observation()
+        }
         // A caller that has failed may have left its lock taken.
-        try await inspector.expire(search.baseline.leases)
+        try await inspector.expire(search.baseline.leases(in: record))
         return record
     }
 
@@ -71,29 +100,51 @@ struct RaceRun {
     /// - Returns: Whether all callers have ended in time.
     private mutating func takeSteps(_ callers: inout TaskGroup<Void>) async throws -> Bool {
         let deadline: Instant = runtime.now.advanced(by: search.options.timeout)
+        var fault = interleaving?.fault
+        var sent: (event: Int, before: KeyCopies)?
         while let traffic = try await settle(until: deadline) {
-            if case .serial(let order) = plan, order.count == 1, unstarted.isEmpty { try await noteExpiries(traffic) }
+            if let sent = sent.take() {
+                try await noteChange(of: sent.event, since: sent.before, in: traffic)
+                continue
+            }
+            let step = record.schedule.taken.count
+            if let interleaving, step == interleaving.moment ?? interleaving.lead, let due = fault.take() {
+                try await inject(due, into: interleaving.first, until: deadline)
+                continue
+            }
             guard let caller = choose(in: traffic) else { return true }
-            let starts: Bool = unstarted.contains(caller)
-            if starts, case .interleaved(let interleaving) = plan, interleaving.expires, unstarted.count == 1 {
-                let keys: [ServerKey] = try await inspector.expire(search.baseline.runs[[caller.other]]?.leases ?? [])
-                await proxy.change { $0.events.append(RunEvent(caller.other, .expired(keys))) }
+            if unstarted.contains(caller) {
+                await start(caller, in: &callers)
+                continue
             }
-            let source: String? = locates && !starts ? await search.subject.source(of: caller) : nil
-            await proxy.change { if starts || $0.active.contains(caller) { $0.step(caller, source: source) } }
-            guard starts else { continue }
-            unstarted.removeAll { $0 == caller }
-            callers.addTask { [proxy, subject = search.subject] in
-                let error: String? = await subject.perform(RacePart(caller)).error
-                await proxy.change { $0.end(caller, error: error) }
+            let keys = traffic.nextCommand(of: caller)?.keys ?? []
+            record.ledger.name(keys)
+            try await expireSerially(after: traffic.events)
+            let before = try await inspector.copies(of: keys)
+            let source = locates ? await search.subject.source(of: caller) : nil
+            let reach = step + 1 == interleaving?.lead ? interleaving?.reach : nil
+            record.eventOfStep[step] = await proxy.change { traffic in
+                guard traffic.active.contains(caller), traffic.canStep(caller) else { return nil }
+                traffic.step(caller, source: source, reach: reach)
+                return traffic.events.last?.keys == keys ? traffic.events.count - 1 : nil
             }
+            sent = keys.isEmpty ? nil : record.eventOfStep[step].map { ($0, before) }
         }
         return false
     }
 
+    private mutating func start(_ caller: Racer, in callers: inout TaskGroup<Void>) async {
+        unstarted.removeAll { $0 == caller }
+        await proxy.change { $0.step(caller, source: nil) }
+        callers.addTask { [proxy, subject = search.subject] in
+            let result = await subject.perform(RacePart(caller))
+            await proxy.change { $0.end(caller, with: result) }
+        }
+    }
+
     private func ready(in traffic: Traffic) -> [Racer] {
         let running: [Racer] = Racer.allCases.filter { traffic.active.contains($0) && traffic.canStep($0) }
-        guard case .serial = plan else { return running + unstarted }
+        guard isSerial else { return running + unstarted }
         return traffic.active.isEmpty ? Array(unstarted.prefix(1)) : running
     }
 
@@ -109,7 +160,7 @@ struct RaceRun {
 
     /// Waits until no caller and no server works, and until a caller can take a step or all have ended.
     /// - Returns: Nil at the deadline.
-    private mutating func settle(until deadline: Instant) async throws -> Traffic? {
+    mutating func settle(until deadline: Instant) async throws -> Traffic? {
         var blocked: Set<Int> = []
         var lastBusy: Instant = runtime.now
         var inspection: Instant = lastBusy.advanced(by: Self.inspectionInterval)
@@ -134,6 +185,11 @@ struct RaceRun {
                 }
                 lastBusy = runtime.now
                 wakeUp = inspection
+            } else if traffic.isCutting {
+                lastBusy = runtime.now
+            } else if let round = traffic.incompleteRound(of: search.servers.nodeCount), round != abandonedRound {
+                wakeUp = lastBusy.advanced(by: Self.longestRound)
+                if runtime.now >= wakeUp { abandonedRound = round }
             } else if let working, ready(in: traffic).contains(working.other) {
                 let place: CodePlace = place(of: working, in: traffic)
                 wakeUp = lastBusy.advanced(by: search.baseline.longestSilence(at: place))
@@ -173,14 +229,29 @@ struct RaceRun {
         }
     }
 
-    /// Only keys that the caller has created can be its leases. One that it finds and deletes is data.
-    private mutating func noteExpiries(_ traffic: Traffic) async throws {
-        let named: Set<ServerKey> = traffic.events.last { $0.command != nil }?.keys ?? []
-        let expiring: [ServerKey] = try await inspector.expiries(of: named.intersection(newKeys))
-            .filter(\.value).map(\.key)
-        record.expiringKeys.append((record.expiringKeys.last ?? []).subtracting(named).union(expiring))
-        let next: Set<ServerKey> = traffic.turn.flatMap { traffic.nextCommand(of: $0) }?.keys ?? []
-        let existing: [ServerKey: Bool] = try await inspector.expiries(of: next)
-        newKeys.formUnion(next.subtracting(existing.keys))
+    private mutating func noteChange(of place: Int, since before: KeyCopies, in traffic: Traffic) async throws {
+        let event = traffic.events[place]
+        guard let command = event.command else { return }
+        let after = command.isRead ? before : try await inspector.copies(of: event.keys)
+        let change = record.ledger.apply(event, before: before, after: after)
+        let baseline = search.baseline
+        let taken = baseline.leases(of: event.caller, in: record).intersection(change.changed).filter { key in
+            let granted = (after[key]?.count ?? 0) - (before[key]?.count ?? 0)
+            return key.server == .redis || key.server.isNode && 2 * granted > search.servers.nodeCount
+        }
+        // The last argument of Holdfast's scripts is the node's run id, which both callers send.
+        let owner =
+            event.server == .lockNode
+            ? command.longValues.filter { !command.text.hasSuffix($0) }
+            : baseline.hasPrivateOwners ? command.longValues : []
+        await proxy.change { [releases = baseline.releases] traffic in
+            traffic.events[place].change = change
+            traffic.renewals.releases = releases
+            for key in taken { traffic.renewals.held[event.caller, default: [:]][key] = owner }
+            for key in event.keys where releases.contains(command.verb) {
+                traffic.renewals.held[event.caller]?[key] = nil
+            }
+            traffic.passRenewals()
+        }
     }
 }

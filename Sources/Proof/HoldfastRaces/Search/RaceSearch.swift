@@ -2,8 +2,8 @@ import HoldfastRuntime
 
 /// Searches the interleavings of two callers for one that ends otherwise than they do one after the other.
 ///
-/// It holds each caller before each of its commands while the other one runs, and does that again with leases that
-/// expire. Then it adds one switch after the other, as far as its time lasts. The first finding ends it.
+/// It holds each caller before each of its commands while the other one runs, and does that again with each
+/// fault. Then it adds one switch after the other, as far as its time lasts. The first finding ends it.
 struct RaceSearch {
     /// The runs with one switch take time in the square of this number.
     private static let mostCommands: Int = 300
@@ -18,6 +18,8 @@ struct RaceSearch {
     private(set) var baseline: Baseline = .init()
     private var coverage: Coverage = .init()
     private var findings: [RaceFinding] = []
+    /// A wrong state says more than an error, so an error is reported when the runs of its kind have found none.
+    private var deferred: RaceFinding?
 
     private init(subject: any RaceSubject, servers: RaceServers, options: RaceOptions) {
         self.subject = subject
@@ -31,20 +33,26 @@ struct RaceSearch {
         try options.validate()
         guard await servers.searches.waitUnlessCancelled() else { throw CancellationError() }
         defer { servers.searches.signal() }
-        await servers.proxy.change { $0.refusal = nil }
+        await servers.proxy.change { traffic in
+            traffic.refusal = nil
+            traffic.outdated = []
+        }
         let began: Instant = servers.runtime.now
         var search = RaceSearch(subject: subject, servers: servers, options: options)
+        search.coverage.faults = try options.faults(on: servers.nodeCount)
         var doubt: String?
         do {
             try await search.learn()
             try await search.explore(until: began.advanced(by: options.budget))
+            if !search.isOver { try search.coverage.requireEvidence(search.baseline, options, subject.spelling) }
         } catch let error as RaceError { doubt = error.description }
         return RaceReport(
-            findings: search.findings, doubt: doubt, search.coverage, search.baseline, subject.spelling,
+            findings: search.findings, doubt: doubt, search.coverage, search.baseline, options, subject.spelling,
             seconds: began.duration(to: servers.runtime.now).seconds)
     }
 
     private var isOver: Bool { findings.contains { !$0.isAccepted } }
+    private var planner: Planner { Planner(baseline: baseline, nodeCount: servers.nodeCount) }
 
     private func make(_ plan: RaceRun.Plan, locates: Bool = false) async throws -> RunRecord {
         var run = RaceRun(plan, in: self, locates: locates)
@@ -54,17 +62,34 @@ struct RaceSearch {
     // MARK: - The serial runs
 
     private mutating func learn() async throws {
-        // In the first run clients connect and load their scripts, so only its state counts.
-        let first: RunRecord = try await makeSerial([.a, .b])
-        for order in [[Racer.b, .a], [.a, .b], [.a], [.b], []] {
-            let run: RunRecord = try await makeSerial(order)
-            if order == [.a, .b], run.state != first.state {
-                throw RaceError(
-                    "the same serial order gave two states: \(first.state?.value ?? "nothing") and then "
-                        + "\(run.state?.value ?? "nothing"). Let setup reset all data, and let observe return plain "
-                        + "values without times and random ids")
-            }
-            baseline.runs[order] = run
+        // In the first run clients connect and load their scripts, so the third one replaces it.
+        for order in [[Racer.a, .b], [.b, .a], [.a, .b], [.a], [.b], []] { try await learn(order) }
+        for run in baseline.runs.values { coverage.evidence.add(run, baseline) }
+        guard coverage.faults.contains(.keyExpiry) else { return }
+        for (order, expiry) in planner.serialExpiries {
+            let run = try await make(.serial(order, expiry))
+            baseline.expiredRuns.append((order, run))
+        }
+    }
+
+    private mutating func learn(_ order: [Racer]) async throws {
+        let run = try await makeSerial(order)
+        if let first = baseline.runs[order], run.state != first.state {
+            throw RaceError(
+                "the same serial order gave two states: \(first.state?.value ?? "nothing") and then "
+                    + "\(run.state?.value ?? "nothing"). Let setup reset all data, and let observe return plain "
+                    + "values without times and random ids")
+        }
+        baseline.add(run, of: order)
+    }
+
+    /// A client that stays broken after a fault would fail in all later runs, and those would prove nothing.
+    private mutating func requireRecovery(from fault: RaceFault) async throws {
+        guard fault.isCrash || fault == .minority || fault == .restart else { return }
+        do { try await learn([.a, .b]) } catch let error as RaceError {
+            throw RaceError(
+                "the callers no longer work after \(fault.clause). Let them connect in each call, or use a pool that "
+                    + "replaces closed connections: \(error)")
         }
     }
 
@@ -100,27 +125,32 @@ struct RaceSearch {
         if let only = options.only.flatMap(Interleaving.init(name:)) {
             coverage.isReplay = true
             _ = try await judge(only)
-            return
+            return reportDeferred()
         }
         var open: [Interleaving] = []
         var persistent: [Interleaving] = []
-        for plan in singleSwitches where !isOver {
+        for plan in planner.singleSwitches where !isOver {
             let run: RunRecord = try await judge(plan)
             open += run.schedule.branches.map { Interleaving(steps: $0) }
             if let steps = run.stepsUntilPolling, let poller = steps.last {
                 persistent.append(Interleaving(steps: steps + Array(repeating: poller, count: Self.furtherPolls)))
             }
         }
+        try await judgeAll(planner.splitVotes)
         if isOver { return }
-        try coverage.requireOverlap()
+        try coverage.requireOverlap(baseline)
         coverage.switches = 1
-        for plan in baseline.expiries where findings.isEmpty { _ = try await judge(plan) }
+        for fault in coverage.faults where !isOver {
+            try await judgeAll(planner.plans(for: fault))
+            if !isOver { try await requireRecovery(from: fault) }
+        }
         open += persistent
         while !open.isEmpty, !isOver {
             var next: [Interleaving] = []
             for plan in open {
                 guard servers.runtime.now < end, next.count < Self.mostPlans, !isOver else { return }
                 let run: RunRecord = try await judge(plan)
+                reportDeferred()
                 if !persistent.contains(plan) { next += run.schedule.branches.map { Interleaving(steps: $0) } }
             }
             coverage.switches += 1
@@ -129,23 +159,63 @@ struct RaceSearch {
         coverage.isExhaustive = !isOver
     }
 
-    private var singleSwitches: [Interleaving] {
-        Racer.allCases.flatMap { caller -> [Interleaving] in
-            let steps: [Racer] = baseline.runs[[caller]]?.schedule.taken ?? []
-            return steps.indices.dropFirst().map { Interleaving(steps: steps[..<$0] + [caller.other]) }
+    /// Makes these runs until one of them has a finding.
+    private mutating func judgeAll(_ plans: [Interleaving]) async throws {
+        let known = findings.count
+        var open = plans
+        while !open.isEmpty, findings.count == known, !isOver {
+            let plan = open.removeFirst()
+            let run = try await judge(plan)
+            open = planner.switchesBack(after: run, of: plan) + open
         }
+        if findings.count > known { deferred = nil }
+        reportDeferred()
+    }
+
+    private mutating func reportDeferred() {
+        if let finding = deferred.take(), !isOver { findings.append(finding) }
     }
 
     private mutating func judge(_ plan: Interleaving) async throws -> RunRecord {
         let run: RunRecord = try await make(.interleaved(plan))
         baseline.silences.formUnion(run.silences)
-        coverage.add(run, of: plan)
-        if baseline.isRight(run) { return run }
-        // The repetition collects the source lines. A wrong state that does not come again was wrong all the same.
-        let again: RunRecord = run.state == nil ? run : try await make(.interleaved(plan), locates: true)
-        let repeats: Bool = again.state != nil && !baseline.isRight(again)
-        if !repeats, run.state != nil { coverage.hasUnrepeatableFinding = true }
-        findings.append(RaceFinding(repeats ? again : run, of: plan, baseline, acceptsExpiry: options.acceptsExpiry))
+        coverage.add(run, of: plan, baseline)
+        let judge = RunJudge(run: run, baseline: baseline)
+        guard let flaw = judge.flaw else { return run }
+        // The clients of a Redlock are meant to give up on a slow node.
+        if run.timeouts.contains(where: { !$0.isNode }) {
+            coverage.spoiledRun = coverage.spoiledRun ?? plan
+        } else if !options.namesRefusals, !judge.isEvident(flaw) {
+            suspect(flaw, in: run, of: plan)
+        } else if deferred == nil || !flaw.concernsResults {
+            try await report(flaw, in: run, of: plan)
+        }
         return run
+    }
+
+    private mutating func suspect(_ flaw: RunJudge.Flaw, in run: RunRecord, of plan: Interleaving) {
+        if options.acceptsExpiry, run.fault?.isLeaseExpiry == true { return }
+        let type: String? = if case .failure(let caller) = flaw { run.result(of: caller)?.errorType } else { nil }
+        guard coverage.suspicions[type] == nil else { return }
+        coverage.suspicions[type] = "No serial order ends as \(plan.name) does: \(flaw.outcome(of: run) ?? "")."
+    }
+
+    private mutating func report(_ flaw: RunJudge.Flaw, in run: RunRecord, of plan: Interleaving) async throws {
+        var judge = RunJudge(run: run, baseline: baseline)
+        if flaw == .answers {
+            // An answer with the time of day may have been the same in all serial runs so far.
+            try await learn([.a, .b])
+            guard RunJudge(run: run, baseline: baseline).flaw == flaw else { return }
+        }
+        if run.state != nil {
+            // The repetition collects the source lines. A flaw that does not come again was one all the same.
+            let again = RunJudge(run: try await make(.interleaved(plan), locates: true), baseline: baseline)
+            if again.flaw == flaw { judge = again } else { coverage.hasUnrepeatableFinding = true }
+            if let fault = run.fault, Racer.allCases.contains(where: { run.error(of: $0) != nil }) {
+                try await requireRecovery(from: fault)
+            }
+        }
+        let finding = RaceFinding(flaw, by: judge, of: plan, acceptsExpiry: options.acceptsExpiry)
+        if flaw.concernsResults { deferred = finding } else { findings.append(finding) }
     }
 }

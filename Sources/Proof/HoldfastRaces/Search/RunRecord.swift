@@ -1,38 +1,3 @@
-/// Something that a caller has done or met in a run.
-struct RunEvent: Sendable {
-    enum Kind: Sendable {
-        case command(WireCommand, ServerRole)
-        /// It gets a reply or a message that came while the other caller ran.
-        case woke
-        /// It waits for something that the proxy does not see.
-        case fellSilent
-        case expired([ServerKey])
-        case ended(error: String?)
-    }
-
-    let caller: Racer
-    let kind: Kind
-    let source: String?
-    var answer: WireAnswer?
-    /// Whether the server has made the command wait for another client.
-    var wasBlocked: Bool = false
-
-    init(_ caller: Racer, _ kind: Kind, source: String? = nil) {
-        self.caller = caller
-        self.kind = kind
-        self.source = source
-    }
-
-    var command: WireCommand? { if case .command(let command, _) = kind { command } else { nil } }
-    var server: ServerRole? { if case .command(_, let server) = kind { server } else { nil } }
-    var error: String? { if case .ended(let error) = kind { error } else { nil } }
-
-    var keys: Set<ServerKey> {
-        guard case .command(let command, let server) = kind else { return [] }
-        return Set(command.keys.map { ServerKey(server: server, key: $0) })
-    }
-}
-
 /// A place in a caller's code, known by the command before it.
 struct CodePlace: Sendable, Hashable {
     let caller: Racer
@@ -52,14 +17,46 @@ struct RunRecord: Sendable {
     var silences: Set<CodePlace> = []
     /// The steps until a polling caller first had to give way.
     var stepsUntilPolling: [Racer]?
-    /// In a run of one caller: the keys with a time to live after each step.
-    var expiringKeys: [Set<ServerKey>] = []
-    /// Those of them that were gone at the end.
-    var leases: Set<ServerKey> = []
+    /// The place in `events` of each step's command, by the number of steps before it.
+    var eventOfStep: [Int: Int] = [:]
+    var ledger: KeyLedger = .init()
+    /// What `observe` has asked the servers.
+    var observation: Observation = .init()
+    /// The fault that has really happened. A planned one may have found nothing to strike.
+    var fault: RaceFault?
+    /// The servers for which a client has stopped waiting while its command was held.
+    var timeouts: Set<ServerRole> = []
 
     func commands(of caller: Racer) -> [RunEvent] { events.filter { $0.caller == caller && $0.command != nil } }
 
-    func error(of caller: Racer) -> String? { events.first { $0.caller == caller && $0.error != nil }?.error }
+    func command(ofStep step: Int) -> RunEvent? { eventOfStep[step].flatMap { events.dropFirst($0).first } }
+
+    /// Nil if the caller has not run, has crashed or has not ended.
+    func result(of caller: Racer) -> PartResult? { events.last { $0.caller == caller && $0.result != nil }?.result }
+
+    func error(of caller: Racer) -> String? { result(of: caller)?.error }
+
+    /// The caller's commands but those whose transaction has not committed.
+    func committed(by caller: Racer) -> [RunEvent] {
+        var open: [Int?: [RunEvent]] = [:]
+        var committed: [RunEvent] = []
+        for event in commands(of: caller) {
+            switch event.answer?.transaction {
+            case .open?, nil: open[event.connection, default: []].append(event)
+            case .rolledBack?: open[event.connection] = nil
+            case .committed?: committed += (open.removeValue(forKey: event.connection) ?? []) + [event]
+            }
+        }
+        return committed
+    }
+
+    /// The data and locks that one caller has written and the other one has named.
+    var conflicts: Set<Datum> {
+        Racer.allCases.reduce(into: []) { found, caller in
+            let written = Set(commands(of: caller).flatMap(\.written))
+            found.formUnion(written.intersection(commands(of: caller.other).flatMap(\.data)))
+        }
+    }
 
     /// Whether a command of one caller has come between two of the other.
     var isInterleaved: Bool {

@@ -16,7 +16,8 @@ public struct RaceServers: Sendable {
     public private(set) var shared: RaceAddresses = .init()
     private(set) var ofCallers: [Racer: RaceAddresses] = [:]
     let proxy: Proxy = .init()
-    let inspector: ServerInspector
+    private var upstreams: [Upstream] = []
+    private(set) var inspector: ServerInspector = .init([])
     let runtime: any Runtime = LiveRuntime()
     /// The proxy serves one search at a time.
     let searches: AsyncSemaphore = .init(permits: 1)
@@ -45,27 +46,69 @@ public struct RaceServers: Sendable {
         }
     }
 
+    /// Runs `body` with so many lock nodes for Holdfast, and as many for another library's Redlock.
+    /// - Parameter lockNodes: 1 to 9. From three on, the search also injects the faults of nodes.
+    public static func with<Value>(
+        lockNodes: Int, testRedis: String? = nil, testPostgres: String? = nil,
+        _ body: (RaceServers) async throws -> Value
+    ) async throws -> Value {
+        try await with(testRedis: testRedis, testPostgres: testPostgres) { try await $0.withNodes(lockNodes, body) }
+    }
+
+    /// The application's Redis and PostgreSQL keep their addresses. The store is new, as it belongs to its lock nodes.
+    package func withNodes<Value>(_ count: Int, _ body: (RaceServers) async throws -> Value) async throws -> Value {
+        guard (1...9).contains(count) else { throw RaceError("the number of lock nodes must be 1 to 9") }
+        return try await withTemporaryCluster(nodes: 2 * count, nodeFsync: .never, storeFsync: .never) { own in
+            _ = try await LockCluster.initialize(try LockClusterConfiguration(urls: Array(own.nodeURLs.prefix(count))))
+            let nodes = try own.nodeURLs.enumerated().map { place, url in
+                try Upstream(place < count ? .lockNode : .redisNode, node: place % count, url: url)
+            }
+            return try await using(nodes + [try Upstream(.store, url: own.storeURLs[0])], body)
+        }
+    }
+
+    var nodeCount: Int { shared.lockNodes.count }
+
     private static func serve<Value>(
         _ upstreams: [Upstream], _ body: (RaceServers) async throws -> Value
     ) async throws -> Value {
-        var servers = RaceServers(inspector: ServerInspector(upstreams))
+        let servers = RaceServers()
+        let result: Result<Value, any Error>
+        do { result = .success(try await servers.using(upstreams, body)) } catch { result = .failure(error) }
+        await servers.proxy.close()
+        return try result.get()
+    }
+
+    /// Runs `body` with these servers in the place of those that have the same roles.
+    private func using<Value>(_ new: [Upstream], _ body: (RaceServers) async throws -> Value) async throws -> Value {
+        var servers = self
+        let roles = Set(new.map(\.role))
+        servers.upstreams = upstreams.filter { !roles.contains($0.role) } + new
+        servers.inspector = ServerInspector(servers.upstreams)
         let result: Result<Value, any Error>
         do {
-            for upstream in upstreams { try await servers.add(upstream) }
+            for role in roles { try await servers.connect(role) }
             result = .success(try await body(servers))
         } catch { result = .failure(error) }
-        await servers.proxy.close()
         await servers.inspector.close()
         return try result.get()
     }
 
-    private mutating func add(_ server: Upstream) async throws {
-        try await inspector.check(server.role)
-        shared.urls[server.role] = server.url(through: try await proxy.listen(for: nil, to: server))
+    private mutating func connect(_ role: ServerRole) async throws {
+        try await inspector.check(role)
+        shared.urls[role] = try await listen(for: nil, to: role)
         for caller in Racer.allCases {
-            let port: Int? = try await proxy.listen(for: caller, to: server)
-            ofCallers[caller, default: RaceAddresses()].urls[server.role] = server.url(through: port)
+            let urls = try await listen(for: caller, to: role)
+            ofCallers[caller, default: RaceAddresses()].urls[role] = urls
         }
+    }
+
+    private func listen(for caller: Racer?, to role: ServerRole) async throws -> [String] {
+        var urls: [String] = []
+        for server in upstreams where server.role == role {
+            if let url = server.url(through: try await proxy.listen(for: caller, to: server)) { urls.append(url) }
+        }
+        return urls
     }
 
     func addresses(for part: RacePart) -> RaceAddresses { part.caller.flatMap { ofCallers[$0] } ?? shared }

@@ -6,17 +6,23 @@ enum ServerRole: Sendable, Hashable {
     /// Holdfast has servers of its own, so that an application may empty its Redis.
     case lockNode
     case store
+    /// The nodes for the application's own Redlock.
+    case redisNode
+
+    var isNode: Bool { self == .lockNode || self == .redisNode }
 }
 
 /// A server behind the proxy.
 struct Upstream: Sendable {
     let role: ServerRole
+    /// Its place among the servers of its role.
+    let node: Int
     let url: String
     let host: String
     let port: Int
     private let parts: URLComponents
 
-    init(_ role: ServerRole, url: String) throws(RaceError) {
+    init(_ role: ServerRole, node: Int = 0, url: String) throws(RaceError) {
         let isPostgres: Bool = role == .postgres
         let name: String = isPostgres ? "PostgreSQL" : "Redis"
         let schemes: [String] = isPostgres ? ["postgresql", "postgres"] : ["redis"]
@@ -37,6 +43,7 @@ struct Upstream: Sendable {
                     + "hosts, Sentinel or Redis Cluster")
         }
         self.role = role
+        self.node = node
         self.url = url
         self.host = host.trimmingCharacters(in: ["[", "]"])
     }

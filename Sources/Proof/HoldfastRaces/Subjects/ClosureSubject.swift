@@ -2,7 +2,7 @@ extension RaceServers {
     /// Searches for an interleaving of two callers' commands that ends in a state that no serial order has.
     ///
     /// Each closure runs many times, and must connect to the addresses that it gets. A closure that does not end within
-    /// the timeout is cancelled. A caller that throws and has changed nothing is no race.
+    /// the timeout is cancelled. An error that no serial order has is only a warning, unless it is a deadlock.
     /// - Parameters:
     ///   - setup: Resets all data before each run.
     ///   - observe: Returns the state to compare, or throws if a rule is broken.
@@ -13,16 +13,43 @@ extension RaceServers {
         setup: @escaping @Sendable (RaceAddresses) async throws -> Void,
         observe: @escaping @Sendable (RaceAddresses) async throws -> State, options: RaceOptions = RaceOptions()
     ) async throws -> RaceReport {
+        try await search(a, b, setup: setup, observe: observe, refusals: { _ in false }, options: options)
+    }
+
+    /// Also judges what the callers throw and return. Their answers are compared by their descriptions.
+    /// - Parameter refusals: Whether a caller may refuse its work with this error. Any other error that no serial order
+    ///   has is a finding.
+    public func race<Answer, State: Equatable & Sendable>(
+        _ a: @escaping @Sendable (RaceAddresses) async throws -> Answer,
+        _ b: @escaping @Sendable (RaceAddresses) async throws -> Answer,
+        setup: @escaping @Sendable (RaceAddresses) async throws -> Void,
+        observe: @escaping @Sendable (RaceAddresses) async throws -> State,
+        refusals: @escaping @Sendable (any Error) -> Bool, options: RaceOptions = RaceOptions()
+    ) async throws -> RaceReport {
+        var options = options
+        options.namesRefusals = true
+        return try await search(a, b, setup: setup, observe: observe, refusals: refusals, options: options)
+    }
+
+    private func search<Answer, State: Equatable & Sendable>(
+        _ a: @escaping @Sendable (RaceAddresses) async throws -> Answer,
+        _ b: @escaping @Sendable (RaceAddresses) async throws -> Answer,
+        setup: @escaping @Sendable (RaceAddresses) async throws -> Void,
+        observe: @escaping @Sendable (RaceAddresses) async throws -> State,
+        refusals: @escaping @Sendable (any Error) -> Bool, options: RaceOptions
+    ) async throws -> RaceReport {
         let states = StateTexts<State>()
-        let subject = ClosureSubject { part in
+        let subject = ClosureSubject(isRefusal: refusals) { part in
             let addresses: RaceAddresses = self.addresses(for: part)
             switch part {
-            case .setup: try await setup(addresses)
-            case .a: try await a(addresses)
-            case .b: try await b(addresses)
+            case .setup:
+                try await setup(addresses)
+                return nil
+            case .a, .b:
+                let answer = try await (part == .a ? a : b)(addresses)
+                return answer is Void ? nil : String(describing: answer)
             case .observe: return await states.text(of: try await observe(addresses))
             }
-            return nil
         }
         return try await RaceSearch.run(subject, on: self, options)
     }
@@ -30,10 +57,25 @@ extension RaceServers {
 
 private struct ClosureSubject: RaceSubject {
     let spelling: OptionSpelling = .swift
+    let running: RunningParts = .init()
+    let isRefusal: @Sendable (any Error) -> Bool
     let body: @Sendable (RacePart) async throws -> String?
 
     func perform(_ part: RacePart) async -> PartResult {
-        do { return PartResult(value: try await body(part)) } catch { return PartResult(error: "\(error)") }
+        await running.run(part) {
+            do { return PartResult(value: try await body(part)) } catch {
+                return PartResult(error: "\(error)", errorType: Self.type(of: error), isRefusal: isRefusal(error))
+            }
+        }
+    }
+
+    func crash(_ caller: Racer) { running.cancel(caller) }
+
+    /// Each case of an enum counts as a type.
+    private static func type(of error: any Error) -> String {
+        let mirror = Mirror(reflecting: error)
+        guard mirror.displayStyle == .enum else { return "\(mirror.subjectType)" }
+        return "\(mirror.subjectType).\(mirror.children.first?.label ?? "\(error)")"
     }
 }
 

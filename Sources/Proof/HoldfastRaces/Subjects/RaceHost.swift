@@ -6,18 +6,23 @@ import Synchronization
 
 /// Searches the races of functions in the parent process, which is Python's fixture. Both send lines of JSON.
 ///
-/// The host first tells the `environments`. For each `search` it then asks the parent to `perform` or `locate` parts,
-/// gets a `result` with the same `id` for each, and ends with a `report` or an `error`. It ends with its input.
+/// The host tells the `environments` at first, and for each number of `nodes` that it is asked to start. For each
+/// `search` it asks the parent to `perform`, `locate` or `crash` parts, gets a `result` with the same `id` for each,
+/// and ends with a `report` or an `error`. It ends with its input.
 package final class RaceHost: RaceSubject {
     private struct Search: Decodable {
         let budget: Double
         let timeout: Double
         let acceptsExpiry: Bool
         let only: String?
+        let faults: [String]?
+        let namesRefusals: Bool?
+        let nodes: Int?
     }
 
     private struct Incoming: Decodable {
         let search: Search?
+        let nodes: Int?
         let id: Int?
         let result: PartResult?
     }
@@ -27,6 +32,7 @@ package final class RaceHost: RaceSubject {
         var id: Int?
         var perform: RacePart?
         var locate: Racer?
+        var crash: Racer?
         var report: RaceReport?
         var text: String?
         var page: String?
@@ -34,6 +40,7 @@ package final class RaceHost: RaceSubject {
     }
 
     private struct State {
+        var serversByNodes: [Int?: RaceServers] = [:]
         var questionCount: Int = 0
         var waiting: [Int: OneShot<PartResult>] = [:]
     }
@@ -45,10 +52,7 @@ package final class RaceHost: RaceSubject {
     package init(_ servers: RaceServers) { self.servers = servers }
 
     package func run() async throws {
-        let environments: [(String, [String: String])] = [RacePart.setup, .a, .b].map {
-            ($0.rawValue, servers.addresses(for: $0).environment)
-        }
-        send(Outgoing(environments: Dictionary(uniqueKeysWithValues: environments)))
+        announce(servers)
         let input = try StandardInput()
         var splitter = LineSplitter(limit: 64 << 20)
         try await withThrowingDiscardingTaskGroup { searches in
@@ -56,6 +60,7 @@ package final class RaceHost: RaceSubject {
                 for line in try splitter.feed(bytes) {
                     let message = try JSONDecoder().decode(Incoming.self, from: Data(line))
                     if let search = message.search { searches.addTask { await self.answer(search) } }
+                    if let count = message.nodes { searches.addTask { await self.keepNodes(count) } }
                     guard let id = message.id, let result = message.result else { continue }
                     state.withLock { $0.waiting[id] }?.resolve(result)
                 }
@@ -68,10 +73,31 @@ package final class RaceHost: RaceSubject {
 
     func source(of caller: Racer) async -> String? { await ask(Outgoing(locate: caller)).value }
 
+    func crash(_ caller: Racer) async { _ = await ask(Outgoing(crash: caller)) }
+
+    private func announce(_ servers: RaceServers) {
+        let environments = [RacePart.setup, .a, .b].map { ($0.rawValue, servers.addresses(for: $0).environment) }
+        send(Outgoing(environments: Dictionary(uniqueKeysWithValues: environments)))
+    }
+
+    /// Starts lock nodes, and keeps them until the task is cancelled.
+    private func keepNodes(_ count: Int) async {
+        do {
+            try await servers.withNodes(count) { servers in
+                state.withLock { $0.serversByNodes[count] = servers }
+                announce(servers)
+                let end = OneShot<Void>()
+                await end.value { end.resolve(()) }
+            }
+        } catch { send(Outgoing(error: "\(error)")) }
+    }
+
     private func answer(_ search: Search) async {
         do {
             let options = try RaceOptions(
-                budget: search.budget, timeout: search.timeout, acceptsExpiry: search.acceptsExpiry, only: search.only)
+                budget: search.budget, timeout: search.timeout, acceptsExpiry: search.acceptsExpiry, only: search.only,
+                faults: search.faults, namesRefusals: search.namesRefusals == true)
+            let servers = state.withLock { $0.serversByNodes[search.nodes] } ?? servers
             let report: RaceReport = try await RaceSearch.run(self, on: servers, options)
             send(Outgoing(report: report, text: report.description, page: report.html))
         } catch { send(Outgoing(error: "\(error)")) }

@@ -7,10 +7,18 @@ protocol RaceSubject: Sendable {
 
     /// The line of code at which a caller waits now; nil if that is unknown.
     func source(of caller: Racer) async -> String?
+
+    /// Stops a caller at once. Its commands no longer reach a server.
+    func crash(_ caller: Racer) async throws
+
+    /// Starts again what has died with a crashed caller.
+    func recover() async throws
 }
 
 extension RaceSubject {
     func source(of caller: Racer) async -> String? { nil }
+
+    func recover() async throws {}
 }
 
 enum RacePart: String, Sendable, Codable {
@@ -22,9 +30,15 @@ enum RacePart: String, Sendable, Codable {
 }
 
 struct PartResult: Sendable, Hashable, Codable {
-    /// The state that `observe` has returned. Equal states have equal texts. It is nil if `observe` only asserts.
+    /// The state that `observe` has returned, or a caller's answer. Equal values have equal texts.
     var value: String?
     var error: String?
+    /// It is the same for errors that differ only in their messages.
+    var errorType: String?
+    /// Whether the test has named this error or answer as one that it expects.
+    var isRefusal: Bool?
+    /// Whether no program fails in this way on purpose.
+    var isBug: Bool?
 }
 
 /// How the user of a subject writes the options that a report recommends.
@@ -36,6 +50,22 @@ enum OptionSpelling: Sendable {
         case .swift: "RaceOptions(acceptsExpiry: true)"
         case .python: "accept_expiry=True"
         case .commandLine: "--accept-expiry"
+        }
+    }
+
+    var refusals: String {
+        switch self {
+        case .swift: "the argument refusals"
+        case .python: "refusals=[…]"
+        case .commandLine: "--refusal"
+        }
+    }
+
+    var lockNodes: String {
+        switch self {
+        case .swift: "redisNodes, with RaceServers.with(lockNodes: 5)"
+        case .python: "holdfast_race.lock_nodes(5)"
+        case .commandLine: "REDIS_NODES, with --lock-nodes 5"
         }
     }
 

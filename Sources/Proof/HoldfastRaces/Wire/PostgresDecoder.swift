@@ -19,7 +19,9 @@ struct PostgresDecoder: WireDecoder {
     private var isSkipping: Bool = false
     /// The server ignores a Sync during `COPY FROM`, so the client sends a second one.
     private var awaitsSecondSync: Bool = false
+    private var isInTransaction: Bool = false
 
+    var hasSession: Bool { isInTransaction || statements.hasLockedSession }
     var complaint: RaceError? { phase == .deniedEncryption ? .tls("PostgreSQL") : nil }
 
     mutating func request(from bytes: inout ByteBuffer) throws(RaceError) -> WireRequest? {
@@ -52,6 +54,7 @@ struct PostgresDecoder: WireDecoder {
     mutating func answers(from bytes: inout ByteBuffer) -> [WireAnswer]? {
         guard var message = PostgresMessage(from: &bytes) else { return nil }
         result.read(message)
+        if message.type == "Z" { isInTransaction = !result.isIdle }
         switch (message.type, unanswered.first) {
         case ("K", _): backend = message.body.readInteger()
         case ("G", .ready(isExtended: true)?): awaitsSecondSync = true

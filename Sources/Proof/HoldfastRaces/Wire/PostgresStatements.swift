@@ -12,6 +12,7 @@ struct PostgresStatements: Sendable {
     private static let unnoticed: Set<String> = ["BEGIN", "START", "SET", "SHOW", "DEALLOCATE", "SAVEPOINT", "RELEASE"]
     private static let mostShown: Int = 8
 
+    private(set) var hasLockedSession: Bool = false
     private var prepared: [String: String] = [:]
     private var portals: [String: Execution] = [:]
     private var executed: [Execution] = []
@@ -46,7 +47,12 @@ struct PostgresStatements: Sendable {
         let texts: [String] = all.map { execution in
             execution.sql + (execution.parameters.isEmpty ? "" : " [\(execution.parameters.joined(separator: ", "))]")
         }
-        return WireCommand(text: texts.joined(separator: "; "), signature: WireText.signature(ofSQL: first.sql))
+        let names = all.map { SQLNames($0.sql) }
+        if names.contains(where: \.locksSession) { hasLockedSession = true }
+        let signature = WireText.signature(ofSQL: first.sql)
+        return WireCommand(
+            text: texts.joined(separator: "; "), signature: signature, verb: signature, tables: names.flatMap(\.tables),
+            targets: names.flatMap(\.targets), isOpaque: names.contains(where: \.isOpaque))
     }
 
     private mutating func add(_ execution: Execution) {

@@ -8,12 +8,13 @@ struct RedisDecoder: WireDecoder {
         "AUTH", "CLIENT", "COMMAND", "CONFIG", "ECHO", "HELLO", "INFO", "PING", "QUIT", "ROLE", "SCRIPT", "SELECT",
         "TIME", "UNWATCH",
     ]
-    private static let scripts: Set<String> = ["EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "FCALL", "FCALL_RO"]
     private static let pushes: Set<String> = Set(
         ["MESSAGE", "SUBSCRIBE", "UNSUBSCRIBE"].flatMap { [$0, "P" + $0, "S" + $0] })
     private static let mostWords: Int = 24
+    private static let shortestOwner: Int = 8
 
     let backend: Int32? = nil
+    let hasSession: Bool = false
     let complaint: RaceError? = nil
     private var database: Int = 0
     /// The commands since `MULTI`; nil outside of a transaction.
@@ -51,7 +52,8 @@ struct RedisDecoder: WireDecoder {
         guard let name = unanswered.first, !isPush || kind == name else { return [] }
         unanswered.removeFirst()
         let text: String = words.isEmpty ? "empty" : words.joined(separator: " ")
-        return [WireAnswer(text: text, status: text)]
+        let hasWritten = name == "PUBLISH" || ["SET", "SETEX", "PSETEX", "MSET"].contains(name) && text == "OK"
+        return [WireAnswer(text: text, status: text, hasWritten: hasWritten)]
     }
 
     private mutating func command(_ name: String, _ arguments: [[UInt8]]) throws(RaceError) -> WireCommand? {
@@ -66,7 +68,9 @@ struct RedisDecoder: WireDecoder {
             let parts: [WireCommand] = queued.take() ?? []
             return WireCommand(
                 text: (["MULTI"] + parts.map(\.text) + ["EXEC"]).joined(separator: "; "),
-                signature: parts.map(\.signature).joined(separator: "; "), keys: parts.flatMap(\.keys))
+                signature: parts.map(\.signature).joined(separator: "; "),
+                verb: parts.map(\.verb).joined(separator: "; "), keys: parts.flatMap(\.keys),
+                isOpaque: parts.contains(where: \.isOpaque), isRead: parts.allSatisfy(\.isRead))
         case _ where Self.unnoticed.contains(name): break
         default:
             let command: WireCommand = plainCommand(name, arguments)
@@ -78,17 +82,17 @@ struct RedisDecoder: WireDecoder {
 
     private func plainCommand(_ name: String, _ arguments: [[UInt8]]) -> WireCommand {
         let words: [String] = [name] + arguments.prefix(Self.mostWords).map(Self.word)
-        var keys: ArraySlice<[UInt8]> = arguments.prefix(1)
-        var signature: ArraySlice<String> = words.prefix(2)
-        if Self.scripts.contains(name), words.count > 2, let count = Int(words[2]) {
-            // A script that declares no keys may have them among its arguments.
-            keys = arguments.dropFirst(2).prefix(count > 0 ? count : Self.mostWords)
-            if count > 0 { signature = words.prefix(4) }
-        }
+        let keys = RedisKeys.named(by: name, arguments)
+        let isScript = RedisKeys.scripts.contains(name) && words.count > 2
+        let declaresKeys = isScript && words[2] != "0"
+        let values = arguments.prefix(Self.mostWords).dropFirst()
+            .filter { $0.count >= Self.shortestOwner && !keys.contains($0) }
         return WireCommand(
             text: words.joined(separator: " ") + (arguments.count > Self.mostWords ? " …" : ""),
-            signature: signature.joined(separator: " "),
-            keys: keys.map { WireCommand.Key(database: database, name: $0) })
+            signature: words.prefix(declaresKeys ? 4 : 2).joined(separator: " "),
+            verb: isScript ? String(decoding: arguments[0], as: UTF8.self) : name,
+            keys: keys.map { WireCommand.Key(database: database, name: $0) }, longValues: Set(values.map(Self.word)),
+            isOpaque: isScript || RedisKeys.wholeDatabase.contains(name), isRead: RedisKeys.reads.contains(name))
     }
 
     private static func word(_ bytes: [UInt8]) -> String {

@@ -4,6 +4,8 @@ import NIOCore
 protocol WireDecoder: Sendable {
     /// The server's process for this connection, if it has named one.
     var backend: Int32? { get }
+    /// Whether the server may keep locks or a transaction for this connection.
+    var hasSession: Bool { get }
     /// Why the search cannot serve this client, if the client closes the connection now.
     var complaint: RaceError? { get }
 
@@ -50,12 +52,34 @@ struct WireCommand: Sendable {
     var text: String
     /// The command without its values, so that it is recognised in another run or attempt.
     var signature: String
-    /// The Redis keys that it names: those of a script, or else the first argument.
+    /// The signature without Redis keys, whose names may differ from run to run.
+    var verb: String
+    /// The Redis keys that it names.
     var keys: [Key] = []
+    /// The tables that it names.
+    var tables: [String] = []
+    /// Those of them that it writes.
+    var targets: [String] = []
+    /// The arguments that are long enough to identify the owner of a lock.
+    var longValues: Set<String> = []
+    /// Whether it may touch data that it does not name, as a script or a function does.
+    var isOpaque: Bool = false
+    /// Whether Redis is known to change nothing for it.
+    var isRead: Bool = false
 }
 
 struct WireAnswer: Sendable {
+    enum Transaction: Sendable { case open, committed, rolledBack }
+
     var text: String
     /// The part that tells whether the command has done its work, without the rows that it has read.
     var status: String
+    /// Whether the answer itself shows that the command has written.
+    var hasWritten: Bool = false
+    /// What has become of the connection's writes so far.
+    var transaction: Transaction = .committed
+    /// PostgreSQL's SQLSTATE.
+    var errorCode: String?
+
+    var isDeadlock: Bool { errorCode == "40P01" }
 }
