@@ -128,6 +128,7 @@ nav:
       - gateway/operations.md
   - Verify:
       - verify/application-races.md
+      - verify/redlock-races.md
       - verify/agent-crashes.md
       - verify/agent-races.md
       - verify/application-chaos.md

@@ -1,7 +1,5 @@
-import contextlib
-
 import django_site
-from django.db import IntegrityError, connection
+from django.db import connection
 
 
 def test_two_children_are_added_at_once(search):
@@ -20,8 +18,9 @@ def test_two_children_are_added_at_once(search):
         Node.add_root()
 
     def add_child():
-        # Without this, an IntegrityError would count as a caller that has given up.
-        with contextlib.suppress(IntegrityError):
-            Node.objects.get(depth=1).add_child()
+        Node.objects.get(depth=1).add_child()
 
-    search(add_child, add_child, setup=plant, observe=lambda: list(Node.objects.values_list("path", "numchild")))
+    def tree():
+        return list(Node.objects.values_list("path", "numchild"))
+
+    search(add_child, add_child, setup=plant, observe=tree, refusals=[])

@@ -1,5 +1,7 @@
 """Holdfast's own protections pass the search, also when their leases expire."""
 
+import time
+
 import psycopg
 import pytest
 from race_support import READ, REPEATS, WRITE
@@ -64,3 +66,13 @@ def test_transaction_steps_pass(bank):
     assert bank.passes(deposit.run)["runs"] > 10
     # Without a rival the steps take no lease, so this lock supplies one. It expires between the read and the write.
     assert bank.search(under_a_lock, only=None if REPEATS > 1 else "a10b1-expiry").details["expiryRuns"]
+
+
+def test_the_renewals_of_a_lock_on_five_nodes_are_no_steps(bank):
+    def deposit(cents):
+        with hf.lock("slow/ann"):
+            time.sleep(0.3)
+            bank.redis.incrby("cents", cents)
+
+    bank.race.lock_nodes(5)
+    assert bank.passes(deposit, only="a2b1-expiry", refusals=[hf.LeaseLost])["commands"] == {"a": 3, "b": 3}

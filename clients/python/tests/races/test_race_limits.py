@@ -26,6 +26,8 @@ def test_what_cannot_be_judged_is_named(bank):
         ("TLS: connect to Redis", lambda _: secure.get("cents"), {}),
         ("TLS: connect to PostgreSQL", lambda _: psycopg.connect(bank.url, sslmode="require"), {}),
         ("names no interleaving", deposit, {"only": "first"}),
+        ("'fire' is no fault", deposit, {"faults": ["fire"]}),
+        ("needs three lock nodes", deposit, {"faults": ["restart"]}),
         ("the timeout must be", deposit, {"timeout": 1e300}),
     ]:
         with pytest.raises(RaceUndecided, match=reason):

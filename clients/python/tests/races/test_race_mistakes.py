@@ -107,3 +107,14 @@ def test_a_slow_caller_is_not_taken_for_a_waiting_one(bank):
         bank.redis.set("cents", balance + cents)
 
     assert any("(waits)" not in told(bank.fails(deposit)) for _ in TRIES)
+
+
+def test_a_lease_that_gets_its_time_to_live_in_a_second_command(bank):
+    def deposit(cents):
+        while not bank.redis.setnx("lock", 1):
+            time.sleep(0.01)
+        bank.redis.expire("lock", 60)
+        bank.redis.set("cents", int(bank.redis.get("cents")) + cents)
+        bank.redis.delete("lock")
+
+    assert bank.fails(deposit)["interleaving"] == "a4b1-expiry"

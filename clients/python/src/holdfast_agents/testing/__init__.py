@@ -3,7 +3,7 @@
 from ._crashes import crash_at
 from ._fixture import Holdfast
 from ._model import ScriptedModel
-from ._race import Race, RaceFound, RaceReport, RaceUndecided
+from ._race import Race, RaceFound, RaceReport, RaceUndecided, RaceWarning
 from ._race_host import use_race_servers
 from ._script import Message, Script, Turn
 
@@ -14,6 +14,7 @@ __all__ = [
     "RaceFound",
     "RaceReport",
     "RaceUndecided",
+    "RaceWarning",
     "Script",
     "ScriptedModel",
     "Turn",

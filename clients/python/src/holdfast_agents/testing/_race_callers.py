@@ -9,6 +9,7 @@ import ctypes
 import inspect
 import linecache
 import queue
+import re
 import sys
 import sysconfig
 import threading
@@ -26,10 +27,15 @@ from .._process import close_connections
 current_part: contextvars.ContextVar[str] = contextvars.ContextVar("holdfast_race_part", default="setup")
 
 _LIBRARIES: tuple[str, ...] = ("<", sysconfig.get_path("stdlib"), str(Path(__file__).parent.parent))
+# Installed packages that only carry a command. Another one may be the application itself.
+_CARRIERS: re.Pattern[str] = re.compile(
+    r"(aio)?redis|valkey|(aio)?redlock|redis_lock|pottery|psycopg\w*|asyncpg|sqlalchemy|sqlmodel|peewee|django(_redis)?"
+    r"|asgiref|anyio|async_timeout|starlette|httpx\d?|httpcore\d?|requests|urllib3|sentry_sdk|opentelemetry|wrapt"
+)
 
 
 class _Stopped(BaseException):
-    """It ends a caller that the search has given up. No handler of the application takes it for a failure."""
+    """It ends a caller that has crashed or was given up. No handler of the application takes it for a failure."""
 
 
 class Caller:
@@ -40,6 +46,7 @@ class Caller:
         self._calls: queue.SimpleQueue[tuple[Callable[[], object], Future[object]] | None] = queue.SimpleQueue()
         self._task: asyncio.Task[Any] | None = None
         self._is_calling: bool = False
+        self._was_stopped: bool = False
         context: contextvars.Context = contextvars.copy_context()
         context.run(current_part.set, part)
         self._thread = threading.Thread(target=context.run, args=[self._work], name=f"race {part}", daemon=True)
@@ -51,28 +58,50 @@ class Caller:
         self._calls.put((function, outcome))
 
     def source(self) -> str | None:
-        """Return the innermost line of the user's own code at which the caller waits."""
+        """Return the innermost line of the user's own code at which the caller waits.
+
+        If the test itself calls an installed application, that application's line says more.
+        """
+        own: list[FrameType] = []
+        installed: list[FrameType] = []
         for frame in self._frames():
             path = Path(frame.f_code.co_filename)
-            if not str(path).startswith(_LIBRARIES) and not {"site-packages", "dist-packages"} & set(path.parts):
-                return f"{path.name}:{frame.f_lineno}  {linecache.getline(str(path), frame.f_lineno or 0).strip()}"
-        return None
+            package: str = str(frame.f_globals.get("__name__")).partition(".")[0]
+            if not {"site-packages", "dist-packages"} & set(path.parts):
+                if not str(path).startswith(_LIBRARIES):
+                    own.append(frame)
+            elif not own and package != "holdfast_agents" and not _CARRIERS.fullmatch(package):
+                installed.append(frame)
+        if not (frames := own if len(own) > 1 else installed + own):
+            return None
+        file: str = frames[0].f_code.co_filename
+        line: int = frames[0].f_lineno or 0
+        return f"{Path(file).name}:{line}  {linecache.getline(file, line).strip()}"
 
     def close(self) -> None:
         """End the thread. A function that still runs would otherwise send its commands into the next test."""
         self._calls.put(None)
+        self.stop()
+        self._thread.join(5)
+
+    def stop(self) -> None:
+        """End the function that is running."""
+        self._was_stopped = True
         if (task := self._task) is not None:
             self._loop.call_soon_threadsafe(task.cancel)
         elif self._is_calling:
             thread = ctypes.c_ulong(self._thread.ident or 0)
             ctypes.pythonapi.PyThreadState_SetAsyncExc(thread, ctypes.py_object(_Stopped))
-        self._thread.join(5)
 
     def _work(self) -> None:
         with contextlib.suppress(_Stopped):
             while (call := self._calls.get()) is not None:
                 function, outcome = call
                 try:
+                    if self._was_stopped:
+                        # The crash has cut them, and Django replaces a connection only between two requests.
+                        self._was_stopped = False
+                        close_connections()
                     outcome.set_result(self._execute(function))
                 except BaseException as error:  # `pytest.fail` raises no Exception.
                     # A traceback would keep the connections of the failed call open.

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
+import os
+import signal
+
 from .._bridge.connection import Connection
 from ..client import AsyncClient, Client, _Child
 from ._race_callers import current_part
@@ -29,6 +33,15 @@ class CallersClient(Client):
             part: Client(variables["HOLDFAST_NODES"], variables["HOLDFAST_STORE"])._child
             for part, variables in environments.items()
         }
+        self._children: dict[str, _Child] = children
         self._child = _CallersChild(children)
         self._twin = AsyncClient(self._child, blocks=True)
         self.aio = AsyncClient(self._child, blocks=False)
+
+    def crash(self, caller: str) -> None:
+        """Kill the caller's child, which would otherwise go on to wait for its locks and to renew them."""
+        connection: Connection | None = self._children[caller]._connection
+        if connection is not None and connection.is_open:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(connection.pid, signal.SIGKILL)
+            connection.close()

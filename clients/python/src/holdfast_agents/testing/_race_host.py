@@ -12,9 +12,11 @@ import threading
 from typing import IO, Any, cast
 
 from .._program import find_program
-from ..errors import Disconnected
+from ..errors import Disconnected, Invalid, Unavailable
 
 Message = dict[str, Any]
+# The variables that lead to the servers, for "setup", "a" and "b".
+Environments = dict[str, dict[str, str]]
 
 
 class RaceHost:
@@ -33,7 +35,25 @@ class RaceHost:
         self._sending = threading.Lock()
         self.searching = threading.Lock()
         atexit.register(self._close)
-        self.environments: dict[str, dict[str, str]] = self.receive()["environments"]
+        self._environments: dict[int | None, Environments] = {None: self.receive()["environments"]}
+        self.usual_nodes: int | None = None
+
+    def environments(self, nodes: int | None) -> Environments:
+        """Start so many lock nodes, unless an earlier test has done that."""
+        if nodes is not None and (type(nodes) is not int or not 1 <= nodes <= 9):
+            raise Invalid(f"the number of lock nodes must be 1 to 9, not {nodes!r}")
+        if nodes not in self._environments:
+            if not self.searching.acquire(blocking=False):
+                raise Invalid("a search is running: ask for the lock nodes before it begins")
+            try:
+                self.send(nodes=nodes)
+                answer: Message = self.receive()
+            finally:
+                self.searching.release()
+            if "error" in answer:
+                raise Unavailable(f"the lock nodes did not start: {answer['error']}")
+            self._environments[nodes] = answer["environments"]
+        return self._environments[nodes]
 
     def send(self, **message: Any) -> None:
         line: bytes = json.dumps(message, ensure_ascii=False, allow_nan=False).encode(errors="replace")
@@ -61,12 +81,18 @@ def race_host() -> RaceHost:
     return RaceHost()
 
 
-def use_race_servers() -> dict[str, str]:
+def use_race_servers(*, lock_nodes: int | None = None) -> dict[str, str]:
     """Start the servers of `holdfast_race` now, and put their addresses into the environment for good.
 
     Call it at the top of `conftest.py` if your application reads `REDIS_URL` or `DATABASE_URL` when it is imported. It
-    returns the variables that it has set.
+    returns the variables that it has set. With pytest-django, call it at the top of your test settings.
+
+    Args:
+        lock_nodes: The number of lock nodes for all tests. Their addresses go into `REDIS_NODES`, with commas.
     """
-    variables: dict[str, str] = race_host().environments["setup"]
+    host: RaceHost = race_host()
+    nodes: int | None = host.usual_nodes if lock_nodes is None else lock_nodes
+    variables: dict[str, str] = host.environments(nodes)["setup"]
+    host.usual_nodes = nodes
     os.environ.update(variables)
     return dict(variables)

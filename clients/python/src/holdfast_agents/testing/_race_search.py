@@ -8,15 +8,21 @@ import functools
 from collections.abc import Callable
 from concurrent.futures import Future
 
+from ..client import default_client
 from ._race_callers import Caller
+from ._race_client import CallersClient
 from ._race_host import Message, RaceHost
+from ._race_results import Results
 
 
 class Search:
-    def __init__(self, host: RaceHost, functions: dict[str, Callable[[], object]], options: Message) -> None:
+    def __init__(
+        self, host: RaceHost, functions: dict[str, Callable[[], object]], options: Message, results: Results
+    ) -> None:
         self._host: RaceHost = host
         self._functions: dict[str, Callable[[], object]] = functions
         self._options: Message = options
+        self._results: Results = results
         self._states: dict[str, object] = {}
         self._is_stopped: bool = False
 
@@ -42,6 +48,11 @@ class Search:
             self._host.send(id=message["id"], result={"error": "the test was interrupted"})
         elif "locate" in message:
             self._host.send(id=message["id"], result={"value": callers[message["locate"]].source()})
+        elif "crash" in message:
+            callers[message["crash"]].stop()
+            if isinstance(client := default_client(), CallersClient):
+                client.crash(message["crash"])
+            self._host.send(id=message["id"], result={})
         else:
             part: str = message["perform"]
             caller: Caller = callers.get(part, callers["setup"])
@@ -50,9 +61,11 @@ class Search:
     def _answer(self, id: int, part: str, outcome: Future[object]) -> None:
         try:
             value: object = outcome.result()
-            result: Message = {"value": self._text(value) if part == "observe" and value is not None else None}
+            result: Message = self._results.of_answer(value) if part in ("a", "b") else {}
+            if part == "observe" and value is not None:
+                result = {"value": self._text(value)}
         except BaseException as error:
-            result = {"error": f"{type(error).__name__}: {error}"[:10_000].removesuffix(": ")}
+            result = self._results.of_error(error)
         self._host.send(id=id, result=result)
 
     def _text(self, state: object) -> str:

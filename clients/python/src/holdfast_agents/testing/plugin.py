@@ -13,7 +13,6 @@ import holdfast_agents as hf
 from ._fixture import Holdfast
 from ._race import Race
 from ._race_client import CallersClient
-from ._race_host import race_host
 
 
 @pytest.fixture
@@ -34,11 +33,13 @@ def holdfast(monkeypatch: pytest.MonkeyPatch) -> Iterator[Holdfast]:
 @pytest.fixture
 def holdfast_race(monkeypatch: pytest.MonkeyPatch) -> Iterator[Race]:
     """Searches the races of two callers, on test servers whose addresses are in REDIS_URL and DATABASE_URL."""
-    environments: dict[str, dict[str, str]] = race_host().environments
-    for name, value in environments["setup"].items():
-        monkeypatch.setenv(name, value)
-    outer: hf.Client = hf.default_client()
-    with CallersClient(environments) as client:
-        hf.set_default_client(client)
-        yield Race()
-        hf.set_default_client(outer)
+    with ExitStack() as resources:
+
+        def connect(environments: dict[str, dict[str, str]]) -> None:
+            for name, value in environments["setup"].items():
+                monkeypatch.setenv(name, value)
+            client: hf.Client = resources.enter_context(CallersClient(environments))
+            resources.callback(hf.set_default_client, hf.default_client())
+            hf.set_default_client(client)
+
+        yield Race(connect)
