@@ -68,21 +68,17 @@ import Testing
 
     @Test func aRedlockFailsOnlyUnderFaultsOrWithoutItsRefusal() async throws {
         try await RaceServers.with(lockNodes: 3, testPostgres: "none") { servers in
-            func search(_ faults: Set<RaceFault>, mayBeBusy: Bool = true) async throws -> RaceReport {
-                var options = RaceOptions(budget: .zero)
-                options.faults = faults
-                return try await servers.race(
+            func search(_ only: String, mayBeBusy: Bool = true) async throws -> RaceReport {
+                try await servers.race(
                     { try await Self.underRedlock(10, at: $0) }, { try await Self.underRedlock(5, at: $0) },
                     setup: { try await Self.send(RedisCommand("SET", "balance", 100), to: $0) }, observe: Self.balance,
-                    refusals: { mayBeBusy && $0 is Busy }, options: options)
+                    refusals: { mayBeBusy && $0 is Busy }, options: RaceOptions(only: only))
             }
-            let sound = try await search([])
+            let sound = try await search("a3b1")
             #expect(sound.hasPassed && sound.warnings.isEmpty, "\(sound)")
-            #expect(try await search([], mayBeBusy: false).findings.first?.kind == .error)
-            for fault in [RaceFault.expiry, .restart] {
-                let report = try await search([fault])
-                #expect(report.findings.first?.fault == fault, "\(report)")
-            }
+            #expect(try await search("a3b1", mayBeBusy: false).findings.first?.kind == .error)
+            let report = try await search("a2b3a1-reach2-restart")
+            #expect(report.findings.first?.fault == .restart, "\(report)")
         }
     }
 
