@@ -8,6 +8,7 @@ import os
 import signal
 import sys
 import threading
+import traceback
 from collections.abc import Iterator
 from typing import Any
 
@@ -31,6 +32,26 @@ def worker_signals(*numbers: signal.Signals) -> Iterator[None]:
         if os.getpid() == process:
             for number in numbers:
                 _handled.remove(number)
+
+
+def is_caused_by_exit(error: BaseException) -> bool:
+    """Whether Python has refused a thread because it is exiting, as when a development server reloads."""
+    if not getattr(threading, "_SHUTTING_DOWN", False):
+        return False
+    chain: list[BaseException] = [error]
+    for each in chain:
+        modules = [frame.f_globals.get("__name__") for frame, _ in traceback.walk_tb(each.__traceback__)]
+        if isinstance(each, RuntimeError) and modules[-1:] in (["concurrent.futures.thread"], ["threading"]):
+            return True
+        causes = (each.__cause__, each.__context__, *getattr(each, "exceptions", ()))
+        chain.extend(cause for cause in causes if isinstance(cause, BaseException) and cause not in chain)
+    return False
+
+
+def set_up_django() -> None:
+    """A module with models can be imported only after this."""
+    if os.environ.get("DJANGO_SETTINGS_MODULE"):
+        importlib.import_module("django").setup()
 
 
 def close_old_connections() -> None:

@@ -23,6 +23,7 @@ from ._execution.execution import Execution
 from ._execution.greenlets import own_event_loop
 from ._execution.implicit_steps import CheckpointedCode, ReplayedCode
 from ._execution.slots import slot_field
+from ._process import is_caused_by_exit
 from ._values.encoding import from_text, to_text
 from .client import Client, OnBusy, default_client
 from .costs import Budget
@@ -418,7 +419,7 @@ async def _execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Ex
         await execution.end({"continue": continuation.input, "failure": refusal, "changed": True}, blocks)
         return None
     # On a worker, a SystemExit in one run must not end the others, nor leave the run with a lease and no code.
-    if not isinstance(failure, Exception) and execution.is_attached:
+    if execution.is_attached and (not isinstance(failure, Exception) or is_caused_by_exit(failure)):
         raise failure
     refusals = execution.declared_refusals
     rule: Message = {"refusals": refusals is not None, "decided": is_decision(failure, refusals or ())}

@@ -25,6 +25,7 @@ from ._bridge.connection import result
 from ._client.options import Definition
 from ._execution.execution import Execution
 from ._execution.threads import in_thread
+from ._process import set_up_django
 from .client import Client, default_client
 from .durable import execute
 from .errors import Error, Invalid, Unavailable
@@ -92,10 +93,13 @@ async def check_replay_async(
 
 
 async def _check_all(
-    workflows: Sequence[Workflow[..., Any]], exported: str | os.PathLike[str] | None, client: Client
+    workflows: Sequence[Workflow[..., Any]],
+    exported: str | os.PathLike[str] | None,
+    client: Client,
+    has_agents: bool = False,
 ) -> _Findings:
     known = {one.name: one for one in workflows}
-    if not workflows or len(known) < len(workflows):
+    if not (workflows or has_agents) or len(known) < len(workflows):
         raise Invalid("a replay check needs at least one workflow, and their names must differ")
     for one in workflows:
         if one.checkpoints:
@@ -192,16 +196,17 @@ async def _judge(values: list[object], options: argparse.Namespace) -> int:
     """Check the workflows among the values of the modules, print the findings, and return the exit status."""
     own = list(dict.fromkeys(value for value in values if isinstance(value, Workflow) and not value.checkpoints))
     client = default_client()
-    findings = await _check_all(own, options.exported, client)
-    for name in options.ignore:
-        findings.others.pop(name, None)
-    skipped: dict[str, list[str]] = {}
+    served: dict[str, Workflow[..., Any]] = {}
     for value in values:
         with contextlib.suppress(Invalid):  # The durable agents of frameworks are served too.
-            if (name := workflow_of(value).name) in findings.others:
-                skipped[name] = sorted(findings.others.pop(name))
+            workflow = workflow_of(value)
+            served[workflow.name] = workflow
+    findings = await _check_all(own, options.exported, client, has_agents=bool(served))
+    for name in options.ignore:
+        findings.others.pop(name, None)
+    skipped = {name: sorted(findings.others.pop(name)) for name in served if name in findings.others}
     if not findings.checked and not findings.others and not options.allow_empty:
-        await _require_runs(own, options.exported, client, findings, "--allow-empty")
+        await _require_runs(own or list(served.values()), options.exported, client, findings, "--allow-empty")
     unserved = {name: sorted(ids) for name, ids in sorted(findings.others.items())}
     if options.json:
         stopped = [dataclasses.asdict(run) for run in findings.stopped]
@@ -225,7 +230,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         prog="python -m holdfast_agents.replay",
         description="Executes the workflows of modules against journals, and lists the runs that they would stop or "
         "would not serve. No step is called. The exit status is 1 if there are such runs, and 2 if the check could not "
-        "be made or found nothing to check.",
+        "be made or found nothing to check. For Django, set DJANGO_SETTINGS_MODULE.",
         epilog="example: holdfast agent export --state waiting > runs.jsonl; %(prog)s shop --exported runs.jsonl",
     )
     parser.add_argument("modules", nargs="+", metavar="MODULE", help="a module with workflows")
@@ -237,6 +242,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--json", action="store_true", help="print a JSON object")
     options = parser.parse_args(arguments)
     try:
+        set_up_django()
         values = [value for name in options.modules for value in vars(importlib.import_module(name)).values()]
         return asyncio.run(_judge(values, options))
     except (Error, ImportError, OSError) as error:

@@ -14,6 +14,7 @@ from .._bridge import tracing
 from .._bridge.connection import Message, Request
 from .._collisions import warn
 from .._findings import Findings
+from .._process import is_caused_by_exit
 from ..calls import Call
 from ..errors import describe, to_answer
 from ..steps import Step
@@ -202,6 +203,8 @@ class StepRequest:
             if not self._execution.leaves_as_crash(failure):
                 self._answer_interruption()
             return
+        if is_caused_by_exit(failure) and self._execution.leaves_as_crash(failure):
+            raise self._execution.suspend()
         if is_own:
             self.cause = failure
         request.connection.send({"op": "answer", "call": number, **findings.added_to(step._failure(failure))})

@@ -16,7 +16,7 @@ from .._blocking import finish
 from .._bridge.connection import Connection, Message, encode
 from .._execution import emitter
 from .._findings import Findings
-from .._process import close_old_connections, worker_signals
+from .._process import close_old_connections, set_up_django, worker_signals
 from .._program import GREETING
 from .._values.encoding import to_json
 from ..client import default_client
@@ -49,8 +49,7 @@ class Host:
             self._channel.send(self._answer(event))
 
     def _load(self) -> Message:
-        if os.environ.get("DJANGO_SETTINGS_MODULE"):
-            importlib.import_module("django").setup()
+        set_up_django()
         modules = [importlib.import_module(name) for name in self.modules]
         if (store := os.environ.pop("HOLDFAST_JOB_STORE", None)) is not None:
             if importlib.util.find_spec("rq") is None:

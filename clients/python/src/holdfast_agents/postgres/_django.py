@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import importlib
+import threading
 from collections.abc import AsyncIterator, Iterator
 from contextlib import AbstractAsyncContextManager, ExitStack, asynccontextmanager, contextmanager
 from contextvars import ContextVar
 from typing import Any
 
+from .. import runs
+from .._collisions import warn
 from .._execution.recording import setting
 from .._strict_reads import open_transaction
 from . import _statements
@@ -18,6 +21,8 @@ from ._watch import Watch
 _db: Any = importlib.import_module("django.db")
 _transaction: Any = importlib.import_module("django.db.transaction")
 _made: ContextVar[list[Any] | None] = ContextVar("holdfast_django_objects", default=None)
+_main_connections: dict[str, Any] = {}
+_OWN_BLOCK: str = "holdfast"
 
 
 class _PrimaryRouter:
@@ -85,7 +90,7 @@ class DjangoLink(Link):
     def _atomic(self) -> Iterator[None]:
         block = _transaction.atomic(self.connection.alias)
         # With this mark Django allows `durable=True` directly inside. The step commits before anybody sees its result.
-        block._from_testcase = True
+        block._from_testcase = _OWN_BLOCK
         with _using(self.connection), block:
             yield
 
@@ -96,10 +101,16 @@ class DjangoDriver(Driver):
     def __init__(self, alias: str) -> None:
         self._alias = alias
         importlib.import_module("django.db.models.signals").post_init.connect(_note_object)
+        importlib.import_module("django.db.backends.signals").connection_created.connect(_note_connection)
+        if importlib.import_module("django.conf").settings.configured and alias in _db.connections:
+            _note_connection(_db.connections[alias])
 
     @asynccontextmanager
     async def _transaction(self, mode: Mode) -> AsyncIterator[Link]:
+        _warn_in_test(self._alias)
         usual = _db.connections[self._alias]
+        # A framework calls its tools in threads of its own, whose connections no request or worker closes.
+        is_unowned = usual.connection is None and (run := runs.current.get()) is not None and run.checkpoints
         # Under ATOMIC_REQUESTS the thread's connection would commit only after the step.
         is_taken = usual.in_atomic_block or not usual.get_autocommit()
         connection = _db.connections.create_connection(self._alias) if is_taken else usual
@@ -117,6 +128,8 @@ class DjangoDriver(Driver):
         finally:
             if is_taken or connection.errors_occurred and connection.connection and not connection.is_usable():
                 connection.close()
+            elif is_unowned:
+                connection.close_if_unusable_or_obsolete()
 
     def link(self, connection: Any) -> Link:
         return DjangoLink(connection, blocks=True)
@@ -141,6 +154,20 @@ def _using(connection: Any) -> Iterator[None]:
         yield
     finally:
         _db.connections[usual.alias] = usual
+
+
+def _note_connection(connection: Any, **_: Any) -> None:
+    if threading.current_thread() is threading.main_thread() and connection.alias in _db.connections:
+        _main_connections[connection.alias] = _db.connections[connection.alias]
+
+
+def _warn_in_test(alias: str) -> None:
+    blocks = getattr(_main_connections.get(alias), "atomic_blocks", ())
+    if any(block._from_testcase is True for block in blocks):
+        warn(
+            "this tool has its own transaction, so it cannot see the rows of your test, and the test does not roll its "
+            "writes back. Put the call under `with database.joined():`, or use django_db(transaction=True)"
+        )
 
 
 def _note_statement(execute: Any, text: Any, parameters: Any, many: bool, context: Any) -> Any:

@@ -11,6 +11,7 @@ import holdfast_agents as hf
 from .._blocking import finish
 from .._bridge.connection import result
 from ._crashes import crash_at
+from ._django import closing_connections
 from ._model import ScriptedModel
 from ._script import Script
 
@@ -29,6 +30,7 @@ class Holdfast:
         self.client: hf.Client = client
         self._resources: ExitStack = resources
         self._set_variable: Callable[[str, str], None] = set_variable
+        resources.enter_context(closing_connections())
 
     def model(self, script: Script, *, on_token: Callable[[str], object] | None = None) -> ScriptedModel:
         """Starts a scripted model. Clients of OpenAI's API that are created afterwards use it, until the test ends.
