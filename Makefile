@@ -10,6 +10,9 @@ ROUNDS ?= 3
 FSYNC ?= never
 # Of make test-slow-short.
 MINUTES ?= 20
+# Of make search.
+IN ?= calls replay spellings reads transactions chats
+SEEDS ?= 2000
 # Of make install.
 PREFIX ?= /usr/local
 DESTDIR ?=
@@ -27,8 +30,7 @@ FORMATTED := Sources Tests Package.swift chaos/adapters/LockAdapter $(wildcard B
 
 .PHONY: help setup build demo chaos-smoke chaos chaos-long test test-jobs-long test-servers check-released
 .PHONY: record-release fuzz compare-rq model format lint install package bench bench-locks bench-jobs bench-agents
-.PHONY: bench-documents bench-gateway other-locks soak clean test-llm test-slow test-quick search-calls failovers
-.PHONY: search-replay
+.PHONY: bench-documents bench-gateway other-locks soak clean test-llm test-slow test-quick failovers
 .PHONY: bench-waiting bench-python test-python test-frameworks
 
 describe = awk -F ':.*\#\# ' '/^$(1):.*\#\# / { printf "  make %-19s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -90,15 +92,13 @@ test-programs:
 	@scripts/build.sh --build-tests
 
 test-packages:
-	@scripts/rq-venv.sh
+	@scripts/venv.sh rq
 
 test-slow-packages: test-packages
-	@nice scripts/examples-venv.sh
-	@nice scripts/celery-venv.sh
-	@nice scripts/api-venv.sh
+	@nice scripts/venv.sh examples celery api
 
 test-python-packages:
-	@nice scripts/python-venv.sh
+	@nice scripts/venv.sh python
 
 test-model:
 	@JOBS=1 docs/model/run.sh --short
@@ -112,7 +112,7 @@ test-frameworks: setup ## the suite of the Python frameworks, on the oldest and 
 	@scripts/test-frameworks.sh
 
 .PHONY: test-upgrade
-test-upgrade: setup ## follow the upgrade steps from 0.4.0 with its own program, which it builds
+test-upgrade: setup ## follow the upgrade steps from 0.5.0 with its own program, which it builds
 	@scripts/build.sh --product holdfast
 	@scripts/test-upgrade.sh
 
@@ -141,31 +141,25 @@ test-llm: setup-tools ## test the clients of models with a real one: URL=…/v1 
 	@scripts/test-llm.sh
 
 test-jobs-long: setup ## the batteries on jobs at full length: 50 rounds of kills, every moment, a million jobs
-	@scripts/rq-venv.sh
+	@scripts/venv.sh rq
 	@HOLDFAST_LONG=1 scripts/test.sh --filter HoldfastJobsTests
 
-search-calls: setup ## search 10,000 seeded trees of runs for a call that breaks a rule
-	@HOLDFAST_SEEDS=10000 scripts/test.sh --filter CallSearch
-	@HOLDFAST_SEEDS=2000 scripts/test.sh --filter WaitSearch
+.PHONY: search search-calls search-replay search-spellings search-reads search-transactions search-chats
+search: ## the seeded searches at full length, or some: IN='calls replay spellings reads transactions chats'
+	@$(MAKE) --no-print-directory $(addprefix search-,$(IN))
 
-search-replay: setup ## kill 2,000 generated Python workflows, and compare what their executions see
-	@scripts/build.sh --product holdfast
-	@HOLDFAST_SEEDS=2000 scripts/python-tests.sh tests/search/test_replay_search.py
+search-calls: setup
+	@HOLDFAST_SEEDS=$$((5 * $(SEEDS))) scripts/test.sh --filter CallSearch
+	@HOLDFAST_SEEDS=$(SEEDS) scripts/test.sh --filter WaitSearch
 
-.PHONY: search-spellings
-search-spellings: setup ## spell the waits of 2,000 Python workflows in every way, and look for one that stops a worker
+search-replay: SEARCH = search/test_replay_search.py
+search-spellings: SEARCH = search/test_spelling_search.py
+search-reads: SEARCH = search/test_read_search.py
+search-transactions: SEARCH = frameworks/test_strict_search.py
+search-chats: SEARCH = frameworks/test_chat_search.py
+search-replay search-spellings search-reads search-transactions search-chats: setup
 	@scripts/build.sh --product holdfast
-	@HOLDFAST_SEEDS=2000 scripts/python-tests.sh tests/search/test_spelling_search.py
-
-.PHONY: search-reads
-search-reads: setup ## disturb 2,000 generated workflows between their reads and writes, and look for a lost update
-	@scripts/build.sh --product holdfast
-	@HOLDFAST_SEEDS=2000 scripts/python-tests.sh tests/search/test_read_search.py
-
-.PHONY: search-transactions
-search-transactions: setup ## race 2,000 generated groups of strict transactions, and compare them with serial orders
-	@scripts/build.sh --product holdfast
-	@HOLDFAST_SEEDS=2000 scripts/python-tests.sh tests/frameworks/test_strict_search.py
+	@HOLDFAST_SEEDS=$(SEEDS) scripts/python-tests.sh tests/$(SEARCH)
 
 failovers: setup-tools ## 200 seeded failovers of the store under load, on Redis and Valkey
 	@scripts/build.sh --product holdfast
@@ -194,7 +188,7 @@ record-release: setup ## record what this commit promises in Tests/Released, bes
 		$(MAKE) --no-print-directory check-released
 
 compare-rq: setup-tools ## the same kills and freezes to workers of Python's rq and to ours, in one table
-	@scripts/rq-venv.sh
+	@scripts/venv.sh rq
 	@scripts/build.sh --product job-worker
 	@.build/rq-venv/bin/python Benchmarks/peers/compare_rq.py \
 		"$$($(SWIFT) build --show-bin-path)/job-worker" .build/rq-venv .build/rq-venv-2.12

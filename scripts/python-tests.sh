@@ -4,7 +4,7 @@
 # Other arguments go to pytest: scripts/python-tests.sh -k lock
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/python-venv.sh
+scripts/venv.sh python
 python="$PWD/.build/python-venv/bin/python"
 [[ "${1:-}" == --types ]] || HOLDFAST_PROGRAM="${HOLDFAST_PROGRAM:-$("${SWIFT:-swift}" build --show-bin-path)/holdfast}"
 export HOLDFAST_PROGRAM PYTHONPATH="$PWD/clients/python/src"

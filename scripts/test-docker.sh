@@ -53,7 +53,7 @@ for part; do
             build --target chat --tag holdfast-chat .
             ;;
         compose)
-            scripts/python-venv.sh
+            scripts/venv.sh python
             # The namespaces end whatever the services leave, and keep their network apart from this machine's.
             unshare --mount --net --pid --fork --kill-child --mount-proc \
                 .build/python-venv/bin/python -B -m pytest --quiet -p no:cacheprovider Tests/Project/Docker

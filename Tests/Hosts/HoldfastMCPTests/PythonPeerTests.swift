@@ -11,7 +11,7 @@ import Testing
 
 /// Ours beside Python's `mcp`, in both directions and both protocols.
 @Suite(
-    .timeLimit(.minutes(3)), .enabled(if: PythonMCP.isInstalled, "run `make setup` and scripts/rq-venv.sh"),
+    .timeLimit(.minutes(3)), .enabled(if: PythonMCP.isInstalled, "run `make setup` and scripts/venv.sh rq"),
     .tags(.heavy))
 struct PythonPeerTests {
     private let context = ToolContext(runID: "r", step: 1, index: 0)

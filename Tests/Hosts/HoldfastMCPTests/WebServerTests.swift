@@ -62,7 +62,7 @@ import Testing
         """,
     ]
 
-    @Test(.enabled(if: PythonMCP.isInstalled, "run `make setup` and scripts/rq-venv.sh"))
+    @Test(.enabled(if: PythonMCP.isInstalled, "run `make setup` and scripts/venv.sh rq"))
     func pythonClientsOfBothProtocolsTakeLocks() async throws {
         try await serving { url, locks in
             for (peer, (script, version)) in zip(PythonMCP.all, zip(Self.clients, ["2026-07-28", "2025-11-25"])) {

@@ -6,7 +6,7 @@ import RedisFixture
 import TestWorld
 import Testing
 
-/// Python's real Celery with a worker, which `make test-slow` installs (scripts/celery-venv.sh).
+/// Python's real Celery with a worker, which `make test-slow` installs (scripts/venv.sh celery).
 struct CeleryPeer: Sendable {
     /// The way of tasks and results.
     enum Route: Sendable { case redis, rabbitMQ, rabbitMQAndRedis }

@@ -3,7 +3,7 @@ import Foundation
 import HoldfastProcess
 import Testing
 
-/// Python's `mcp`, the reference of the protocol, which `make test` installs beside rq (scripts/rq-venv.sh).
+/// Python's `mcp`, the reference of the protocol, which `make test` installs beside rq (scripts/venv.sh rq).
 struct PythonMCP: Sendable, CustomTestStringConvertible {
     let testDescription: String
     let python: String

@@ -3,7 +3,7 @@ import Foundation
 import HoldfastCluster
 import Testing
 
-/// Python's real rq in one of its versions, which `make test` installs (scripts/rq-venv.sh).
+/// Python's real rq in one of its versions, which `make test` installs (scripts/venv.sh rq).
 struct Python: Sendable, CustomTestStringConvertible {
     let version: String
     private let environment: URL

@@ -1,5 +1,5 @@
 """Generates workflows that add amounts to orders, and disturbs them between their reads and their writes. Every serial
-order gives each order the sum of its amounts. `make search-reads` tries 2,000 of them."""
+order gives each order the sum of its amounts. `make search IN=reads` tries 2,000 of them."""
 
 import asyncio
 import contextlib

@@ -1,5 +1,5 @@
 """Kills generated workflows at random points. Each execution must see what the earlier ones saw, and the ledger must
-have each effect once. `make search-replay` tries 2,000 programs."""
+have each effect once. `make search IN=replay` tries 2,000 programs."""
 
 import collections
 import contextlib

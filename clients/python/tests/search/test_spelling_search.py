@@ -1,7 +1,7 @@
 """Spells the steps and waits of generated workflows in every way, and cancels their runs or kills their worker.
 
-The worker has one slot and one event loop. Whenever the run waits, another run must get both. `make search-spellings`
-tries 2,000 programs.
+The worker has one slot and one event loop. Whenever the run waits, another run must get both.
+`make search IN=spellings` tries 2,000 programs.
 """
 
 import asyncio
