@@ -11,7 +11,7 @@ import psycopg
 from holdfast_agents import postgres
 
 FOLDER = Path(os.environ["SHOP"])
-database = postgres.Database(os.environ["SHOP_DATABASE"])
+database = postgres.Database(os.environ["SHOP_DATABASE"], strict=True)
 
 
 def note(line: str) -> None:
@@ -43,8 +43,8 @@ def take_one(run, order: str, asks: bool) -> None:
     try:
         set_stock(order, count - 1)
     except hf.Conflict:
-        run.step(note, f"conflict {order}")
         set_stock(order, stock(order) - 1)
+        run.step(note, f"conflict {order}")
 
 
 @hf.workflow
@@ -62,6 +62,15 @@ def buy(run, order: str, waits_for: str) -> str:
         run.step(pack, order)
     run.step(note, f"ship {order}")
     return order
+
+
+def lending(days: int, **options):
+    def lend(run) -> float:
+        run.step(note, "lend", undo=note)
+        assert run.ask("returned")
+        return 100 / days
+
+    return hf.workflow(name="lend", **options)(lend)
 
 
 def token() -> int:

@@ -1,4 +1,4 @@
-"""Follows "Upgrade from 0.4.0" in CHANGELOG.md step by step, with runs that wait and with clients of both releases."""
+"""Follows "Upgrade from 0.5.0" in CHANGELOG.md step by step, with runs that wait and with clients of both releases."""
 
 import json
 import os
@@ -43,7 +43,7 @@ class Release:
 
 
 class Installation:
-    """A shop on 0.4.0. The methods in `STEPS` upgrade it, and check what the changelog says about their step."""
+    """A shop on 0.5.0. The methods in `STEPS` upgrade it, and check what the changelog says about their step."""
 
     def __init__(self, folder, postgres, stack, has_lock_nodes, has_archive):
         self.folder = folder
@@ -64,7 +64,7 @@ class Installation:
         }
         self.old = Release(released, os.environ["RELEASED_PACKAGE"], self.servers)
         self.new = Release(os.environ["HOLDFAST_PROGRAM"], os.environ["PYTHONPATH"], self.servers)
-        assert self.old.holdfast("--version").startswith("0.4.0")
+        assert self.old.holdfast("--version").startswith("0.5.0")
 
     def database(self, name, role="postgres"):
         with self.postgres.connect() as connection:
@@ -93,6 +93,8 @@ class Installation:
         self.old.python(f"[buy.start(kind, kind, id=kind) for kind in {WAITING}]")
         eventually(lambda: self.old.python("len(client.runs(status='waiting'))") == 6)
         eventually((self.folder / "packing").exists)
+        with pytest.raises(AssertionError, match="RunWaiting"):
+            self.old.python("lending(days=2).run(id='lend')")
 
     def move_to_archive(self, release):
         release.holdfast("agent", "archive", "--move", "--older-than", "0s")
@@ -118,14 +120,13 @@ class Installation:
         self.new.output(sys.executable, "-W", "error", "-c", "import shop")
 
     def check_code(self):
-        self.new.output(sys.executable, "-m", "holdfast_agents.replay", "shop")
+        self.new.output(sys.executable, "-m", "holdfast_agents.replay", "shop", "--ignore", "lend")
         # The check must not have upgraded the archive under the processes that still run.
         assert self.old.python("client.handle('ended').result(60)") == "ended"
 
     def load_schema(self):
         assert not self.new.python("is_first('deposit')")
         self.psql(self.new.output(sys.executable, "-m", "holdfast_agents.postgres"))
-        self.psql("GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA holdfast TO shop")
         for release in (self.old, self.new):
             assert release.python("is_first('deposit')") is False
         # The old worker goes on with the new schema.
@@ -157,6 +158,13 @@ class Installation:
     def examine(self):
         self.new.holdfast("cluster", "doctor", "--fail-on", "error")
 
+    def name_refusals(self):
+        """The run has begun under the old release. Its bug must undo nothing, and its repair must finish it."""
+        with pytest.raises(AssertionError, match="ZeroDivisionError"):
+            self.new.python("lending(days=0, refusals=()).run(id='lend')")
+        self.new.python("client.reopen('lend')")
+        assert self.new.python("lending(days=2, refusals=()).run(id='lend')") == 50
+
 
 STEPS = {
     "Back up your data": Installation.back_up,
@@ -166,12 +174,13 @@ STEPS = {
     "Install the program, and then the Python package": Installation.install,
     "Replace the processes one by one": Installation.replace,
     "Run `holdfast cluster doctor`": Installation.examine,
+    "Give each workflow with an undo its `refusals`": Installation.name_refusals,
 }
 
 
 def steps_in_changelog():
     text = (HERE.parents[2] / "CHANGELOG.md").read_text()
-    section = text.partition("### Upgrade from 0.4.0")[2].partition("###")[0]
+    section = text.partition("### Upgrade from 0.5.0")[2].partition("###")[0]
     return re.findall(r"^\d+\. \*\*(.+?)\.?\*\*", section, re.MULTILINE)
 
 
@@ -192,4 +201,4 @@ def test_runs_that_wait_go_on_and_tokens_grow(has_lock_nodes, has_archive, postg
     orders = [*WAITING, "child-part", "ended", "between", "late", "relayed"]
     effects = [f"{step} {order}" for step in ("reserve", "ship") for order in orders]
     ledger = (tmp_path / "ledger").read_text().splitlines()
-    assert sorted(ledger) == sorted([*effects, "pack packing", "conflict stale"])
+    assert sorted(ledger) == sorted([*effects, "pack packing", "conflict stale", "lend"])
