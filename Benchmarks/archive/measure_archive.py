@@ -17,6 +17,7 @@ from typing import Any
 import holdfast_agents as hf
 import local_servers
 import psycopg
+from chat_memory import chat_memory
 from comparison import show
 
 ROUNDS: int = 10
@@ -193,7 +194,7 @@ def main() -> None:
     with local_servers.holdfast(options.holdfast, "--nodes", "0") as cluster, local_servers.postgresql() as database:
         os.environ.update(HOLDFAST_STORE=cluster.store, HOLDFAST_ARCHIVE=database)
         with hf.default_client():
-            table = growth(options.runs) + lookups(database, options.runs) + next_message()
+            table = growth(options.runs) + lookups(database, options.runs) + next_message() + chat_memory(memory, move)
     show([["work", "result"], *table, *encrypted], options.json)
 
 

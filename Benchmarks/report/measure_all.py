@@ -7,8 +7,10 @@ import argparse
 import json
 import os
 import re
+import statistics
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -24,6 +26,18 @@ SUBJECTS: list[str] = [
     "locks", "fairness", "jobs", "runs-one-server", "runs", "runs-delayed", "swift-runs", "serving", "archive",
     "agents", "waiting", "replicas", "shards", "python", "transactions", "documents", "gateway",
 ]  # fmt: skip
+
+
+def sync_time() -> float:
+    """The median seconds for a small append and its sync, on the disk that the servers use."""
+    times: list[float] = []
+    with tempfile.TemporaryFile(buffering=0) as file:
+        for _ in range(200):
+            began = time.perf_counter()
+            file.write(bytes(256))
+            os.fdatasync(file)
+            times.append(time.perf_counter() - began)
+    return statistics.median(times)
 
 
 def result(name: str, *command: object) -> dict[str, Any]:
@@ -141,7 +155,8 @@ def main() -> int:
             continue
         began = time.monotonic()
         try:
-            docs_page.write(options.docs, name, measure(), f"*{origin}: {method}.*")
+            disk = f"{sync_time() * 1000:.2f} ms for one sync"
+            docs_page.write(options.docs, name, measure(), f"*{origin}, {disk}: {method}.*")
         except subprocess.CalledProcessError:
             failed.append(name)
         print(f"== {name} took {time.monotonic() - began:.0f} s\n", file=sys.stderr)
