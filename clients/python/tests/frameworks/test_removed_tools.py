@@ -5,7 +5,6 @@ import sys
 from types import SimpleNamespace
 
 import pytest
-from agents import ModelBehaviorError
 from framework_agents import BUILDERS
 from langchain.agents import create_agent
 from langchain_openai import ChatOpenAI
@@ -16,7 +15,7 @@ from holdfast_agents import replay
 from holdfast_agents.langgraph import durable
 from holdfast_agents.testing import crash_at
 
-GRAPHS = ["langgraph", "langgraph_async"]
+each_framework = pytest.mark.parametrize("framework", ["langgraph", "langgraph_async", "pydantic_ai", "openai_agents"])
 
 
 def hours() -> str:
@@ -29,16 +28,26 @@ def book_lab() -> str:
     return "booked"
 
 
-@pytest.mark.parametrize("framework", GRAPHS)
+def retelling(*tools):
+    """A model that calls the tools in turn, and then says all their results."""
+
+    def turn(messages):
+        results = [message.text for message in messages if message.role == "tool"]
+        return {"calls": [{"tool": tools[len(results)]}]} if len(results) < len(tools) else {"say": str(results)}
+
+    return turn
+
+
+@each_framework
 def test_its_unbegun_call_ends_as_not_done(client, scripted, name, framework):
-    scripted(once("book_lab"))
+    scripted(retelling("book_lab"))
     with pytest.raises(hf.RunWaiting) as waiting:
         BUILDERS[framework]([hours, hf.tool(approve=True)(book_lab)], None)("Book.", name)
     client.approve(*waiting.value.questions)
     assert "no longer exists" in BUILDERS[framework]([hours], None)("Book.", name)
 
 
-@pytest.mark.parametrize("framework", GRAPHS)
+@each_framework
 def test_a_person_is_asked_about_its_call_that_may_have_acted(client, scripted, name, framework):
     scripted(once("book_lab"))
     with crash_at("book_lab", "after"):
@@ -47,17 +56,14 @@ def test_a_person_is_asked_about_its_call_that_may_have_acted(client, scripted, 
         BUILDERS[framework]([hours], None)("Book.", name)
 
 
-@pytest.mark.parametrize("framework", ["pydantic_ai", "openai_agents"])
-def test_a_rollback_frees_a_run_without_checkpoints(client, scripted, name, framework):
-    scripted(once("book_lab"))
-    old = BUILDERS[framework]([hours, hf.tool(approve=True)(book_lab)], None)
+@each_framework
+def test_its_finished_call_keeps_its_result(client, scripted, name, framework):
+    scripted(retelling("book_lab", "hours"))
+    asking = hf.tool(approve=True)(hours)
     with pytest.raises(hf.RunWaiting) as waiting:
-        old("Book.", name)
+        BUILDERS[framework]([asking, book_lab], None)("Book.", name)
     client.approve(*waiting.value.questions)
-    with pytest.raises((hf.RunFailed, ModelBehaviorError)):
-        BUILDERS[framework]([hours], None)("Book.", name)
-    client.reopen(name)
-    assert old("Book.", name) == "booked"
+    assert "booked" in BUILDERS[framework]([asking], None)("Book.", name)
 
 
 def test_the_replay_check_names_the_agents_that_it_has_skipped(client, scripted, name, monkeypatch, capsys):

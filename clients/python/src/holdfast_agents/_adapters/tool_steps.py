@@ -228,6 +228,11 @@ def numbered(run: hf.Run, stem: str) -> str:
     return last_numbered(run, stem)
 
 
+def next_numbered(run: hf.Run, stem: str) -> str:
+    """The key that `numbered` will make next from this stem."""
+    return f"{stem}#{_counters.setdefault(run, Counter())[stem] + 1}"
+
+
 def last_numbered(run: hf.Run, stem: str) -> str:
     """The key that `numbered` has last made from this stem."""
     return f"{stem}#{_counters.setdefault(run, Counter())[stem]}"

@@ -47,6 +47,7 @@ from ._backend import StepBackend, response_of
 from ._hooks import Supplier, supplier
 from ._outputs import function_names, output_as_step, output_function
 from ._plain_calls import DURABLE_WAYS, refuse_skipped_rules
+from ._removed_tools import add_stand_ins, call_stand_in, is_stand_in
 from ._scope import Scope, asked_call, current_scope, scope, started
 from ._table import Table, is_built_in, leaf_name
 from ._tokens import emitting
@@ -146,7 +147,10 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         if self.in_durable_context:
             self._table.check(ctx)
             await _save_turn(ctx)
-        return await super().wrap_model_request(ctx, request_context=request_context, handler=handler)
+        answer: ModelResponse = await super().wrap_model_request(ctx, request_context=request_context, handler=handler)
+        if (run := recording_run()) is not None:
+            await add_stand_ins(run, ctx, answer)
+        return answer
 
     async def wrap_tool_execute(
         self,
@@ -157,10 +161,12 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         args: dict[str, Any],
         handler: WrapToolExecuteHandler,
     ) -> Any:
-        if not self.in_durable_context:
+        if (run := recording_run()) is None:
             return await super().wrap_tool_execute(ctx, call=call, tool_def=tool_def, args=args, handler=handler)
         self._table.check(ctx)
         await _save_turn(ctx)
+        if is_stand_in(tool_def):
+            return await call_stand_in(run, ctx, call)
         rules = self._table.rules(call.tool_name, leaf_name(tool_def))
         delegates = rules.effect == "delegate" or (tool_def.durable is False and rules == NO_RULES)
         is_recorded = self._is_recorded(ctx, call, tool_def)
