@@ -21,6 +21,7 @@ from .._adapters.outages import request_step
 from .._adapters.usage import awith_usage
 from ._events import TURN_DECISION, completion_of, events_of
 from ._private import _response_usage_to_usage, construct_type
+from ._removed_tools import add_stand_ins
 from ._scope import Scope
 from ._tools import parsed_arguments
 
@@ -47,7 +48,7 @@ class RecordedModel(Model):
             self._emit(_turn(self._model, response).text)
             return response
 
-        return await self._recorded(request, _prompt(arguments, options))
+        return await self._recorded(request, _named(arguments, options))
 
     async def stream_response(self, *arguments: Any, **options: Any) -> AsyncIterator[Any]:
         events: asyncio.Queue[Any] = asyncio.Queue()
@@ -56,7 +57,7 @@ class RecordedModel(Model):
         async def request() -> ModelResponse:
             return await self._read(self._stream(arguments, options), events.put_nowait, completed)
 
-        step = asyncio.ensure_future(self._recorded(request, _prompt(arguments, options)))
+        step = asyncio.ensure_future(self._recorded(request, _named(arguments, options)))
         step.add_done_callback(lambda _: events.put_nowait(None))
         try:
             while (event := await events.get()) is not None:
@@ -120,7 +121,7 @@ class RecordedModel(Model):
         if text and self._scope.streaming != "off":
             hf.emit_text(text)
 
-    async def _recorded(self, request: Callable[[], Awaitable[ModelResponse]], prompt: Any) -> ModelResponse:
+    async def _recorded(self, request: Callable[[], Awaitable[ModelResponse]], given: dict[str, Any]) -> ModelResponse:
         scope, was_asked = self._scope, False
 
         async def ask() -> str:
@@ -145,7 +146,9 @@ class RecordedModel(Model):
                     raise
             else:
                 scope.calls = [(item.call_id, item.name) for item in response.output if item.type == "function_call"]
-                record_turn(scope.run, key, _turn(self._model, response), prompt)
+                record_turn(scope.run, key, _turn(self._model, response), _prompt(given))
+                if not was_asked:
+                    await add_stand_ins(scope, given.get("tools", []), given.get("handoffs", []), response)
                 return response
 
 
@@ -157,9 +160,13 @@ def _reported_error(event: Any) -> Any:
     return event if event.type in ("error", "response.error") else None
 
 
-def _prompt(arguments: tuple[Any, ...], options: dict[str, Any]) -> list[Any]:
+def _named(arguments: tuple[Any, ...], options: dict[str, Any]) -> dict[str, Any]:
+    names = ("system_instructions", "input", "model_settings", "tools", "output_schema", "handoffs")
+    return dict(zip(names, arguments, strict=False)) | options
+
+
+def _prompt(given: dict[str, Any]) -> list[Any]:
     """What the model reads of a request."""
-    given = dict(zip(("system_instructions", "input", "model_settings", "tools"), arguments, strict=False)) | options
     parts = ("name", "description", "params_json_schema")
     tools = [getattr(tool, part, None) for tool in given.get("tools") or () for part in parts]
     return [given.get("system_instructions"), given.get("input"), tools]
