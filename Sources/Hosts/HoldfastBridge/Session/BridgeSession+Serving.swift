@@ -28,7 +28,7 @@ extension BridgeSession {
         }
         defer { ServerWaits.listen(as: request.id, nil) }
         request.hold(for: configuration.lease)
-        let client: ClientWorker = ClientWorker(worker, runtime)
+        let client: ClientWorker = ClientWorker(worker, slots: configuration.concurrency, runtime)
         request.worker = client
         defer { request.worker = nil }
         try await withThrowingTaskGroup(of: Void.self) { [runtime] group in

@@ -96,7 +96,7 @@ package final class BridgeSession: Sendable {
         case "void": try executions.output(of: message)?.void(try message.text("part"))
         case "cleanup": try executions.cleanUp(message, peer)
         case "stuck": try executions.noteStuck(message)
-        case "pong": request(try message.integer("id"))?.worker?.notePong()
+        case "pong": try request(message.integer("id"))?.worker?.notePong(message)
         case "end": try executions.end(message, peer)
         case "stop": request(try message.integer("id"))?.stop()
         case "cancel": request(try message.integer("id"))?.cancel()

@@ -12,27 +12,42 @@ final class ClientWorker: Sendable {
     /// Each execution that waits in this way has a lease, and perhaps a thread.
     private static let mostWaiting: Int = 1000
 
+    /// So many threads may outlast their steps, unless the worker has more slots.
+    private static let mostAbandoned: Int = 32
+
     private let worker: Worker
+    private let slots: Int
+    private let hasHangingThreads: Atomic<Bool> = Atomic(false)
     private let runtime: any Runtime
     private let hasPong: Atomic<Bool> = Atomic(true)
     /// The number of open waits, by their executions.
     private let waits: Mutex<[Int64: Int]> = Mutex([:])
 
-    init(_ worker: Worker, _ runtime: any Runtime) {
+    init(_ worker: Worker, slots: Int, _ runtime: any Runtime) {
+        self.slots = slots
         self.worker = worker
         self.runtime = runtime
     }
 
-    func notePong() { hasPong.store(true, ordering: .relaxed) }
+    /// The client counts the threads whose functions run on although their attempts have ended.
+    func notePong(_ pong: Fields) throws(BridgeError) {
+        let (blocked, abandoned) = try (pong.optionalInteger("blocked") ?? 0, pong.optionalInteger("abandoned") ?? 0)
+        hasHangingThreads.store(blocked >= slots || abandoned >= max(slots, Self.mostAbandoned), ordering: .relaxed)
+        hasPong.store(true, ordering: .relaxed)
+    }
 
     /// Pings the client until the task is cancelled.
     /// - Parameter tell: Sends an event of this name.
     func watchEventLoop(tell: (String) -> Void) async {
         var missed: Int = 0
+        var wasHanging: Bool = false
         repeat {
             if hasPong.exchange(false, ordering: .relaxed) {
-                if missed >= Self.mostMissed { worker.setObstacle(nil) }
-                missed = 0
+                let isHanging = hasHangingThreads.load(ordering: .relaxed)
+                if missed >= Self.mostMissed || isHanging != wasHanging {
+                    worker.setObstacle(isHanging ? "its threads hang beyond their time limits: restart it" : nil)
+                }
+                (missed, wasHanging) = (0, isHanging)
                 tell("ping")
                 continue
             }
