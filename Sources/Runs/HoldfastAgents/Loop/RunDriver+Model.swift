@@ -198,6 +198,6 @@ extension RunDriver {
         if state.calls.cancellation != nil { return false }
         let due = runtime.wallTime.advanced(by: pause)
         let event = RunEvent.waiting("the model: \(reason)", isOutage: true)
-        return try await executor.suspend(event, until: due)
+        return try await executor.suspend(event, until: due, parking: Parking(Obstacle(.outage)))
     }
 }
