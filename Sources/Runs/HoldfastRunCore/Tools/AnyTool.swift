@@ -108,6 +108,7 @@ public struct AnyTool: Tool {
             name: name ?? self.name, description: description, parameters: parameters ?? self.parameters,
             effect: effect, timeLimit: timeLimit, body: body ?? self.body)
         tool.boxedRules = rules.map(Boxed.init) ?? boxedRules
+        if tool.name != self.name { tool.rules.origin.names.append(self.name) }
         tool.locking = locking
         tool.parameterLayout = parameterLayout
         tool.resultSource = resultSource
@@ -123,6 +124,7 @@ public struct AnyTool: Tool {
     }
 
     public func call(_ arguments: JSONValue, context: ToolContext) async throws -> JSONValue {
+        if effect != .pure { try context.bounds?.check(inner: name) }
         if rules.names.isEmpty { return try await body(arguments, context) }
         if let locking = context.locking ?? locking {
             return try await locking.call(self, arguments, context, body: body)

@@ -41,6 +41,7 @@ async def call_as_step(
     had_no_effect: Callable[[Result, dict[str, Any]], Awaitable[bool]] | None = None,
 ) -> Result:
     """`had_no_effect` is asked about an error. Unless it vouches for it, a person must find out what happened."""
+    declared: str = name
     given = identity = as_json(arguments)
     asked = asked_call.get()
     # Validation may generate a part of the arguments anew in each execution. The model's own words stay the same.
@@ -66,6 +67,7 @@ async def call_as_step(
     answer = digest([scope().name, context.run_step])
     state = scope().kept_state(context)
     step = ToolStep(name, key, given, rules, answer, readable, place=_place(context), shared=shared, state=state)
+    step = dataclasses.replace(step, declared_name=declared)
     return _tool_result(await PageCall(run, step, context.tool_call_id).perform(call))
 
 
