@@ -37,7 +37,7 @@ import Testing
                             + ["--run-id", task] + servers)
                     #expect(run.status == .exited(status.rawValue), "\(task): \(run.error)")
                     #expect(run.output == "It is Tuesday.\n")
-                    let advice = "; continue it with: holdfast agent resume \(task) "
+                    let advice = "; resume it with: holdfast agent resume \(task) "
                     #expect(status == .ok ? run.error.isEmpty : run.error.contains(advice), "\(run.error)")
                 }
                 let shown = try await Invocation.run(["agent", "show", "max_tokens"] + servers)

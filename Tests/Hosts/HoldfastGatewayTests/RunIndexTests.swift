@@ -147,7 +147,7 @@ import Testing
                 #expect(
                     try await client.form("/run-batches", "review=delete&show=failed").text.contains("Delete 2 runs?"))
                 #expect(
-                    try await client.form("/run-batches", "chosen=continue&run:r50=1").text.contains("Continued 1 run"))
+                    try await client.form("/run-batches", "chosen=continue&run:r50=1").text.contains("Resumed 1 run"))
                 // As if it had expired.
                 _ = try await fixture.store.send(RedisCommand("DEL", "rq:hf:run:r10", "rq:hf:journal:r10"))
                 #expect(try await client.get("/v1/failures").json["failures"] == [])

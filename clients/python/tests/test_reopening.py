@@ -48,7 +48,7 @@ def test_an_undone_run_is_refused_and_a_half_undone_one_goes_on(client, name, ga
     for id, items in zip(ids, ([], ["stuck", "b"], ["a", "b"]), strict=True):
         with pytest.raises((ValueError, hf.RunFailed)):
             book.run(items, id=id)
-    buttons = [[word for word in ("the run", "undoing") if f">Continue {word}" in gateway(f"/runs/{id}")] for id in ids]
+    buttons = [[word for word in ("the run", "undoing") if f">Resume {word}" in gateway(f"/runs/{id}")] for id in ids]
     assert buttons == [["the run"], ["undoing"], []]
 
     journal = client.journal(undone)

@@ -5,7 +5,7 @@ import HoldfastAgents
 /// `holdfast agent resume`
 struct AgentResume: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "resume", abstract: "Continue a run in this terminal, also a failed or stopped one.",
+        commandName: "resume", abstract: "Resume a run in this terminal, also a failed or stopped one.",
         discussion: """
             Exit status: as for 'holdfast agent run'.
 
@@ -42,7 +42,7 @@ struct AgentResume: AsyncParsableCommand {
         if !renewed.isEmpty { try await connection.withAgentRuns { try await $0.renew(renewed, of: id) } }
         if detach {
             try await connection.withAgentRuns { try await $0.reopen(id, turns: turns, by: ConnectionOptions.person) }
-            return try output.done("a worker continues \(id)", ["run": id])
+            return try output.done("a worker resumes \(id)", ["run": id])
         }
         let outcome = try await AgentServers(connection: connection, say: { _ in }).withHost { host in
             let runs = try host.witnessedRuns()

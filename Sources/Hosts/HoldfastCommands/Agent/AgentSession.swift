@@ -28,7 +28,7 @@ struct AgentSession: Sendable {
         let info: RunInfo
         do { info = try await watching(work) } catch {
             if Task.isCancelled, let resumption {
-                try? Output.error.line("holdfast: the run \(run) waits; continue it with: \(resumption)".visible)
+                try? Output.error.line("holdfast: the run \(run) waits; resume it with: \(resumption)".visible)
             }
             throw error
         }
@@ -127,7 +127,7 @@ struct AgentOutcome: Sendable {
             throw CommandFailure("the run \(info.id) has completed, but \(printFailure)")
         }
         if let end {
-            let advice = end.status == .cancelled ? nil : resumption.map { "; continue it with: \($0)" }
+            let advice = end.status == .cancelled ? nil : resumption.map { "; resume it with: \($0)" }
             throw CommandFailure("the run \(info.id) \(end.outcome)\(advice ?? "")")
         }
         guard isKept else {

@@ -60,7 +60,7 @@ extension GatewayServices {
             ) { _ in Response(json: ["failures": .array(try await runs.failures().map(\.json))]) },
             Endpoint(
                 .post, "/v1/run-batches", .operate, group: "runs", name: "change_runs",
-                "Continues, cancels or deletes the runs in `ids`, or up to \(RunBatch.mostRuns) that match `filter`.",
+                "Resumes, cancels or deletes the runs in `ids`, or up to \(RunBatch.mostRuns) that match `filter`.",
                 body: .json(
                     BodySchema(properties: [
                         .required("action", .choice(RunBatch.Action.allCases.map(\.rawValue))),

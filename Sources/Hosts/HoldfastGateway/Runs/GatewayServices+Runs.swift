@@ -68,7 +68,7 @@ extension GatewayServices {
             },
             Endpoint(
                 .post, "/v1/runs/{run}/continue", .run, group: "runs", name: "continue_run",
-                "Continues a run that failed, was cancelled or reached a limit. No ended call is repeated.",
+                "Resumes a run that failed, was cancelled or reached a limit. No ended call is repeated.",
                 answers: [.init(status: .noContent, description: "The run waits for a worker.")]
             ) { call in
                 try await runs.reopen(call["run"], by: call.caller.name)

@@ -40,7 +40,7 @@ extension RunError: CustomStringConvertible {
                 + (wanted.map { "is \($0) now" } ?? "no longer exists")
                 + ". If the code is the same, it uses a clock, a random value or a model's answer outside of a step: "
                 + "put that into a step. Otherwise restore the step, or serve the new workflow under another name. "
-                + "Then continue the run with 'holdfast agent resume --detach \(run.shellWord)'"
+                + "Then resume the run with 'holdfast agent resume --detach \(run.shellWord)'"
         case .lostOwnership(let run): "another worker has the run \(run) now"
         case .forgotten(let run): "the store has lost the last entries of the run \(run)"
         case .damaged(let reason): "the run's data cannot be read: \(reason)"

@@ -9,7 +9,7 @@ import HoldfastValues
 /// match the filter. `review` first shows which runs these are. So does a deletion, which cannot be undone.
 extension Dashboard {
     var batchEndpoint: Endpoint {
-        page(.post, "/run-batches", .operate, "Continues, cancels or deletes runs.") { call in
+        page(.post, "/run-batches", .operate, "Resumes, cancels or deletes runs.") { call in
             let form: Form = try Form(call)
             let names: [String] = RunFilter.properties.map(\.name) + ["show"]
             let query: PageQuery = PageQuery(Dictionary(uniqueKeysWithValues: names.map { ($0, form[$0]) }))
@@ -94,11 +94,11 @@ extension Dashboard {
 }
 
 extension RunBatch.Action {
-    var verb: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
+    var verb: String { self == .continue ? "Resume" : rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
 
     fileprivate var done: String {
         switch self {
-        case .continue: "Continued"
+        case .continue: "Resumed"
         case .cancel: "Cancelled"
         case .delete: "Deleted"
         }

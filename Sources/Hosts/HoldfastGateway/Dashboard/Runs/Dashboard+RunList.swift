@@ -115,7 +115,7 @@ extension Dashboard {
             // Runs that fail after the person has read the number are not meant.
             let until: String = RQTime.format(WallTime(microseconds: failure.last.microseconds + 1000))
             let button: Markup = .button(
-                "/run-batches", "Continue \(failure.count.of("run"))",
+                "/run-batches", "Resume \(failure.count.of("run"))",
                 [("all", "continue"), ("failure", failure.key), ("until", until)])
             return """
                 <section class="group" id="failure-\(failure.key)"><div class="row">

@@ -22,7 +22,7 @@ extension Dashboard {
             form("/runs/{run}/cancel", .run, "Ends a run.", back: "/runs") { call, _ in
                 try await services.runs.cancel(call["run"], by: call.caller.name)
             },
-            form("/runs/{run}/continue", .run, "Continues an ended run.", back: "/runs") { call, _ in
+            form("/runs/{run}/continue", .run, "Resumes an ended run.", back: "/runs") { call, _ in
                 try await services.runs.reopen(call["run"], by: call.caller.name)
             },
         ]
@@ -221,9 +221,9 @@ extension Dashboard {
         switch entries.undoProgress {
         case .notBegun:
             (button, effect) = (
-                "Continue the run", "It goes on after its last step, and repeats no call that has ended."
+                "Resume the run", "It goes on after its last step, and repeats no call that has ended."
             )
-        case .unfinished: (button, effect) = ("Continue undoing", "It undoes its remaining steps, and then ends again.")
+        case .unfinished: (button, effect) = ("Resume undoing", "It undoes its remaining steps, and then ends again.")
         case .finished:
             return "<h2>Repair</h2><p class=\"sheet\">Its steps were undone, so it cannot go on. Start a new run.</p>"
         }

@@ -135,7 +135,7 @@ struct RunTimeline: Sendable {
         case .shortened(let bytes):
             say(.worker, "", "cuts tool results after \(bytes) bytes: the model cannot read all", entry)
         case .finished(let end): finish(end, entry)
-        case .reopened(_, let by): say(.person, by, "continues the run", entry)
+        case .reopened(_, let by): say(.person, by, "resumes the run", entry)
         }
     }
 
