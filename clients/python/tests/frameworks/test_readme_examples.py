@@ -14,7 +14,7 @@ from holdfast_agents._program import find_program
 ROOT: Path = Path(__file__).parents[4]
 BLOCKS = re.findall(r"```(\w+)\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)
 # The first block builds and runs the tests, and ReadmeTests.swift runs the one in Swift.
-_, CLERKS, RACE, _, COMMANDS = [text for _, text in BLOCKS]
+_, AGENT, CLERKS, RACE, _, COMMANDS = [text for _, text in BLOCKS]
 
 
 def install(prefix):
@@ -50,6 +50,23 @@ def test_each_example_works_after_those_above_it(postgres_server, tmp_path, tmp_
             run(line)
         assert all(name in (tmp_path / "locks.html").read_text() for name in ("redis-py", "pottery", "holdfast"))
         assert run("python clerks.py") == "refunds: 1\n"
+
+
+def test_the_agent_refunds_once_for_a_repeated_request(cluster, scripted):
+    refunds = []
+
+    def find_order(order: str) -> str:
+        """Looks an order up."""
+        return order
+
+    def refund(order: str) -> None:
+        """Refunds an order."""
+        refunds.append(order)
+
+    scripted([{"calls": [{"tool": "refund", "arguments": {"order": "7"}}]}, {"say": "Done."}])
+    for _ in range(2):
+        exec(AGENT.replace("ticket-17", "readme-17"), {"find_order": find_order, "refund": refund})
+    assert refunds == ["7"]
 
 
 def test_the_race_is_the_one_that_the_guide_tests() -> None:
