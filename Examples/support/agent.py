@@ -32,7 +32,15 @@ def order_status(session: Session, order: str) -> str:
     return str(own_order(session, order).status)
 
 
-@shop.write(approve=True)
+@shop.write
+def withhold_refund(session: Session, order: str) -> None:
+    """Holdfast first cancels the payout. If the bank has already paid, it does not call this."""
+    found = own_order(session, order)
+    found.status = "disputed"
+    session.add(Entry(reference=f"refund/{order}", cents=found.cents))
+
+
+@shop.write(approve=True, undo=withhold_refund)
 def refund(session: Session, order: str) -> str:
     """Refunds an order that was shipped."""
     found = own_order(session, order)

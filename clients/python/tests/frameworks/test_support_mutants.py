@@ -20,6 +20,7 @@ MUTANTS = [
     ("turns", "batch", "most of a batch"),
     ("switch", "hold", "against the switch"),
     ("cap", "cap", "beyond the cap"),
+    ("started_runs", "undo", "cents more than the ledger"),
 ]
 
 

@@ -184,6 +184,22 @@ def cap(day, site):
     effects.uncap("payments")
 
 
+def undo(day, site):
+    """The operator takes all refunds back. One payout is held, and the others are paid or under way."""
+    effects = hf.default_client().effects
+    effects.switch("hold", agent="payout")
+    late = day.welcome("returns")
+    day.trade(0)
+    day.wait_until(lambda: late.is_done and any(late.name in call.run for call in effects.status().held))
+    plan = effects.undo(effects.plan_undo(tool="refund"))
+    if day.random.random() < 0.5:
+        kill(day, site)
+    day.wait_until(lambda: plan.status() == "completed")
+    effects.switch("allow", agent="payout")
+    if (late.name,) not in site.sql("SELECT id FROM orders WHERE status = 'disputed'"):
+        day.object_to(late.name, "a refund that was never paid is not undone")
+
+
 def raise_exception(day, site):
     """A built-in exception is raised whenever an order is marked as paid or shipped."""
     names = [name for name in sorted(vars(builtins)) if name.endswith("Error")]
@@ -264,4 +280,4 @@ def _has_tried(customer):
 
 ACTS = [kill, pause, deploy, roll_back, migrate, replace_column, restart_store, fail_over]
 ACTS += [restore_store, restore_database, replace_key, cancel, fork, erase, hold, cap]
-ACTS += [raise_exception, raise_sqlstate, long_outage, batch]
+ACTS += [raise_exception, raise_sqlstate, long_outage, batch, undo]

@@ -29,8 +29,8 @@ _LIVE = ("pending", "queued", "running", "waiting")
 
 def acts_of(seed):
     """Seeds that follow each other share out all acts."""
-    deal, first = divmod(seed * ACTS_PER_SEED, len(ACTS))
-    return Random(deal).sample(ACTS, len(ACTS))[first : first + ACTS_PER_SEED]
+    places = (divmod(seed * ACTS_PER_SEED + index, len(ACTS)) for index in range(ACTS_PER_SEED))
+    return [Random(deal).sample(ACTS, len(ACTS))[place] for deal, place in places]
 
 
 def now():
@@ -80,7 +80,7 @@ class Day:
         """An undo begins with the cancellation, and not with its run."""
         end = now() if run.status in _LIVE else run.updated
         if run.status != "cancelled":
-            return FEATURES[run.name], run.created, end
+            return FEATURES["undo" if run.name.startswith("holdfast.undo") else run.name], run.created, end
         entry = next(entry for entry in self._client.journal(run.id) if entry["kind"] == "cancelled")
         return FEATURES["undo"], datetime.fromtimestamp(entry["at"], timezone.utc), end
 

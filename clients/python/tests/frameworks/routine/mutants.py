@@ -11,6 +11,7 @@ import redis
 import holdfast_agents as hf
 from holdfast_agents import durable, replay, workflows
 from holdfast_agents._client.effects import Effects
+from holdfast_agents._effect_watch import EffectWatch
 from holdfast_agents._execution import branch_arguments
 from holdfast_agents._values.encoding import Mismatch
 from holdfast_agents.postgres import _databases
@@ -99,6 +100,11 @@ def turns():
     hf.Client.start = start_disguised
 
 
+def started_runs():
+    """An effect does not know the runs that it has started."""
+    EffectWatch.note_start = lambda self, run: None
+
+
 def switch():
     _forget_after("switch")
 
@@ -135,6 +141,7 @@ def _store():
 
 
 MUTANTS = [conditions, inputs, origins, receipts, fork, branches, replay_check, decisions, probes, turns, switch, cap]
+MUTANTS += [started_runs]
 
 
 def apply():
