@@ -230,7 +230,7 @@ public struct WorkflowRun: Sendable {
         do { return try decode(result) } catch {
             let misfit: RunError = .wrongState(
                 "the recorded result of the step \(order.tool.name) is no \(Value.self): \(error). Nothing was undone. "
-                    + "Let the type read old results too, then continue the run with 'holdfast agent resume --detach'")
+                    + "Let the type read old results too, then resume the run with 'holdfast agent resume --detach'")
             execution.stop(misfit)
             throw misfit
         }

@@ -222,7 +222,7 @@ package actor StepDriver {
         return RunEnd(
             changed:
                 "\(end.reason)\nThe code failed before its recorded step \(step.number) (\(step.names)), so nothing "
-                + "was undone. Repair the code, then continue the run with 'holdfast agent resume --detach "
+                + "was undone. Repair the code, then resume the run with 'holdfast agent resume --detach "
                 + "\(run.shellWord)'")
     }
 

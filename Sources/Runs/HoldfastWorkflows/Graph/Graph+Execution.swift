@@ -95,7 +95,7 @@ public struct GraphMoment<State: GraphState>: Sendable {
         do { list = try updates.restored() } catch {
             throw RunError.damaged(
                 "the update \(updates.text.prefix(200)) does not fit \(State.Update.self): \(error). Let the type read "
-                    + "old updates too, then continue the run with 'holdfast agent resume --detach'")
+                    + "old updates too, then resume the run with 'holdfast agent resume --detach'")
         }
         for update in list { state.apply(update) }
     }
