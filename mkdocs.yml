@@ -76,6 +76,7 @@ nav:
           - python/other-frameworks.md
           - python/chat.md
           - python/front-ends.md
+          - python/django.md
       - Workflows:
           - python/workflows.md
           - python/streams-and-events.md
@@ -176,4 +177,5 @@ nav:
           - Chaos scenarios: reference/chaos.md
           - Benchmarks: reference/benchmarks.md
           - reference/bridge.md
+          - architecture.md
           - Contributing: repository/CONTRIBUTING.md
