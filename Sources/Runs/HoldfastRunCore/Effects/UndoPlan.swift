@@ -28,7 +28,7 @@ public struct UndoPlan: Sendable, Hashable {
 
     /// - Parameters:
     ///   - started: By the ids of the effects. The plan also gets the effects of these runs that need an undo.
-    ///   - attempts: When each ``RecordedEffect/undoRun`` that exists has last changed. So a second try is another plan.
+    ///   - attempts: When each ``RecordedEffect/undoRun`` that exists has last changed, so a retry is another plan.
     package init(_ effects: [RecordedEffect], started: [String: StartedRuns], attempts: [String: WallTime]) {
         var all: [String: Item] = [:]
         var open = effects

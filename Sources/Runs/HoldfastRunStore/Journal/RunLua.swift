@@ -220,7 +220,8 @@ package enum RunLua {
             \(RunRetention.lua)
             local function finish(id, status, memory, most, rule)
               local known = record(run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
-                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm', 'first', 'latest', 'held', 'parked')
+                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm', 'first', 'latest', 'held',
+                'parked')
               if known.parked then unpark(id, known.parked) end
               if known.held then call('SREM', P .. ':hf:controls:held', id) end
               disarm(known.home, known.alarm)

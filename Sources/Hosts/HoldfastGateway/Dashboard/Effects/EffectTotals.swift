@@ -19,14 +19,16 @@ struct EffectTotals: Sendable {
         let rows = Markup(tools.prefix(Self.mostTools)) { tool, effects in
             """
             <tr><th scope="row">\(tool)</th>\(.cell("Calls", "\(effects.count.grouped)"))
-            \(.cell("Undone", "\(effects.count { $0.state == .undone }.grouped)"))\(.cell("Sum", "\(sums(of: effects))"))
+            \(.cell("Undone", "\(effects.count { $0.state == .undone }.grouped)"))
+            \(.cell("Sum", "\(sums(of: effects))"))
             \(.cell("Over time", chart(of: effects, since: start)))</tr>
             """
         }
         return """
             <div class="confirm" id="totals">
             \(.table([.text("Tool"), .text("Calls"), .text("Undone"), .text("Sum"), .text("Over time")], rows))
-            <p class="quiet">This counts \(page.next == nil ? "" : "only the newest ")\(page.effects.count.of("effect")),
+            <p class="quiet">
+            This counts \(page.next == nil ? "" : "only the newest ")\(page.effects.count.of("effect")),
             from \(.date(start)) until now. A sum leaves out what is undone.</p></div>
             """
     }
