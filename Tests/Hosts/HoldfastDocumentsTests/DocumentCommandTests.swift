@@ -61,7 +61,10 @@ import Testing
     }
 
     @Test func anAnswerThatWasCutIsShownAndIsNoSuccess() async throws {
-        let cut = #"{"choices": [{"message": {"content": "It weighs [1]"}, "finish_reason": "length"}]}"#
+        let cut = """
+            {"choices": [{"message": {"content": "It weighs [1]"}, "finish_reason": "length"}],
+             "usage": {"prompt_tokens": 40, "completion_tokens": 4}}
+            """
         try await LocalHTTPServer.run { _, responder in
             try await responder.answer(200, [], cut)
         } _: { server in
