@@ -41,7 +41,8 @@ import Testing
             runs.serve(in: &handlers, workflows: workflow)
             try await fixture.serving(handlers) {
                 for (number, way) in ways.enumerated() {
-                    let expected: RunStatus = way.isRefused ? .failed : paid.all.count < 3 ? .completed : .waiting
+                    // An outer step may have acted before the refusal, so a person is asked about it too.
+                    let expected: RunStatus = !way.isRefused && paid.all.count < 3 ? .completed : .waiting
                     try await runs.start(workflow, way, id: "r\(number)")
                     try await eventually { try await runs.info("r\(number)")?.status == expected || paid.all.count > 3 }
                 }
