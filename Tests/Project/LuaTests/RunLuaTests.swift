@@ -12,7 +12,7 @@ import Testing
         let fields = Set(RunField.allCases.map(\.rawValue) + RunField.Family.allCases.map { $0.rawValue + ":" })
         var (strangers, read): (Set<String>, Set<Substring>) = ([], [])
         // Swift's own regular expressions take a minute for this in a debug build.
-        let pattern = #"known = record\(((?:.*,\n)?.*)|known\.(\w+)|run\([\w.\[\]]+\), '([\w:]+)'"#
+        let pattern = #"known = record\(((?:.*,\n)*.*)|known\.(\w+)|run\([\w.\[\]]+\), '([\w:]+)'"#
         let text = source as NSString
         let expression = try? NSRegularExpression(pattern: pattern)
         for match in expression?.matches(in: source, range: NSRange(location: 0, length: text.length)) ?? [] {
