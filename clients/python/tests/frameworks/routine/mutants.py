@@ -13,6 +13,7 @@ from holdfast_agents import durable, replay, workflows
 from holdfast_agents._client.effects import Effects
 from holdfast_agents._effect_watch import EffectWatch
 from holdfast_agents._execution import branch_arguments
+from holdfast_agents._findings import Findings
 from holdfast_agents._values.encoding import Mismatch
 from holdfast_agents.postgres import _databases
 from holdfast_agents.postgres._errors import Progress
@@ -101,8 +102,9 @@ def turns():
 
 
 def started_runs():
-    """An effect does not know the runs that it has started."""
+    """An effect does not know the runs that it has started, and they do not know their starter."""
     EffectWatch.note_start = lambda self, run: None
+    Findings.started_in = property(lambda self: None, lambda self, starter: None)
 
 
 def switch():
