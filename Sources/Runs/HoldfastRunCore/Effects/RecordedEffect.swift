@@ -154,7 +154,7 @@ extension RecordedEffect {
         return held.values.sorted { $0.place < $1.place }
     }
 
-    /// - Parameter facts: What a client has reported beside the result.
+    /// - Parameter facts: A client has reported them beside the result.
     private mutating func succeed(with stored: JSONValue, _ facts: JSONValue? = .none) {
         state = FrameworkValues.isToolError(stored) ? .unknown : .done
         let shown: JSONValue? = FrameworkValues.toolResult(stored)

@@ -30,7 +30,7 @@ package struct StartedRuns: Sendable, Hashable {
         }.first
     }
 
-    /// What is left of these runs when the effect itself is to be undone; nil if nothing is.
+    /// Names the work of these runs that remains before the effect itself is undone; nil if none does.
     package var remainder: String? {
         obstacle ?? toUndo.first.map { "its run \($0.run) has called \($0.tool), which was not undone" }
             ?? live.min().map { "its run \($0) has not ended" }

@@ -36,7 +36,7 @@ public struct Effects: Sendable {
             warnings: (wasSet ? [] : ["there was no switch for \(scope)"]) + others, released: released)
     }
 
-    /// What an operator must know about a switch that is set.
+    /// Tells an operator the consequences of a switch that is set.
     package func report(on scope: EffectScope) async throws(RunError) -> ControlChange {
         ControlChange(inFlight: try await inFlight(in: scope), warnings: try await warnings(about: scope))
     }
