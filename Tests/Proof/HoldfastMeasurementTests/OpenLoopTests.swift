@@ -28,6 +28,19 @@ import Testing
         }
     }
 
+    @Test func aClientThatNeverGetsItsLockAgainIsAResult() async throws {
+        let clock = JumpingClock()
+        let load = LockLoad(clients: 1, for: .seconds(6))
+        let figures = try await load.drive(from: clock.now, runtime: clock) { _ in
+            let isLockedOut = clock.now.nanoseconds >= 2_000_000_000
+            try await clock.sleep(for: .seconds(isLockedOut ? 30 : 1))
+            if isLockedOut { throw LockLoad.Starvation("held") }
+            return try await load.keepLock(clock)
+        }
+        #expect(figures.cycles == 2 && figures.starved == 1)
+        #expect(try #require(figures.acquire.percentile(100)) > .seconds(29))
+    }
+
     @Test func aStallShowsInAnOpenLoopAndHidesInAClosedOne() async throws {
         let closed = try await stalled(rate: nil)
         #expect(try #require(closed.acquire.percentile(99)) < .milliseconds(2))

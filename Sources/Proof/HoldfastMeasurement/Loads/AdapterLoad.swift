@@ -117,9 +117,9 @@ package struct AdapterLoad: Sendable {
                 let end: Instant = grant.until.map(Instant.init(nanoseconds:)) ?? asked.advanced(by: load.ttl)
                 return (grant, client.claims.session == true ? nil : end)
             } catch let failure as AdapterReply.Failure {
-                guard failure.kind == .held || failure.kind == .unavailable, runtime.now < deadline else {
-                    throw ChaosError("the adapter cannot acquire a lock (\(failure))")
-                }
+                let reason = "the adapter cannot acquire a lock (\(failure))"
+                guard failure.kind == .held || failure.kind == .unavailable else { throw ChaosError(reason) }
+                guard runtime.now < deadline else { throw LockLoad.Starvation(reason) }
                 try await runtime.sleep(for: runtime.jitter(upTo: Self.longestPause))
             }
         }

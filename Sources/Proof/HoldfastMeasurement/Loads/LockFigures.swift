@@ -17,6 +17,8 @@ public struct LockFigures: Sendable, Codable {
     public var writes: Int = 0
     /// The processor time of the clients' processes, without the servers.
     public var cpu: Duration = .zero
+    /// The clients that have given up waiting. ``acquire`` has their waits so far.
+    package private(set) var starved: Int = 0
     /// The acquisitions over time.
     package var timeline: TimeSeries
     /// Empty unless the clients share a name.
@@ -35,10 +37,16 @@ public struct LockFigures: Sendable, Codable {
         cycle.add(other.cycle)
         rounds += other.rounds
         fast += other.fast
+        starved += other.starved
         writes += other.writes
         cpu += other.cpu
         timeline.add(other.timeline)
         tenures.add(other.tenures)
+    }
+
+    mutating func recordStarvation(after wait: Duration) {
+        starved += 1
+        acquire.record(wait)
     }
 
     public var cycles: Int { cyclesByClient.reduce(0, +) }

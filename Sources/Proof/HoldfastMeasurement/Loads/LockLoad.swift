@@ -72,6 +72,14 @@ public struct LockLoad: Sendable, Codable {
         var leaseEnd: Instant?
     }
 
+    /// A client has not got its lock within ``patience``. That is a result: pottery, for example, can lock itself out
+    /// with the keys of requests that have timed out.
+    package struct Starvation: Error, CustomStringConvertible {
+        package let description: String
+
+        package init(_ description: String) { self.description = description }
+    }
+
     /// The work of a client while it holds its lock.
     package func keepLock(isFast: Bool = false, until leaseEnd: Instant? = nil, _ runtime: any Runtime) async throws
         -> Tenure
@@ -88,7 +96,8 @@ public struct LockLoad: Sendable, Codable {
         return load
     }
 
-    /// Lets the clients of this process repeat a cycle, with any lock library. The first error ends all of them.
+    /// Lets the clients of this process repeat a cycle, with any lock library. A ``Starvation`` ends its client, and
+    /// any other error ends all of them.
     ///
     /// An open loop that has fallen behind goes on for at most another ``span``, and omits the cycles that remain.
     /// - Parameter cycle: Acquires the client's lock, calls ``keepLock(isFast:until:_:)``, and releases it.
@@ -111,7 +120,11 @@ public struct LockLoad: Sendable, Codable {
                             if requested < due { try await runtime.sleep(until: due) }
                             requested = due
                         }
-                        let tenure: Tenure = try await cycle(client)
+                        let tenure: Tenure
+                        do { tenure = try await cycle(client) } catch is Starvation {
+                            let wait = requested.duration(to: runtime.now)
+                            return shared.figures.withLock { $0.recordStarvation(after: wait) }
+                        }
                         let now: Instant = runtime.now
                         let wait: Duration = requested.duration(to: tenure.began)
                         shared.figures.withLock { [requested] figures in

@@ -15,6 +15,7 @@ package struct BenchLocksReport: BenchRun {
     /// Of shared names that went from one client to another.
     private let handOver: BenchSpans?
     private let cyclesByClient: [Int]
+    private let starved: Int?
     private let smallestShare: Double
     private var overlaps: Int
     private let rate: Int?
@@ -42,6 +43,7 @@ package struct BenchLocksReport: BenchRun {
         case acquire = "acquire_us"
         case cycle = "cycle_us"
         case handOver = "hand_over_us"
+        case starved
         case cyclesByClient = "cycles_by_client"
         case smallestShare = "smallest_share"
         case roundTripsPerAcquire = "round_trips_per_acquire"
@@ -107,6 +109,7 @@ package struct BenchLocksReport: BenchRun {
         cyclesByClient = figures.cyclesByClient
         smallestShare = figures.smallestShare.thousandths
         overlaps = figures.overlaps
+        starved = figures.starved > 0 ? figures.starved : nil
         missed = load.cyclesDue.map { $0 - figures.cycles }
         timeline = load.rate != nil || fault != nil ? figures.timeline.points : nil
 
@@ -117,6 +120,7 @@ package struct BenchLocksReport: BenchRun {
         summary.overlaps = overlaps
         summary.details = [("cycles per second", BenchText.amount(cyclesPerSecond))]
         if let missed { summary.details.append(("due and never begun", "\(missed)")) }
+        if let starved { summary.details.append(("clients that gave up waiting", "\(starved)")) }
         if let fault { summary.details.append(fault.detail) }
         if names == .shared {
             (summary.shares, summary.handOver) = (cyclesByClient, handOvers)
