@@ -11,6 +11,7 @@ struct JSONReader {
     /// A whole number that the value does not hold exactly.
     private var rounded: String?
 
+    private let orders: MemberOrders? = MemberOrders.current
     private let keepsDigits: Bool
     /// Whether the reader follows the grammar alone: no comma behind the last element, but any escape of four digits.
     private let isStrict: Bool
@@ -118,6 +119,7 @@ struct JSONReader {
     private mutating func object(_ level: Int) -> JSONValue? {
         place += 1
         var members: [String: JSONValue] = [:]
+        var names: [String] = []
         while !take("}") {
             guard members.isEmpty || take(",") else { return fail(.expected("',' or '}'")) }
             if !members.isEmpty, !isStrict, take("}") { break }
@@ -128,7 +130,9 @@ struct JSONReader {
             // Growing member by member would hash the names of an ordinary object three times.
             if members.count == 1 { members.reserveCapacity(level == 1 ? 12 : 3) }
             if members[name] == nil { members[name] = value }
+            if orders != nil { names.append(name) }
         }
+        orders?.note(names)
         return .object(members)
     }
 

@@ -34,6 +34,8 @@ public struct JSONSchema: Sendable, Hashable {
     private(set) var original: JSONValue?
     /// Why the schema could not be derived from a type.
     var flaw: String?
+    /// Whether every digit counts in this number, or in those of this dictionary.
+    var isDecimal: Bool = false
 
     public init(_ shape: Shape, description: String? = nil, default defaultValue: JSONValue? = nil) {
         self.shape = shape

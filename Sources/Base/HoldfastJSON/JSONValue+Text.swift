@@ -61,7 +61,10 @@ extension JSONValue {
 
     /// Encodes any `Encodable`.
     public init(encoding value: some Encodable) throws {
-        self = try JSONValue(bytes: Array(JSONEncoder().encode(value)))
+        let bytes = Array(try JSONEncoder().encode(value))
+        // Foundation writes members in a random order, so only our encoder can tell that of the type.
+        if MemberOrders.current != nil { try? ValueEncoder().write(value) }
+        self = try MemberOrders.$current.withValue(nil) { try JSONValue(bytes: bytes) }
     }
 
     /// Decodes the value.

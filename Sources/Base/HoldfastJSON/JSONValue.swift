@@ -51,6 +51,7 @@ extension JSONValue: ExpressibleByNilLiteral, ExpressibleByBooleanLiteral, Expre
     public init(stringLiteral value: String) { self = .string(value) }
     public init(arrayLiteral elements: JSONValue...) { self = .array(elements) }
     public init(dictionaryLiteral elements: (String, JSONValue)...) {
+        MemberOrders.current?.note(elements.map(\.0))
         self = .object(Dictionary(elements) { _, last in last })
     }
 }

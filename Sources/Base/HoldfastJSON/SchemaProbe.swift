@@ -28,7 +28,6 @@ final class SchemaProbe: Decoder {
             let place: String = (["arguments"] + path.map(\.stringValue)).joined(separator: ".")
             return Opaque(description: "\(place) has the type \(type), which has no schema: \(advice)")
         }
-        if type == Date.self { throw opaque("use a String") }
         if enclosing.contains(ObjectIdentifier(type)) { throw opaque("it contains itself; flatten it") }
         let inner: SchemaProbe = SchemaProbe(path: path, enclosing: enclosing + [ObjectIdentifier(type)])
         if let (sample, schema) = try Self.known(type, inner), let value = sample as? Value { return (value, schema) }
@@ -49,7 +48,8 @@ final class SchemaProbe: Decoder {
         case is Bool.Type: return (false, .boolean())
         case is Double.Type: return (0.0, .number())
         case is Float.Type: return (Float(0), .number())
-        case is Decimal.Type: return (Decimal(0), .number())
+        case is Decimal.Type: return (Decimal(0), .decimal)
+        case is Date.Type: return (Date.distantPast, .string(description: "a time in ISO 8601, with its zone"))
         case is Data.Type: return (Data(), .string(description: "base64"))
         case is URL.Type: return (URL(filePath: "/"), .string(description: "a URL"))
         case is UUID.Type:
@@ -92,7 +92,10 @@ private protocol TextKeyed {
 
 extension Dictionary: TextKeyed where Key == String, Value: Decodable {
     fileprivate static func sample(_ probe: SchemaProbe) throws -> (Any, JSONSchema) {
-        (Self(), .verbatim(["type": "object", "additionalProperties": try probe.examine(Value.self).schema.json]))
+        let values = try probe.examine(Value.self).schema
+        var schema = JSONSchema.verbatim(["type": "object", "additionalProperties": values.json])
+        schema.isDecimal = values.hasDecimals
+        return (Self(), schema)
     }
 }
 

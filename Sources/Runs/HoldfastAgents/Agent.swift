@@ -77,7 +77,13 @@ public struct Agent: Sendable {
                     observe(.toolFailed(refusal.call, refusal.context, message: refusal.message))
                 }
             case .call(let batches):
-                action = loop.called(await runner.run(batches, limits))
+                let outcomes = await runner.run(batches, limits)
+                var layouts: [Int: JSONLayout] = [:]
+                for call in batches.joined() {
+                    guard case .succeeded(let result)? = outcomes[call.context.index] else { continue }
+                    layouts[call.context.index] = call.tool.resultSource?.layout(of: result)
+                }
+                action = loop.called(outcomes, layouts: layouts)
                 if Task.isCancelled { throw AgentError(kind: .cancelled, steps: loop.steps) }
                 if case .ask = action, runtime.now >= deadline { action = .stop(.timeLimit(limits.time)) }
             case .stop(let reason): return finish(loop, reason, observe)

@@ -64,7 +64,6 @@ import Testing
         func mistake(_ type: (some Decodable).Type) -> String { JSONSchema(of: type).mistakes.joined() }
 
         #expect(mistake(Holder<Plain>.self).contains(/arguments.value has the type Plain.*CaseIterable/))
-        #expect(mistake(Holder<[Date]>.self).contains("use a String"))
         #expect(mistake(Tree.self).contains("contains itself"))
         #expect(mistake(Holder<Shape>.self).contains("plain properties"))
         #expect(mistake(Holder<Range<Int>>.self).contains("plain properties"))

@@ -221,9 +221,13 @@ extension CallExecutor {
     func result(
         of wait: ToolWait, _ index: Int, _ tool: AnyTool
     ) async throws(RunError) -> WaitResult? {
-        try await store.take(
-            wait, for: run, at: state.calls.place(index), effect: tool.effect,
-            mayHaveActed: state.calls.mayHaveActed(index, tool))
+        func take() async throws(RunError) -> WaitResult? {
+            try await store.take(
+                wait, for: run, at: state.calls.place(index), effect: tool.effect,
+                mayHaveActed: state.calls.mayHaveActed(index, tool))
+        }
+        guard let source = tool.resultSource else { return try await take() }
+        return try await source.observing(take)
     }
 
     private func attempt(_ index: Int, _ order: CallOrder, _ arguments: JSONValue) -> AgentLoop.PlannedCall {

@@ -221,7 +221,7 @@ extension CallTable {
     ) -> JournalEvent {
         let outcome: CallOutcome = order.conclude(report)
         var details: CallDetails = CallDetails(mayHaveTakenEffect: true)
-        details.layout = order.tool.resultSource?.layout(of: outcome)
+        if case .succeeded(let result) = outcome { details.layout = order.tool.resultSource?.layout(of: result) }
         if case .failed = outcome {
             details.mayHaveTakenEffect = hasActed
             if case .decided = report { details.isDenied = true }

@@ -183,7 +183,8 @@ package struct AgentLoop: Sendable {
                 if tool.approval.isNeeded(for: arguments) {
                     throw .refused("the call needs a person's permission, which only a durable run can ask for")
                 }
-                planned.append(PlannedCall(call: call, tool: tool, arguments: arguments, context: context))
+                planned.append(
+                    PlannedCall(call: call, tool: tool.notingResultSource(), arguments: arguments, context: context))
             } catch {
                 steps[steps.count - 1].calls[index].outcome = .failed(error.message)
                 refusals.append(Refusal(call: call, context: context, message: error.message))

@@ -16,7 +16,7 @@ public struct AnyTool: Tool {
     /// The layout of ``parameters``, if they were read from a text.
     package var parameterLayout: JSONLayout?
     /// See ``notingResultSource()``.
-    var resultSource: ResultSource?
+    package internal(set) var resultSource: ResultSource?
     private let body: Body
 
     public var rules: ToolRules {
@@ -135,7 +135,7 @@ public struct AnyTool: Tool {
 
     private static func decode<T: Tool>(_ json: JSONValue, for tool: T) throws(ToolError) -> T.Arguments {
         do {
-            return try json.decoded()
+            return try json.restored()
         } catch {
             throw .notMade("the arguments do not fit \(tool.name): \(error)")
         }

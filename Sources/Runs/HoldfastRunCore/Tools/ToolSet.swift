@@ -55,13 +55,24 @@ public struct ToolSet: Sendable {
             let names = tools.map(\.name).joined(separator: ", ")
             throw .refused("there is no tool named \(call.tool); the tools are: \(names.isEmpty ? "none" : names)")
         }
+        let arguments: JSONValue
         do {
-            return (tool, try tool.parameters.checked(try JSONValue(exactly: call.givenArguments)))
+            arguments = try tool.parameters.checked(try JSONValue(exactly: call.givenArguments))
         } catch let error as JSONValue.NotJSON {
             throw .refused("the arguments of \(call.tool) are \(error)")
         } catch {
             throw .refused("the arguments of \(call.tool) are wrong: \(error)")
         }
+        if let number = Self.roundedDecimal(in: call, tool.parameters) {
+            throw .refused("\(call.tool) would get \(number.excerpt) rounded: write at most 15 digits")
+        }
+        return (tool, arguments)
+    }
+
+    private static func roundedDecimal(in call: ToolCall, _ parameters: JSONSchema) -> String? {
+        guard case .object(let properties) = parameters.shape else { return nil }
+        let sources = properties.filter(\.schema.hasDecimals).compactMap { JSONSource(call.givenArguments)[$0.name] }
+        return sources.flatMap { JSONLayout($0).numbers.values.joined() }.first { !JSONValue.keepsDigits(of: $0) }
     }
 
     /// Whether the APIs of models accept a tool with this name.

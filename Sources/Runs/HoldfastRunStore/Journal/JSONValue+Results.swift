@@ -7,6 +7,7 @@ extension JSONValue {
         self =
             JSONValue(keepingDigits: bytes) ?? (try? JSONValue(exactly: bytes))
             ?? .string(Pickle.shown(bytes))
+        if string == nil { ResultSource.note(JSONSource(bytes)) }
     }
 
     /// A stored value for a model, which may write it back: replacing bytes would damage it.

@@ -1,5 +1,3 @@
-import HoldfastAgents
-
 /// A stored value that ``ValueDecoder`` can read: JSON, a row, or one of its columns.
 package protocol ValueSource {
     var isNull: Bool { get }

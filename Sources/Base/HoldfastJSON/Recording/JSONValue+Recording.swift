@@ -1,5 +1,4 @@
-import Foundation
-package import HoldfastAgents
+import FoundationEssentials
 
 extension JSONValue: ValueSource {
     /// The JSON from which `restored` gives an equal value; see ``ValueEncoder``.
@@ -61,9 +60,11 @@ extension JSONValue: ValueSource {
 
 extension Decimal {
     /// Nil unless the whole text is a number, and a `Decimal` has room for its digits.
-    fileprivate init?(allDigitsOf text: String) {
+    init?(allDigitsOf text: String) {
         func significant(_ number: String) -> String {
-            number.prefix { $0 != "e" && $0 != "E" }.filter(\.isNumber).trimmingCharacters(in: ["0"])
+            var digits = number.prefix { $0 != "e" && $0 != "E" }.filter(\.isNumber).drop { $0 == "0" }
+            while digits.last == "0" { digits.removeLast() }
+            return String(digits)
         }
         guard Double(text)?.isFinite == true, let number = Decimal(string: text),
             significant(number.description) == significant(text)

@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 
 extension Date {
     /// Reads a time with its zone, as Python and PostgreSQL write it: `2027-01-15 09:00:00.25+01`.

@@ -1,5 +1,4 @@
-import Foundation
-import HoldfastAgents
+import FoundationEssentials
 
 /// Writes what `JSONEncoder` writes, with two differences. A number that JSON's readers would round becomes a text, and
 /// sets and dictionaries are sorted, so that equal values have equal JSON in every process.
@@ -9,6 +8,7 @@ final class ValueEncoder: Encoder {
     private var single: JSONValue?
     private var elements: [ValueEncoder]?
     private var members: [String: ValueEncoder] = [:]
+    private var names: [String] = []
 
     init(path: [any CodingKey] = []) { codingPath = path }
 
@@ -21,6 +21,7 @@ final class ValueEncoder: Encoder {
     func write<Value: Encodable>(_ value: Value) throws {
         if let leaf = try leaf(value) { return single = leaf }
         try value.encode(to: self)
+        if let orders = MemberOrders.current, !(Value.self is any Unordered.Type) { orders.note(names) }
         guard let elements, let width = (Value.self as? any Unordered.Type)?.entryWidth else { return }
         let entries = stride(from: 0, to: elements.count, by: width).map {
             (order: elements[$0].json.text, parts: elements[$0..<$0 + width])
@@ -65,6 +66,7 @@ final class ValueEncoder: Encoder {
     private func addMember(_ key: any CodingKey) -> ValueEncoder {
         let member = ValueEncoder(path: codingPath + [key])
         members[key.stringValue] = member
+        names.append(key.stringValue)
         return member
     }
 
