@@ -17,6 +17,7 @@ from pydantic import BaseModel, ConfigDict, Field, SecretStr, computed_field, fi
 from support import continued, until_asked
 
 import holdfast_agents as hf
+from holdfast_agents._values.encoding import Mismatch, from_json
 
 T = TypeVar("T")
 OrderId = NewType("OrderId", uuid.UUID)
@@ -301,3 +302,15 @@ def test_a_workflow_whose_result_would_change_stops_and_undoes_nothing(client, n
         deployed(Paid | Refunded).run(id=name)
     assert deployed(Refunded).run(id=name, reopen=True) == Refunded(order="7")
     assert effects == ["refunded"]
+
+
+def test_a_date_of_swift_is_not_misread_in_silence(caplog):
+    class Invoice(BaseModel):
+        due_dates: list[datetime.datetime] = Field(alias="dueDates")
+
+    with pytest.raises(Mismatch):
+        from_json(datetime.datetime, 820_454_400, "the time")
+    from_json(Invoice, {"dueDates": ["2027-01-01T00:00:00Z"]}, "the invoice")
+    assert not caplog.text
+    from_json(Invoice, {"dueDates": [820_454_400]}, "the invoice")
+    assert "Date of Swift" in caplog.text

@@ -20,6 +20,7 @@ from pathlib import PurePath
 from typing import Annotated, Any, Literal, TypeVar, Union
 from uuid import UUID
 
+from .._logs import warn_once
 from ..errors import NotStorable
 
 T = TypeVar("T")
@@ -303,9 +304,26 @@ def _validated(hint: Any, value: Any, what: str) -> Any:
     # Strict models read their own JSON only as a text. Before 2.11, Pydantic reads no field by name beside its alias.
     options = {"by_name": True} if "by_name" in signature_of(adapter.validate_json).parameters else {}
     try:
-        return adapter.validate_json(json.dumps(value), **options)
+        built = adapter.validate_json(json.dumps(value), **options)
     except ValueError as error:
         raise Mismatch(f"{what}: {error}") from None
+    if _has_time_from_number(built, value):
+        warn_once(
+            f"{what} has a number that Pydantic reads as seconds since 1970. If it is a Date of Swift, which counts "
+            "from 2001, send it as a text in ISO 8601"
+        )
+    return built
+
+
+def _has_time_from_number(built: Any, value: Any) -> bool:
+    """The first element of a list stands for all."""
+    if isinstance(value, dict):
+        fields = built if isinstance(built, dict) else getattr(built, "__dict__", {})
+        names = {field.alias: name for name, field in getattr(type(built), "model_fields", {}).items()}
+        return any(_has_time_from_number(fields.get(names.get(name, name)), one) for name, one in value.items())
+    if isinstance(value, list):
+        return isinstance(built, list | tuple) and any(map(_has_time_from_number, built, value[:1]))
+    return isinstance(built, datetime.date) and isinstance(value, int | float)
 
 
 def _is_unicode(text: str) -> bool:
