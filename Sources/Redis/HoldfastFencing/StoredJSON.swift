@@ -38,42 +38,61 @@ enum StoredJSON: Hashable {
 
     /// A set writes its elements in another order than it has read them.
     private static func pairs(_ stored: [StoredJSON], _ known: [StoredJSON]) throws(Ambiguity) -> [Pair] {
-        var left = stored
+        let shared = (stored + known).reduce(known.first?.scalars ?? [:]) { shared, element in
+            let own = element.scalars
+            return shared.filter { own[$0.key] != nil }
+        }
+        func key(_ element: StoredJSON) -> StoredJSON { .object(element.scalars.filter { shared[$0.key] != nil }) }
+        var left = UnpairedElements(keys: stored.map(key), ids: stored.map(\.id))
         return try known.map { element throws(Ambiguity) in
-            let index = left.firstIndex { $0.agrees(with: element) } ?? left.firstIndex { $0.hasID(of: element) }
+            let index = left.take(key: key(element), id: element.id) { stored[$0].agrees(with: element) }
             guard let index else { throw Ambiguity() }
-            return (left.remove(at: index), element)
+            return (stored[index], element)
         }
     }
 
     private static func merge(_ elements: [StoredJSON], _ pairs: [Pair]) throws(Ambiguity) -> [StoredJSON] {
-        var left = pairs
+        var left = UnpairedElements(keys: pairs.map(\.known), ids: pairs.map(\.known.id))
         var hasUnidentified = false
         let merged = try elements.map { element throws(Ambiguity) -> StoredJSON in
-            let index = left.firstIndex { $0.known == element } ?? left.firstIndex { $0.known.hasID(of: element) }
-            guard let index else {
+            guard let index = left.take(key: element, id: element.id) else {
                 hasUnidentified = hasUnidentified || element.id == nil
                 return element
             }
-            let pair = left.remove(at: index)
-            return try element.keepingUnknownFields(of: pair.stored, known: pair.known)
+            return try element.keepingUnknownFields(of: pairs[index].stored, known: pairs[index].known)
         }
-        let losesFields = left.contains { !$0.stored.fieldPaths.isSubset(of: $0.known.fieldPaths) }
+        let losesFields = left.indices.contains {
+            !pairs[$0].stored.fieldPaths.isSubset(of: pairs[$0].known.fieldPaths)
+        }
         if hasUnidentified, losesFields { throw Ambiguity() }
         return merged
     }
 
     private var id: StoredJSON? { if case .object(let fields) = self { fields["id"] } else { nil } }
 
-    private func hasID(of other: StoredJSON) -> Bool { id != nil && id == other.id }
+    /// The fields that are neither lists nor objects.
+    private var scalars: [String: StoredJSON] {
+        guard case .object(let fields) = self else { return [:] }
+        return fields.filter {
+            switch $0.value {
+            case .array, .object: false
+            default: true
+            }
+        }
+    }
 
     /// Whether the fields that both have are equal.
     func agrees(with other: StoredJSON) -> Bool {
         switch (self, other) {
-        case (.object(let own), .object(let others)): own.allSatisfy { others[$0.key].map($0.value.agrees) ?? true }
+        case (.object(let own), .object(let others)):
+            return own.allSatisfy { others[$0.key].map($0.value.agrees) ?? true }
         case (.array(let own), .array(let others)):
-            own.count == others.count && own.allSatisfy { others.contains(where: $0.agrees) }
-        default: self == other
+            let equal = Set(others)
+            return own.count == others.count
+                && zip(own, others).allSatisfy {
+                    equal.contains($0) || $0.agrees(with: $1) || others.contains(where: $0.agrees)
+                }
+        default: return self == other
         }
     }
 

@@ -33,6 +33,20 @@ import Testing
         }
     }
 
+    @Test func oldCodeKeepsTheNewFieldsInALongSet() async throws {
+        struct Seat: Codable, Hashable { let number: Int64 }
+        let seats = (0..<Int64(1000)).map { JSONValue.object(["number": .integer($0), "guest": .string("g\($0)")]) }
+        try await withClient { holdfast, _ in
+            let new = try holdfast.value("seats", initially: Set<JSONValue>())
+            try await new.update(key: "1") { $0 = Set(seats) }
+            try await holdfast.value("seats", initially: Set<Seat>()).update(key: "2") {
+                $0.subtract([Seat(number: 0)])
+            }
+            let isWhole = try await new.read() == Set(seats.dropFirst())
+            #expect(isWhole)
+        }
+    }
+
     @Test func oldCodeKeepsTheFieldsOfNewCode() async throws {
         struct Line: Codable {
             var id: Int?
