@@ -39,9 +39,10 @@ struct ModelExchange: Sendable {
                 // Useless answers are billed too.
                 usage += tokens(of: sent, to: request)
                 guard let written = check(sent) else { throw Failure(error: .endedEarly, isRetryable: true) }
-                var response: ModelResponse = WrittenCalls.found(in: WrittenThoughts.removed(from: written), request)
+                let answer = WrittenThoughts.removed(from: written)
+                var response: ModelResponse = WrittenCalls.found(in: answer, request)
                 response.usage = usage
-                if response.text != written.text || response.finishReason.isIncomplete { response.echo = .none }
+                if response.text != answer.text || response.finishReason.isIncomplete { response.echo = .none }
                 let isStrict: Bool = attempt == 1 && retry.attempts > 1
                 guard let reason = UselessAnswer.reason(response, to: request, isStrict: isStrict) else {
                     return author.marking(response)

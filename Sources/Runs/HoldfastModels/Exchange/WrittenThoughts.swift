@@ -39,6 +39,9 @@ package enum WrittenThoughts {
         if answer.isEmpty, !isBlank || leading == nil { return response }
         var response = response
         response.text = answer
+        // Its author gets the whole text back. MiniMax, for example, needs its earlier thoughts.
+        let message = (response.echo?["message"] ?? [:]).adding(["content": .string(text)])
+        response.echo = (response.echo ?? [:]).adding(["message": message])
         return response
     }
 

@@ -83,6 +83,21 @@ import Testing
         }
     }
 
+    @Test func thoughtsInTheTextReturnToTheirAuthor() async throws {
+        let whole: JSONValue = "<think>Hm.</think>Yes."
+        try await PlayedServer.run(Array(repeating: Self.chat(["content": whole]), count: 3)) { url, client, log in
+            try await RunFixture.with { fixture in
+                for (id, model) in zip(["a", "b", "c"], ["m", "m", "other"]) {
+                    let agent = Agent(model: OpenAIModel(name: model, baseURL: url, client: client))
+                    try await fixture.run(agent, "Go.", id: id, thread: "t")
+                    #expect(try await fixture.end(of: id)?.text == "Yes.")
+                }
+            }
+            let first = try log.all.dropFirst().map { try JSONValue(text: $0)["messages"]?[1]?["content"] }
+            #expect(first == [whole, "Yes."])
+        }
+    }
+
     @Test func aCallThatNobodyCanAnswerIsRefusedByName() {
         let answer: JSONValue = ["output": [Self.message("1"), ["type": "apply_patch_call"]]]
         let error = #expect(throws: ModelError.self) { try ResponsesAnswer(model: "m").response(answer.bytes) }
