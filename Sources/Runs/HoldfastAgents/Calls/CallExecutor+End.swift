@@ -6,12 +6,12 @@ extension CallExecutor {
     /// - Parameters:
     ///   - orders: Those of the table's last position, if they are known.
     ///   - isPure: Whether the tool of this name is known to have no effect.
-    ///   - memory: What the thread remembers of the run, in JSON.
+    ///   - memory: Returns the thread's memory after the run.
     ///   - marks: Further marks for the last entry.
     /// - Returns: nil if nothing was written, because a message or a cancellation may have arrived.
     mutating func finish(
         _ wanted: RunEnd, _ orders: [CallOrder], isPure: (String) -> Bool, marks: [EntryMark] = [],
-        memory: (State) async throws(RunError) -> String? = { _ in nil }
+        memory: (State) async throws(RunError) -> RunMemory.Stored? = { _ in nil }
     ) async throws(RunError) -> RunStatus? {
         await flushOutput()
         if try await giveUpReservations() { return nil }
@@ -35,12 +35,13 @@ extension CallExecutor {
         let last: RunEvent = .finished(end)
         var finished: State = state
         finished.apply(last, at: runtime.wallTime)
-        let memory: String? = try await memory(finished)
+        let memory = try await memory(finished)
         let questions = state.calls.openQuestions.map(EntryMark.closesQuestion)
         var events: [(event: RunEvent, marks: [EntryMark])] = [(last, questions + marks)]
         if let carried = try await carriedReads(at: end, isRemembered: memory != nil) { events.insert(carried, at: 0) }
         let answer: RunJournal.Answer = try await journal.finish(
-            events, as: end.status, memory: memory, successor: successor, summary: state.summary)
+            events, as: end.status, memory: memory?.json, successor: successor,
+            summary: state.summary.adding(memory?.usage ?? TokenUsage()))
         guard case .written = answer else {
             apply(try await journal.news())
             return nil

@@ -3,6 +3,12 @@ import HoldfastRedis
 
 /// Keeps the last messages of a thread for its next run, up to the limit of ``AgentMemory``.
 struct RunMemory: Sendable {
+    struct Stored {
+        let json: String
+        /// The tokens of the request for a summary.
+        var usage: TokenUsage?
+    }
+
     static let summaryPrefix: String = "Earlier in this conversation: "
 
     let agent: Agent
@@ -20,14 +26,14 @@ struct RunMemory: Sendable {
         return (try store.messages(inMemory: bytes, of: thread), try store.echoes(inMemory: bytes, of: thread))
     }
 
-    /// The thread's memory after a run, as JSON. Nil if the run has no thread, or failed before it began.
-    func remember(_ run: RunState, _ store: RunStore) async throws(RunError) -> String? {
+    /// The thread's memory after a run. Nil if the run has no thread, or failed before it began.
+    func remember(_ run: RunState, _ store: RunStore) async throws(RunError) -> Stored? {
         guard let request = run.request, request.thread != nil else { return nil }
         if run.loop.messages.isEmpty {
             // A worker that cannot serve the agent has ended the run. The next run must read its input all the same.
             guard run.calls.cancellation != nil else { return nil }
             let earlier = try await Self.recall(request.thread, store)
-            return earlier.echoes.memory(of: earlier.messages + [.user(request.input)] + run.conversation)
+            return Stored(json: earlier.echoes.memory(of: earlier.messages + [.user(request.input)] + run.conversation))
         }
         var run: RunState = run
         run.closeTurn()
@@ -39,15 +45,13 @@ struct RunMemory: Sendable {
         }
         // A cancelled run does not ask the model for a summary. The next run makes up for that.
         if run.isUnread || agent.memory.isSummarized && run.calls.cancellation != nil {
-            return echoes.memory(of: said)
+            return Stored(json: echoes.memory(of: said))
         }
         let (forgotten, kept) = Self.divide(said, tokens: agent.memory.tokens, keeping: messages.count - run.older)
-        var memory = kept
-        if !forgotten.isEmpty, agent.memory.isSummarized {
-            let notes = await summary(of: forgotten).map { [Message.system(Self.summaryPrefix + $0)] }
-            memory.insert(contentsOf: notes ?? forgotten.filter(\.isNote), at: 0)
-        }
-        return echoes.memory(of: memory)
+        guard !forgotten.isEmpty, agent.memory.isSummarized else { return Stored(json: echoes.memory(of: kept)) }
+        let response = await summarize(forgotten)
+        let notes = Self.summary(in: response).map { [Message.system(Self.summaryPrefix + $0)] }
+        return Stored(json: echoes.memory(of: (notes ?? forgotten.filter(\.isNote)) + kept), usage: response?.usage)
     }
 
     /// The conversation without the input that the provider has refused, with an error or in place of an answer.
@@ -94,11 +98,14 @@ struct RunMemory: Sendable {
     }
 
     /// Nil if the model fails. Then only the earlier summary stays of these messages.
-    private func summary(of messages: [Message]) async -> String? {
+    private func summarize(_ messages: [Message]) async -> ModelResponse? {
         let order = "Summarise this conversation in a few sentences. Keep names, numbers, decisions and open questions."
         let text = messages.map(\.transcript).joined(separator: "\n")
         let request = ModelRequest(messages: [.system(order), .user(text)])
-        let response: ModelResponse? = try? await agent.model.complete(request)
+        return try? await agent.model.complete(request)
+    }
+
+    private static func summary(in response: ModelResponse?) -> String? {
         // The beginning of a summary is better than none, but a refusal is not, nor an answer that was cut in thoughts.
         guard response?.finishReason != .contentFilter,
             let summary = response?.text?.trimmingCharacters(in: .whitespacesAndNewlines)

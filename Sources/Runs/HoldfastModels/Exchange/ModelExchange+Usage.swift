@@ -1,16 +1,12 @@
-import Logging
-import Synchronization
-
 extension ModelExchange {
-    private static let warnedModels: Mutex<Set<String>> = Mutex([])
     /// Providers count some 1,500 tokens for a photo or a page, whatever its size.
     private static let bytesForFile: Int = 6000
 
     /// The tokens of an answer. They are estimated if the server has reported none.
     func tokens(of response: ModelResponse, to request: ModelRequest) -> TokenUsage {
         let usage = response.completeUsage(inputBytes: Self.size(of: request))
-        if usage != response.usage, Self.warnedModels.withLock({ $0.insert(author.model).inserted }) {
-            channel.logger.warning("the server of \(author.model) reports no usage, so its tokens are estimated")
+        if usage != response.usage {
+            OneTimeWarning.log("the server of \(author.model) reports no usage, so its tokens are estimated")
         }
         return usage
     }

@@ -18,6 +18,13 @@ package struct RunSummary: Sendable {
     /// See ``EffectTerms``.
     package var effects: [String] = []
 
+    /// Counts a request that is no turn of the run.
+    package func adding(_ usage: TokenUsage) -> RunSummary {
+        var sum = self
+        sum.own += usage
+        return sum
+    }
+
     package var json: JSONValue {
         var usage: TokenUsage = own
         usage += delegated

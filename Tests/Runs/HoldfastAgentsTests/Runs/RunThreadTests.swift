@@ -113,7 +113,9 @@ struct SameIDModel: Model {
             func complete(_ request: ModelRequest) async throws(ModelError) -> ModelResponse {
                 guard case .system(let first)? = request.messages.first else { return ModelResponse(text: "none") }
                 if !first.hasPrefix("Summarise") { return ModelResponse(text: first) }
-                return summary
+                var billed = summary
+                billed.usage.input = 70
+                return billed
             }
         }
         try await RunFixture.with { fixture in
@@ -121,6 +123,7 @@ struct SameIDModel: Model {
             (agent.memory.tokens, agent.memory.isSummarized) = (1, true)
             for id in ["a", "b", "c"] { try await fixture.run(agent, "Hello", id: id, thread: "t") }
             #expect(try await fixture.end(of: "c")?.text == (isUseless ? "none" : "Earlier in this conversation: Ada"))
+            #expect(try await fixture.runs.info("b")?.usage.input == 70)
         }
     }
 }

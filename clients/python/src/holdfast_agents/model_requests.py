@@ -14,14 +14,16 @@ import hashlib
 import inspect
 import json
 import sys
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import closing, suppress
 from typing import Any, TypeVar
 
 import holdfast_agents as hf
 
+from ._adapters.conversation import record_turn
 from ._adapters.failures import note
 from ._adapters.outages import request_step
+from ._adapters.raw_answers import turn_in
 from ._adapters.server_events import EventReader, error_in
 from ._adapters.tool_steps import digest, numbered, recording_run
 from ._blocking import finish
@@ -95,7 +97,7 @@ class _Exchange:
         stem: str = self._stem(await self._request.aread())
         # A framework that has read half an answer cannot take it back, so only a caller's own run passes text on early.
         ask = functools.partial(self._ask, passes_text=run._execution.is_attached)
-        step = asyncio.ensure_future(request_step(run, lambda: numbered(run, stem), ask))
+        step = asyncio.ensure_future(self._step(run, stem, ask, blocks=False))
         step.add_done_callback(lambda _: self._pieces.put_nowait(None))
         try:
             first: bytes | None = await self._pieces.get()
@@ -107,15 +109,24 @@ class _Exchange:
     def blocking_response(self, run: hf.Run) -> Any:
         """The step holds the framework's thread, so the framework gets the answer whole."""
         stem: str = self._stem(self._request.read())
-        step = request_step(run, lambda: numbered(run, stem), self._ask_blocking, blocks=True)
+        step = self._step(run, stem, self._ask_blocking, blocks=True)
         return self._recorded(lambda: finish(step))
+
+    async def _step(self, run: hf.Run, stem: str, ask: Callable[[], Awaitable[Any]], blocks: bool) -> Any:
+        key, answer = await request_step(run, lambda: numbered(run, stem), ask, blocks=blocks)
+        if (turn := turn_in(answer.get("text", ""))) is not None:
+            request: Any = self._request.content
+            with suppress(ValueError):
+                request = json.loads(request)
+            record_turn(run, key, turn, request)
+        return answer
 
     def _stem(self, body: bytes) -> str:
         return digest([self._request.method, self._request.url.path, hashlib.sha256(body).hexdigest()])
 
-    def _recorded(self, outcome: Callable[[], tuple[str, Any]]) -> Any:
+    def _recorded(self, outcome: Callable[[], Any]) -> Any:
         try:
-            answer: dict[str, Any] = outcome()[1]
+            answer: dict[str, Any] = outcome()
         except (_StatusError, hf.StepFailed) as failure:
             error = failure if isinstance(failure, _StatusError) else failure.__cause__
             if not isinstance(error, _StatusError):
@@ -178,13 +189,13 @@ class _Exchange:
         note(failure, body=error)
         return failure
 
-    async def _stream(self, first: bytes, step: asyncio.Future[tuple[str, Any]]) -> AsyncIterator[bytes]:
+    async def _stream(self, first: bytes, step: asyncio.Future[Any]) -> AsyncIterator[bytes]:
         piece: bytes | None = first
         try:
             while piece is not None:
                 yield piece
                 piece = await self._pieces.get()
-            yield _body(step.result()[1])[self._passed :]
+            yield _body(step.result())[self._passed :]
         except _StatusError as error:
             yield error.text.encode()
         finally:

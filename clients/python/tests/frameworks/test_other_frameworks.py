@@ -14,6 +14,7 @@ import pytest
 from support import PATIENCE
 
 import holdfast_agents as hf
+from holdfast_agents._adapters.raw_answers import turn_in
 from holdfast_agents._adapters.server_events import EventReader
 from holdfast_agents.model_requests import recorded
 from holdfast_agents.testing import crash_at
@@ -169,3 +170,37 @@ def test_nothing_behind_the_beginning_of_a_call_is_passed_on_before_it_is_record
     body, reader = f"{text % 'a'}{call}{text % 'b'}data: [DONE]\n\n".encode(), EventReader()
     found = [each for index in range(len(body)) for each in reader.texts(body[index : index + 1])]
     assert found == [("a", len(text % "a")), ("b", None)]
+
+
+@pytest.mark.parametrize("usage", [{"prompt_tokens": 30, "completion_tokens": 1}, None])
+def test_a_budget_counts_the_answers_of_a_recorded_client(name, usage):
+    requests = []
+    answer = {"model": "m", "choices": [{"message": {"content": "Yes."}}], "usage": usage}
+    transport = httpx.MockTransport(lambda request: requests.append(request) or httpx.Response(200, json=answer))
+
+    @hf.workflow(name=name)
+    def chat(run, text: str) -> None:
+        with recorded(httpx.Client(transport=transport)) as http:
+            for _ in range(5):
+                http.post("http://model.invalid/v1/chat/completions", json={"messages": [text]})
+
+    with hf.serving(chat):
+        assert chat.start("Pay. " * 30, budget=hf.Budget(tokens=20)).wait().status == "stopped"
+    assert len(requests) == 1
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        'data: {"type":"message_start","message":{"usage":{"input_tokens":3,"cache_read_input_tokens":4}}}\n\n'
+        'data: {"type":"content_block_delta","delta":{"text":"Yes."}}\n\n'
+        'data: {"type":"message_delta","delta":{"stop_reason":"end_turn"},"usage":{"output_tokens":2}}\n\n',
+        'data: {"type":"response.completed","response":{"output":[{"content":[{"text":"Yes."}]}],'
+        '"usage":{"input_tokens":7,"output_tokens":2,"input_tokens_details":{"cached_tokens":4}}}}\n\n',
+        '{"candidates":[{"content":{"parts":[{"text":"Yes."}]}}],'
+        '"usageMetadata":{"promptTokenCount":7,"candidatesTokenCount":2,"cachedContentTokenCount":4}}',
+    ],
+)
+def test_the_tokens_of_each_format_are_read(body):
+    turn = turn_in(body)
+    assert (turn.text, turn.input_tokens, turn.cached_tokens, turn.output_tokens) == ("Yes.", 7, 4, 2)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import functools
 import logging
 import time
 from dataclasses import asdict, dataclass
@@ -11,6 +10,7 @@ from fnmatch import fnmatchcase
 from typing import Any, Literal
 
 from .._blocking import finish
+from .._logs import warn_once
 from .._values.encoding import from_text, to_json
 from ..client import AsyncClient, Client
 from ..costs import Price
@@ -68,17 +68,12 @@ def record_turn(run: Run, key: str, turn: ModelTurn, request: Any = None) -> Non
     fields = {"key": key, "model": turn.model, "text": storable(turn.text), "calls": calls}
     tokens = {"input": turn.input_tokens, "output": max(turn.output_tokens, turn.total_tokens - turn.input_tokens)}
     if request is not None and not (tokens["input"] and (tokens["output"] or not (turn.text or calls))):
-        _warn_of_estimates(turn.model)
+        warn_once(f"the model {turn.model!r} reports no usage, so its tokens are estimated")
         tokens["input_bytes"] = size_of(request)
     tokens |= {"cache_read": turn.cached_tokens, "cache_write": turn.cache_write_tokens}
     if not execution.is_suspended:
         message = {"op": "turn", "execution": execution.number, "price": price and asdict(price)}
         execution.owner.connection.send(message | fields | tokens)
-
-
-@functools.lru_cache(maxsize=256)
-def _warn_of_estimates(model: str) -> None:
-    _log.warning("the model %r reports no usage, so its tokens are estimated", model)
 
 
 def _price(run: Run, model: str) -> Price | None:
