@@ -46,7 +46,7 @@ from ._records import Record, journal_records
 from ._saver import HoldfastSaver, Writer, current_writer
 from ._tokens import TextForwarder, TokenForwarder, current_forwarder
 from ._turns import TurnRecorder, current_recorder
-from ._unanswered import answer_open_calls, remove_refused_input
+from ._unanswered import answer_open_calls, ends_withheld, remove_refused_input
 
 LATEST: str = "invocation/latest"
 _CURRENT: str = "invocation/current"
@@ -122,7 +122,8 @@ class Invocation:
         # From here on the thread refuses its former owner, so what is read below stays true.
         self._entries.write(token=self.run.token)
         own = [_key(self.id, name) for name in ("started", "begun", "overtaken", "outage")]
-        started, begun, overtaken, outage, *others = self._entries.read([*own, _CURRENT, LATEST, _RELEASED_CALLS])
+        shared = [_REFUSED, _CURRENT, LATEST, _RELEASED_CALLS]
+        started, begun, overtaken, outage, refused, *others = self._entries.read([*own, *shared])
         self.outage.load(outage)
         if (ending := read_ending(self.saver, self.thread, self.id)) is not None:
             return ending
@@ -150,12 +151,13 @@ class Invocation:
                 self._refuse_second_answer(config, input.resume)
                 self._answers = _answers_by_id(input.resume, {interrupt.id for interrupt in state.interrupts})
                 input = input if self._answers is None else replace(input, resume=self._answers)
-        # The user of a page may also write a message in place of the answer to an interrupt.
-        elif (follows_unfinished or is_derived(self.id)) and not config["configurable"].get("checkpoint_id"):
+        elif not config["configurable"].get("checkpoint_id"):
             with setting(current_writer, Writer(self.thread, self.run.token, {}, {}, self.mask)):
-                if (refused := self._entries.read([_REFUSED])[0]) is not None:
+                if refused is not None:
                     remove_refused_input(self._graph, self.saver, self._address(), refused)
-                answer_open_calls(self._graph, self.saver, self._address(), input, self.earlier, self.mask)
+                # The user of a page may also write a message in place of the answer to an interrupt.
+                if follows_unfinished or is_derived(self.id):
+                    answer_open_calls(self._graph, self.saver, self._address(), input, self.earlier, self.mask)
         return input, config
 
     @contextmanager
@@ -185,6 +187,10 @@ class Invocation:
         ending = Ending.of(state, self._first)
         text, parts = ending.write(self.saver, self._entries, self.mask)
         put, delete = {_key(self.id, "ended"): text}, [_key(self.id, "started"), self.outage.key]
+        if any(map(ends_withheld, state.values.values() if isinstance(state.values, dict) else [state.values])):
+            put[_REFUSED] = state.config["configurable"]["checkpoint_id"]
+        else:
+            delete.append(_REFUSED)
         if state.tasks:
             # A later run continues these tasks. Finished ones count too, because `update_state` discards their writes.
             put |= self._carry(self.own)

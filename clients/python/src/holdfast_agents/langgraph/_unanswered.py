@@ -28,6 +28,9 @@ _UNKNOWN: str = (
     "The request ended before this call had a result. It may have taken effect, so do not make it again before you "
     "have checked that."
 )
+_FILTERS: frozenset[str] = frozenset(
+    {"content_filter", "content_filtered", "guardrail_intervened", "prohibited_content", "refusal", "safety"}
+)
 
 
 def answer_open_calls(
@@ -80,8 +83,20 @@ def remove_refused_input(graph: Pregel[Any], saver: HoldfastSaver, config: Runna
     _add_writes(saver, saved, writes)
 
 
+def ends_withheld(messages: Any) -> bool:
+    """Whether a provider's filter has refused to give the last message, which it reports with the status 200."""
+    if not isinstance(messages, list) or not messages or not isinstance(messages[-1], AIMessage):
+        return False
+    said: dict[str, Any] = messages[-1].response_metadata
+    reasons = [said.get(name) for name in ("finish_reason", "stop_reason", "stopReason")]
+    reasons.append((said.get("incomplete_details") or {}).get("reason"))
+    return any(str(reason).lower() in _FILTERS for reason in reasons)
+
+
 def _accepted(messages: list[Any]) -> list[Any] | None:
-    """None if the list ends neither with messages of the user nor with results."""
+    """None if the list ends neither with messages of the user nor with results, apart from a withheld answer."""
+    if ends_withheld(messages):
+        messages = messages[:-1]
     if said := list(takewhile(_is_of_user, reversed(messages))):
         return messages[: -len(said)]
     if open_calls(messages) or not (count := len(list(takewhile(_answered_id, reversed(messages))))):

@@ -132,7 +132,11 @@ class RecordedModel(Model):
                     f"the session {scope.session_id!r} no longer has the items that this run has read from it: "
                     "continue with the same stored session, or cancel the run"
                 )
-            return _stored(await request(), scope)
+            response = await request()
+            parts = [part for item in response.output if item.type == "message" for part in item.content]
+            if any(part.type == "refusal" for part in parts) and (note_refusal := scope.on_refusal()) is not None:
+                await note_refusal()
+            return _stored(response, scope)
 
         while True:
             try:

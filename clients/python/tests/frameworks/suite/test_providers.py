@@ -131,6 +131,19 @@ async def test_refused_input_leaves_the_conversation(kind, provider, name, effec
 
 
 @in_loop
+async def test_input_that_a_filter_answers_leaves_the_conversation(kind, provider, name):  # noqa: F811
+    chat = kind(name)
+    if kind is OpenAIAgents:
+        chat.agent.model = agents.OpenAIChatCompletionsModel(name, openai.AsyncOpenAI())
+    withheld = {"choices": [{"index": 0, "delta": {"role": "assistant"}, "finish_reason": "content_filter"}]}
+    provider.change = lambda text, events: [events[0] | withheld] if "Rude" in text else events
+    async with hf.serving(chat.thing):
+        ends = [await say(chat, text, name) for text in ("I am Ada.", "Rude.", "Thanks.")]
+    assert ends[-1].status == "completed"
+    assert "Ada" in provider.requests[-1] and "Rude" not in provider.requests[-1]
+
+
+@in_loop
 async def test_input_stays_if_it_is_accepted_later_or_was_not_the_cause(kind, provider, client, name):  # noqa: F811
     chat, errors = kind(name), [REFUSAL]
     provider.change = lambda text, events: errors.pop() if errors else events
