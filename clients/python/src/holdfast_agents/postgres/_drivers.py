@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import re
 import sys
@@ -68,7 +69,13 @@ def execute(connection: Any, statement: Statement) -> Any:
             return None
         if getattr(connection.connection.dbapi_connection, "autocommit", False):
             raise NoTransaction("Holdfast needs a transaction here: use a connection whose level is not AUTOCOMMIT")
-        return connection.scalar(sys.modules["sqlalchemy"].text(statement.text), statement.parameters)
+        return connection.scalar(_clause(statement.text), statement.parameters)
+
+
+@functools.lru_cache(256)
+def _clause(text: str) -> Any:
+    """SQLAlchemy parses the parameters and computes a cache key once for each such object."""
+    return sys.modules["sqlalchemy"].text(text)
 
 
 async def aexecute(connection: Any, statement: Statement) -> Any:
