@@ -1,3 +1,4 @@
+import HoldfastJobs
 import HoldfastRedis
 import HoldfastRuntime
 
@@ -7,7 +8,11 @@ extension AgentRuns {
     /// new run, these are the values of the newest one.
     /// - Throws: ``RunError``, also `notFound`.
     public func published(by run: String) async throws(RunError) -> [String: JSONValue] {
-        try await published(by: try await latest(of: run), only: nil)
+        if let recorder = ClientCall.recorder {
+            return try await recorder.record("run.published", ["run": .string(run)]) { _ in try await published(by: run)
+            }
+        }
+        return try await published(by: try await latest(of: run), only: nil)
     }
 
     /// Returns the newest value of a name. It waits if the run has not published one yet.
@@ -16,7 +21,15 @@ extension AgentRuns {
     /// - Returns: nil if there is no value in time.
     /// - Throws: ``RunError``: `notFound`, and `wrongState` if the run ends without the value; `CancellationError`.
     public func value(_ name: String, of run: String, patience: Duration) async throws -> JSONValue? {
-        try await awaitResult(of: run, patience: patience, missing: "publishing \(name.excerpt)") {
+        if let recorder = ClientCall.recorder {
+            // The list tells a published null from no value.
+            let values = try await recorder.recordWait("run.value", ["run": .string(run), "name": .string(name)]) {
+                _ -> [JSONValue] in
+                try await value(name, of: run, patience: patience).map { [$0] } ?? []
+            }
+            return values.first
+        }
+        return try await awaitResult(of: run, patience: patience, missing: "publishing \(name.excerpt)") {
             try await published(by: try await latest(of: run), only: name)[name]
         }
     }

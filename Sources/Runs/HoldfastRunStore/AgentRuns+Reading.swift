@@ -7,6 +7,12 @@ extension AgentRuns {
     /// - Returns: nil if the run does not exist, or no longer.
     /// - Throws: ``RunError``
     public func info(_ run: String) async throws(RunError) -> RunInfo? {
+        guard let recorder = ClientCall.recorder else { return try await currentInfo(run) }
+        return try await recorder.record("run.info", ["run": .string(run)]) { _ in try await currentInfo(run) }
+    }
+
+    /// The same, but never as a step of the calling workflow.
+    package func currentInfo(_ run: String) async throws(RunError) -> RunInfo? {
         try await store.holding(run).record(of: run).map(RunInfo.init)
     }
 
@@ -15,6 +21,9 @@ extension AgentRuns {
     /// - Parameter statuses: Limits the list to runs with these statuses. Empty for all runs.
     /// - Throws: ``RunError``
     public func list(_ statuses: Set<RunStatus> = [], limit: Int = 100) async throws(RunError) -> [RunInfo] {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.record("run.find", ["list": true]) { _ in try await list(statuses, limit: limit) }
+        }
         let parts: [[RunInfo]] = try await store.partitions.gather { part throws(RunError) in
             try await part.list(statuses, limit: limit)
         }
@@ -118,7 +127,7 @@ extension AgentRuns {
             for entry in entries {
                 last = entry.number
                 guard try await body(entry) else { return false }
-                if case .finished = entry.event, try await info(run)?.status.isOver != false { return false }
+                if case .finished = entry.event, try await currentInfo(run)?.status.isOver != false { return false }
             }
             if entries.count < 100 { return true }
         }
@@ -130,6 +139,11 @@ extension AgentRuns {
     /// - Returns: the state of the newest of these runs, which may not have ended.
     /// - Throws: ``RunError``, also `notFound`; `CancellationError`.
     public func wait(for run: String, patience: Duration) async throws -> RunInfo {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.recordWait("run.wait", ["run": .string(run)]) { _ in
+                try await wait(for: run, patience: patience)
+            }
+        }
         let runtime = client.runtime
         let deadline = runtime.now.advanced(by: patience)
         var newest: String = try await latest(of: run)
@@ -149,6 +163,15 @@ extension AgentRuns {
     /// How a run ended. Nil if it has not ended.
     /// - Throws: ``RunError``, also `notFound`.
     public func end(of run: String) async throws(RunError) -> RunEnd? {
+        if let recorder = ClientCall.recorder {
+            let json = try await recorder.record("run.result", ["run": .string(run)]) { _ in
+                try await self.end(of: run).map { RunEvent.finished($0).json } ?? JSONValue.null
+            }
+            guard json != .null, case .finished(let end) = try RunEvent(kind: "finished", json: json) else {
+                return nil
+            }
+            return end
+        }
         let store: RunStore = try await store.holding(run)
         guard let record = try await store.record(of: run) else { throw Self.notFound(run) }
         guard record.status.isOver else { return nil }

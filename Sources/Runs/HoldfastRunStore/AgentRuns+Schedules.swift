@@ -35,6 +35,11 @@ extension AgentRuns {
     public func schedule(
         _ name: String, _ schedule: CronSchedule, _ request: RunRequest, policy: ThreadPolicy = .reject
     ) async throws {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.recordAct("schedule.set", ["name": .string(name)]) {
+                try await self.schedule(name, schedule, request, policy: policy)
+            }
+        }
         guard request.context.secrets.isEmpty, request.attachments.isEmpty else {
             throw RunError.invalid("a schedule cannot hold secrets or attachments: give the workers a variable instead")
         }
@@ -59,17 +64,32 @@ extension AgentRuns {
     /// - Returns: whether there was one.
     @discardableResult
     public func unschedule(_ name: String) async throws(JobsError) -> Bool {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.recordForJobs("schedule.remove", ["name": .string(name)]) { _, _ in
+                try await unschedule(name)
+            }
+        }
         guard try await cron.definition(of: name)?.storedRequest != nil else { return false }
         return try await cron.remove(name)
     }
 
     /// Stops a schedule until ``resume(schedule:)``, also if it is set again meanwhile.
     /// - Throws: ``RunError/notFound(_:)``, `JobsError`.
-    public func pause(schedule name: String) async throws { try await cron.pause(try await schedule(name).name) }
+    public func pause(schedule name: String) async throws { try await setPaused(true, name) }
 
     /// Lets a paused schedule go on from its next time. ``backfill(schedule:from:until:by:)`` makes up for the others.
     /// - Throws: ``RunError/notFound(_:)``, `JobsError`.
-    public func resume(schedule name: String) async throws { try await cron.resume(try await schedule(name).name) }
+    public func resume(schedule name: String) async throws { try await setPaused(false, name) }
+
+    private func setPaused(_ isPaused: Bool, _ name: String) async throws {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.recordAct("schedule.pause", ["name": .string(name), "paused": .bool(isPaused)]) {
+                try await setPaused(isPaused, name)
+            }
+        }
+        let entry = try await schedule(name).name
+        if isPaused { try await cron.pause(entry) } else { try await cron.resume(entry) }
+    }
 
     /// Starts a run of a schedule now, also while that is paused.
     /// - Parameter id: The id of the run, with which a repeated call starts no second one.
@@ -77,6 +97,11 @@ extension AgentRuns {
     /// - Throws: ``RunError``, also `notFound` and `threadBusy`; `JobsError`.
     @discardableResult
     public func trigger(schedule name: String, id: String? = nil, by: String = "") async throws -> String {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.record("schedule.trigger", ["name": .string(name)]) { key in
+                try await trigger(schedule: name, id: id ?? key, by: by)
+            }
+        }
         let found: RunSchedule = try await schedule(name)
         return try await start(found.request(due: client.runtime.wallTime), id: id, policy: found.policy, by: by).id
     }
@@ -90,6 +115,11 @@ extension AgentRuns {
     public func backfill(
         schedule name: String, from start: WallTime, until end: WallTime, by: String = ""
     ) async throws -> [String] {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.record("schedule.backfill", ["name": .string(name)]) { _ in
+                try await backfill(schedule: name, from: start, until: end, by: by)
+            }
+        }
         let found: RunSchedule = try await schedule(name)
         guard start <= end else { throw RunError.invalid("the end of a backfill lies before its start") }
         let times: [WallTime] = Array(

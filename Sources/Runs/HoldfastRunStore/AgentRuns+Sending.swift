@@ -18,10 +18,9 @@ extension AgentRuns {
     ) async throws(RunError) -> Bool {
         if let recorder = ClientCall.recorder {
             let shown: [String: JSONValue] = ["name": .string(name), "run": .string(run)]
-            let isNew = try await recorder.record("run.send", shown, content: data) {
-                .bool(try await send(name, data, to: run, key: key ?? $0, by: by) || key == nil)
+            return try await recorder.record("run.send", shown, content: data) {
+                try await send(name, data, to: run, key: key ?? $0, by: by) || key == nil
             }
-            return isNew == true
         }
         let event: RunEvent = RunEvent(sending: name, data, by: by)
         if case .sent = event { try EventRules.check(name, data, limit: RunJournal.largestResult) }

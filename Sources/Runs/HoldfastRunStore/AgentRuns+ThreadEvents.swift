@@ -24,10 +24,9 @@ extension AgentRuns {
         try EventRules.check(name, data, limit: RunJournal.largestResult)
         if let recorder = ClientCall.recorder {
             let shown: [String: JSONValue] = ["name": .string(name), "thread": .string(thread)]
-            let run = try await recorder.record("thread.send", shown, content: data) {
-                .string(try await send(name, data, orStart: request, key: key ?? $0, by: by))
+            return try await recorder.record("thread.send", shown, content: data) {
+                try await send(name, data, orStart: request, key: key ?? $0, by: by)
             }
-            return run.string ?? ""
         }
         let digest: String? = key.map { String(RunNames.digest(JSONValue.texts([thread, name, $0]).text).prefix(32)) }
         // All deliveries of a key go to one run, which takes it once. Another is chosen only if that run has ended

@@ -99,7 +99,7 @@ public struct AgentRuns: Sendable {
         if let recorder = ClientCall.recorder {
             let content: JSONValue = ["input": request.comparedInput, "thread": .string(request.thread ?? "")]
             let shown: [String: JSONValue] = ["name": .string(request.agent), "run": id.map(JSONValue.string) ?? .null]
-            let result = try await recorder.record("run.start", shown, content: content) { key in
+            let result: JSONValue = try await recorder.record("run.start", shown, content: content) { key in
                 let started = try await start(request, id: id ?? key, policy: policy, by: by, webhook: webhook)
                 return ["run": .string(started.id), "new": .bool(started.isNew || id == nil)]
             }

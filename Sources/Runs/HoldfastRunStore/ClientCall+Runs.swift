@@ -2,17 +2,39 @@ package import HoldfastJobs
 
 extension ClientCall.Recorder {
     /// Records a call of ``AgentRuns``. A replay gets the same result or the same error.
-    func record(
-        _ name: String, _ arguments: [String: JSONValue], content: JSONValue,
-        _ send: @escaping @Sendable (_ key: String) async throws -> JSONValue
-    ) async throws(RunError) -> JSONValue {
+    package func record<Value: Codable & Sendable>(
+        _ name: String, _ arguments: [String: JSONValue], content: JSONValue = .null,
+        _ send: @escaping @Sendable (_ key: String) async throws -> Value
+    ) async throws(RunError) -> Value {
+        do { return try await recordWait(name, arguments, content: content, send) } catch {
+            throw RunError(recorded: error)
+        }
+    }
+
+    /// Records a call without a result.
+    package func recordAct(
+        _ name: String, _ arguments: [String: JSONValue], _ send: @escaping @Sendable () async throws -> Void
+    ) async throws(RunError) {
+        _ = try await record(name, arguments) { _ in
+            try await send()
+            return JSONValue.null
+        }
+    }
+
+    /// Records a call whose caller also expects a `CancellationError`.
+    package func recordWait<Value: Codable & Sendable>(
+        _ name: String, _ arguments: [String: JSONValue], content: JSONValue = .null,
+        _ send: @escaping @Sendable (_ key: String) async throws -> Value
+    ) async throws -> Value {
         let call = ClientCall(name, arguments, content: content) { key, _ in
-            do { return try await send(key) } catch let error as RunError {
-                if let refusal = error.refusal { throw refusal }
+            do { return try JSONValue(recording: try await send(key)) } catch {
+                if let refusal = (error as? RunError)?.refusal ?? (error as? JobsError)?.refusal { throw refusal }
                 throw error
             }
         }
-        do { return try await record(call) } catch { throw RunError(recorded: error) }
+        do { return try await record(call).restored() } catch let refusal as ClientCall.Refusal {
+            throw RunError(recorded: refusal)
+        }
     }
 
     /// An id or an idempotency key that each replay gets again, for a call that waits and so is no step itself.

@@ -126,6 +126,78 @@ private struct Declined: StepRefusal { let missing: Int }
         #expect(log.all == ["inner"])
     }
 
+    @Test func aReplayReadsWhatTheFirstExecutionHasRead() async throws {
+        try await WorkflowFixture.with { [log] fixture in
+            let runs = fixture.runs
+            let other = Workflow("other") { (run, _: String) in
+                try await run.publish("state", "open")
+                _ = try await run.ask("pay", about: 7)
+            }
+            _ = try await runs.run(other, "go", id: "o")
+            let question = try #require(try await runs.approvals(of: "o").first)
+            let workflow = Workflow("order") { (run, _: String) in
+                #expect(try await runs.info("o")?.status == .waiting)
+                #expect(try await runs.list([.waiting]).map(\.id) == ["o"])
+                #expect(try await runs.find(RunFilter()).runs.contains { $0.info.id == "o" })
+                #expect(try await runs.end(of: "o") == nil)
+                #expect(try await runs.published(by: "o") == ["state": "open"])
+                #expect(try await runs.value("state", of: "o", patience: .zero) == "open")
+                #expect(try await runs.approvals(of: "o") == [question])
+                try await runs.decide(question.id, asked: question.asked, RunDecision(.deny(reason: ""), by: "eve"))
+                try await run.step("finish") { try await runs.resume("o", other).id }
+                #expect(try await runs.wait(for: "o", patience: .seconds(60)).status == .completed)
+                #expect(try await runs.end(of: "o")?.reason == "completed")
+                #expect(try await !runs.cancel("o"))
+                try await runs.delete("o")
+                log.add("passed")
+                _ = try await run.ask("go on", about: 0)
+            }
+            try await deploy(workflow, workflow, runs)
+        }
+        #expect(log.all.count == 3)
+    }
+
+    @Test func aReplayLeavesWhatAnOperatorHasChangedSince() async throws {
+        try await WorkflowFixture.with { fixture in
+            let runs = fixture.runs
+            let scope = EffectScope(tool: "pay")
+            let workflow = Workflow("order") { (run, _: String) in
+                try await runs.schedule("nightly", CronSchedule("0 3 * * *"), RunRequest(agent: "other", input: ""))
+                try await runs.pause(schedule: "nightly")
+                try await runs.effects.set(.allow, for: scope)
+                _ = try await run.ask("go on", about: 0)
+            }
+            _ = try await runs.run(workflow, "go", id: "r")
+            #expect(try await runs.unschedule("nightly"))
+            try await runs.effects.set(.hold, for: scope)
+            try await deploy(workflow, workflow, runs)
+            #expect(try await runs.schedules().isEmpty)
+            #expect(try await runs.effects.status().switches.map(\.setting) == [.hold])
+        }
+    }
+
+    @Test func aCatchReachesAnotherRunAfterACancellationButNotAtAWait() async throws {
+        try await WorkflowFixture.with { fixture in
+            let runs = fixture.runs
+            try await runs.start("other", "7", id: "o")
+            let workflow = Workflow("order") { (run, _: String) in
+                do {
+                    _ = try await run.ask("go on", about: 0)
+                    try await run.step("interrupt") { try await runs.cancel("r") }
+                    try await run.step("pay") {}
+                } catch {
+                    try await runs.cancel("o")
+                    throw error
+                }
+            }
+            #expect(try await runs.run(workflow, "go", id: "r").status == .waiting)
+            #expect(try await !fixture.events(of: "o").contains { $0.kind == "cancelled" })
+            try await fixture.decide(.approve(arguments: nil))
+            #expect(try await runs.resume("r", workflow).status == .cancelled)
+            #expect(try await fixture.events(of: "o").contains { $0.kind == "cancelled" })
+        }
+    }
+
     @Test func aCrashAfterAnEnqueueLeavesOneJob() async throws {
         try await TestCluster.with { cluster in
             let queue = try cluster.queue("mail")

@@ -169,7 +169,7 @@ import Testing
                 defer { clock.resume() }
                 for number in 0..<steps {
                     let read = try await run.step("read", .pure) { number }
-                    let result = try await run.step("write", .idempotent) { read }
+                    let result = try await run.step("write", .idempotent, with: read) { given, _ in given }
                     #expect(result == number)
                     costs.add(Int(fixture.client.writeCounters.commands))
                 }

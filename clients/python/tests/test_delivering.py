@@ -9,7 +9,6 @@ import pytest
 from support import PATIENCE, worker
 
 import holdfast_agents as hf
-from holdfast_agents._execution.request_keys import REQUESTS
 
 
 def basket(name):
@@ -42,9 +41,11 @@ def test_a_repeated_step_sends_to_a_thread_once(client, name):
         assert workflow.send("item", "checkout", thread=name).result(PATIENCE) == ["lamp", "lamp"]
 
 
-def test_each_request_says_how_it_repeats():
+def test_the_engine_says_how_each_request_repeats(cluster):
     sources = "".join(path.read_text() for path in Path(hf.__file__).parent.rglob("*.py"))
-    assert set(re.findall(r'\._call\(\s*"([a-z]+\.[a-z_]+)"', sources)) == REQUESTS.keys()
+    known = hf.run_sync("table", lambda run: list(run._execution.owner.connection.repetitions))
+    sent = set(re.findall(r'\._call\(\s*"([a-z]+\.[a-z_]+)"', sources))
+    assert sent - set(known) == {"run.journal", "lock.enter", "lock.leave"}
 
 
 @pytest.mark.parametrize(

@@ -72,3 +72,9 @@ public struct JobID: Sendable, Hashable, CustomStringConvertible {
 
     public var description: String { text }
 }
+
+extension JobID: Codable {
+    public init(from decoder: any Decoder) throws { try self.init(existing: try String(from: decoder)) }
+
+    public func encode(to encoder: any Encoder) throws { try text.encode(to: encoder) }
+}

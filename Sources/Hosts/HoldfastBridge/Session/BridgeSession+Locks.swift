@@ -52,6 +52,25 @@ extension BridgeSession {
         return .integer(receipt.sequence)
     }
 
+    func enterLockBlock(_ fields: Fields) async throws -> JSONValue {
+        var block = try lockBlock(fields)
+        try await block.enter(in: try await servers.runs())
+        return ["gap": .bool(block.hasGap), "note": block.note?.json ?? .null]
+    }
+
+    func leaveLockBlock(_ fields: Fields) async throws -> JSONValue {
+        try await lockBlock(fields).leave(
+            try fields.text("run"), isUnwinding: fields.flag("unwinds"), hasSteps: fields.flag("has_steps"),
+            in: try await servers.runs())
+        return .null
+    }
+
+    private func lockBlock(_ fields: Fields) throws -> LockBlock {
+        LockBlock(
+            key: try fields.text("key"), id: .integer(try fields.integer("block")), token: try fields.integer("token"),
+            note: LockBlock.Note(fields["note"]))
+    }
+
     func map(_ fields: Fields) async throws -> FencedMap {
         try await FencedMap(try fields.text("name"), in: try await servers.runs())
     }

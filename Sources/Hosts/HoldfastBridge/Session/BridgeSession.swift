@@ -1,3 +1,4 @@
+import HoldfastJobs
 import HoldfastAgents
 import HoldfastProcess
 package import HoldfastRuntime
@@ -136,9 +137,15 @@ package final class BridgeSession: Sendable {
             try fields.checkVersion(of: try fields.optionalText("client") ?? "the client")
             peer.keepsLocks.store(fields["keeps_locks"] == true, ordering: .relaxed)
             peer.isInspected.store(fields.flag("inspected"), ordering: .relaxed)
-            return ["protocol": .integer(Fields.version), "release": .string(release)]
+            var greeting: [String: JSONValue] = ["protocol": .integer(Fields.version), "release": .string(release)]
+            if fields.flag("repetitions") {
+                greeting["repetitions"] = .object(ClientCall.repetitions.mapValues { .string($0.rawValue) })
+            }
+            return .object(greeting)
         case "lock": return try await lock(request)
         case "lock.check": return try checkLock(fields)
+        case "lock.enter": return try await enterLockBlock(fields)
+        case "lock.leave": return try await leaveLockBlock(fields)
         case "value.read": return try await readValue(fields)
         case "value.write": return try await writeValue(fields)
         case "map.write": return try await map(fields).write(fields)

@@ -1,3 +1,4 @@
+import HoldfastJobs
 import Foundation
 public import HoldfastAgents
 import HoldfastRedis
@@ -23,6 +24,11 @@ extension AgentRuns {
         _ owner: RunOwner, libraries: [String], namespaces: [String] = [], patience: Duration = .seconds(30),
         by: String = ""
     ) async throws -> Erasure {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.recordWait("run.erase", [:]) { _ in
+                try await erase(owner, libraries: libraries, namespaces: namespaces, patience: patience, by: by)
+            }
+        }
         var erasure: Erasure = try await erase(owner, patience: patience, by: by)
         guard erasure.active.isEmpty else { return erasure }
         let recorded: [String] = try await recordedLibraries()

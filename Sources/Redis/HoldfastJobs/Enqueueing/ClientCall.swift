@@ -32,6 +32,16 @@ package struct ClientCall: Sendable {
     /// Nil unless the caller is a workflow's code.
     package static var recorder: (any Recorder)? { inheritedRecorder.flatMap { $0.isInCode ? $0 : nil } }
 
+    /// Makes no steps of the calls in `body`. Holdfast's own reads differ from one execution to the next.
+    package static func unrecorded<Value, Failure>(
+        _ body: () async throws(Failure) -> Value
+    ) async throws(Failure) -> Value {
+        let result = await $inheritedRecorder.withValue(nil) { () async -> Result<Value, Failure> in
+            do throws(Failure) { return .success(try await body()) } catch { return .failure(error) }
+        }
+        return try result.get()
+    }
+
     package let name: String
     /// What the journal shows.
     package let arguments: [String: JSONValue]

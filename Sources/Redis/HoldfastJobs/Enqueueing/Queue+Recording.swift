@@ -6,16 +6,10 @@ extension Queue {
     func enqueue(_ jobs: [NewJob], through recorder: any ClientCall.Recorder) async throws(JobsError) -> [JobID] {
         let payloads = jobs.map { JSONValue(keepingDigits: $0.payload.json) ?? .null }
         let shown: [String: JSONValue] = ["queue": .string(name.text), "jobs": .integer(Int64(jobs.count))]
-        let call = ClientCall("job.enqueue", shown, content: .array(payloads)) { key, isRepeated in
-            .array(try await enqueue(jobs, key: key, isRepeated: isRepeated).map { .string($0.text) })
+        let ids = try await recorder.recordForJobs("job.enqueue", shown, content: .array(payloads)) { key, isRepeated in
+            try await enqueue(jobs, key: key, isRepeated: isRepeated).map(\.text)
         }
-        do {
-            return try await (recorder.record(call).array ?? []).compactMap(\.string).map(JobID.init(unchecked:))
-        } catch let refusal as ClientCall.Refusal {
-            var error = JobsError(JobsError.Code(rawValue: refusal.code) ?? .invalid, refusal.description)
-            error.ids = refusal.names.map(JobID.init(unchecked:))
-            throw error
-        } catch { throw JobsError(.wrongState, "\(error)") }
+        return ids.map(JobID.init(unchecked:))
     }
 
     private func enqueue(_ given: [NewJob], key: String, isRepeated: Bool) async throws -> [JobID] {
@@ -25,11 +19,10 @@ extension Queue {
             jobs[index].options.isOnce = true
         }
         do throws(JobsError) { return try await enqueue(jobs) } catch {
-            if error.code == .redis { throw error }
             // The jobs enter together, so one of them shows that an earlier attempt has enqueued all.
             let own = Set(jobs.filter { isRepeated || $0.options.isOnce }.compactMap(\.options.id))
             if error.code == .alreadyLive, !own.isDisjoint(with: error.ids) { return jobs.compactMap(\.options.id) }
-            throw ClientCall.Refusal(error.code.rawValue, names: error.ids.map(\.text), error.message)
+            throw error
         }
     }
 }

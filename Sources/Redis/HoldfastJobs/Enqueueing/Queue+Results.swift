@@ -1,3 +1,4 @@
+import HoldfastJSON
 import HoldfastRedis
 import HoldfastRuntime
 import HoldfastValues
@@ -5,6 +6,11 @@ import HoldfastValues
 extension Queue {
     /// The newest result of a job; nil if there is none (yet, or any more).
     public func result(of id: JobID) async throws(JobsError) -> JobResult? {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.recordForJobs("job.status", ["job": .string(id.text)]) { _, _ in
+                try await result(of: id)
+            }
+        }
         let part: QueuePartition = try await holding(id)
         let reply = try await part.send(
             RedisCommand("XREVRANGE", RedisArgument(part.keys.results(id)), "+", "-", "COUNT", 1).idempotent)
@@ -21,6 +27,11 @@ extension Queue {
     ///   such job; that includes a finished job whose result is kept for zero seconds. With `wrongState` if the job was
     ///   canceled, or waits for one that has failed or was canceled. With `redis`, also if the caller is cancelled.
     public func wait(for id: JobID, patience: Duration) async throws(JobsError) -> JobResult {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.recordForJobs("job.result", ["job": .string(id.text)]) { _, _ in
+                try await wait(for: id, patience: patience)
+            }
+        }
         let deadline: Instant = client.runtime.now.advanced(by: patience)
         let runtime = client.runtime
         var lastFailure: RedisError?

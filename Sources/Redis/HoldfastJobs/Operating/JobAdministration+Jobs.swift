@@ -1,3 +1,4 @@
+import HoldfastJSON
 import HoldfastRedis
 
 extension JobAdministration {
@@ -8,7 +9,12 @@ extension JobAdministration {
     /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it has ended or runs; `redis`.
     @discardableResult
     public func cancel(_ id: JobID, enqueueDependents: Bool = false) async throws(JobsError) -> Dependents {
-        try await holding(id).cancel(id, enqueueDependents: enqueueDependents)
+        if let recorder = ClientCall.recorder {
+            return try await recorder.recordForJobs("job.cancel", ["job": .string(id.text)]) { _, _ in
+                try await cancel(id, enqueueDependents: enqueueDependents)
+            }
+        }
+        return try await holding(id).cancel(id, enqueueDependents: enqueueDependents)
     }
 
     /// Enqueues a failed or stopped job again. As in RQ, it gets no new retries. On a cluster it also puts back
@@ -16,6 +22,13 @@ extension JobAdministration {
     ///
     /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it is not failed or stopped; `redis`.
     public func requeue(_ id: JobID, atFront: Bool = false) async throws(JobsError) {
+        if let recorder = ClientCall.recorder {
+            _ = try await recorder.recordForJobs("job.requeue", ["job": .string(id.text)]) { _, _ in
+                try await requeue(id, atFront: atFront)
+                return JSONValue.null
+            }
+            return
+        }
         try await holding(id).requeue(id, atFront: atFront)
     }
 
@@ -30,7 +43,12 @@ extension JobAdministration {
     public func delete(
         _ id: JobID, evenIfRunning: Bool = false, enqueueDependents: Bool = false
     ) async throws(JobsError) -> Dependents {
-        try await holding(id).delete(id, evenIfRunning: evenIfRunning, enqueueDependents: enqueueDependents)
+        if let recorder = ClientCall.recorder {
+            return try await recorder.recordForJobs("job.delete", ["job": .string(id.text)]) { _, _ in
+                try await delete(id, evenIfRunning: evenIfRunning, enqueueDependents: enqueueDependents)
+            }
+        }
+        return try await holding(id).delete(id, evenIfRunning: evenIfRunning, enqueueDependents: enqueueDependents)
     }
 
     /// An execution that was told to stop.

@@ -2,9 +2,9 @@ import Foundation
 public import HoldfastRuntime
 
 /// An entry of a job's result stream `rq:results:<id>`.
-public struct JobResult: Sendable, Hashable {
+public struct JobResult: Sendable, Hashable, Codable {
     /// RQ's numbers.
-    public enum Outcome: Int, Sendable, Hashable {
+    public enum Outcome: Int, Sendable, Hashable, Codable {
         case successful = 1
         case failed = 2
         case stopped = 3

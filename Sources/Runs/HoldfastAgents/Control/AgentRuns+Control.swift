@@ -1,3 +1,4 @@
+import HoldfastJobs
 import HoldfastRedis
 
 extension AgentRuns {
@@ -9,6 +10,11 @@ extension AgentRuns {
     /// - Throws: ``RunError``
     @discardableResult
     public func cancel(_ run: String, reason: String = "", by: String = "") async throws(RunError) -> Bool {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.record("run.cancel", ["run": .string(run)]) { _ in
+                try await cancel(run, reason: reason, by: by)
+            }
+        }
         guard let status = try await store.holding(run).cancel(run, reason: reason, by: by) else {
             throw Self.notFound(run)
         }
@@ -25,6 +31,11 @@ extension AgentRuns {
     /// - Parameter turns: How many more answers the model may give.
     /// - Throws: ``RunError``: `notFound`, `threadBusy`, `store`; `wrongState`, also for a run that was undone.
     public func reopen(_ run: String, turns: Int = AgentLimits().turns, by: String = "") async throws(RunError) {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.recordAct("run.reopen", ["run": .string(run)]) {
+                try await reopen(run, turns: turns, by: by)
+            }
+        }
         if try await entries(of: latest(of: run)).undoProgress == .finished {
             throw .wrongState(
                 "the steps of the run \(run) were undone or cleaned up, so it cannot go on: start a new run")
@@ -56,6 +67,9 @@ extension AgentRuns {
     ///
     /// - Throws: ``RunError``: `notFound`, `wrongState`, `store`.
     public func delete(_ run: String) async throws(RunError) {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.recordAct("run.delete", ["run": .string(run)]) { try await delete(run) }
+        }
         let store: RunStore = try await store.holding(run)
         // The script is sent again if its reply is lost, and then finds no run.
         guard let record = try await store.record(of: run) else {

@@ -11,6 +11,12 @@ extension AgentRuns {
     /// - Parameter patience: How long to wait for their end. After that they are returned in ``Erasure/active``.
     /// - Throws: ``RunError``; `JobsError`; `CancellationError`.
     public func erase(_ owner: RunOwner, patience: Duration = .seconds(30), by: String = "") async throws -> Erasure {
+        if let recorder = ClientCall.recorder {
+            // The journal must not keep the name of an owner who is erased.
+            return try await recorder.recordWait("run.erase", [:]) { _ in
+                try await erase(owner, patience: patience, by: by)
+            }
+        }
         let deadline: Instant = client.runtime.now.advanced(by: patience)
         var erasure: Erasure = Erasure()
         // An erasure that fails halfway has deleted runs too.

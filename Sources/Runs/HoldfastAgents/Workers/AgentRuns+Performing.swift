@@ -42,7 +42,11 @@ extension AgentRuns {
             begun.timeLimit = request.limits.deadline.map { $0 + (request.delay ?? .zero) }
             return begun
         } catch {
-            guard case .threadBusy(_, let active) = error, try await awaitEnd(ofBlocking: active) else { throw error }
+            guard case .threadBusy(_, let active) = error else { throw error }
+            let hasEnded = try await ClientCall.unrecorded { () async throws(RunError) in
+                try await awaitEnd(ofBlocking: active)
+            }
+            guard hasEnded else { throw error }
             return try await begin(request, id: id, policy: policy, by: by)
         }
     }
@@ -69,7 +73,11 @@ extension AgentRuns {
     package func perform(
         _ begun: Begun, observe: @escaping @Sendable (AgentEvent) -> Void, performer: @escaping Performers
     ) async throws -> RunInfo {
-        do { return try await standing(try await execute(begun, observe: observe, performer: performer)) } catch {
+        do {
+            return try await ClientCall.unrecorded {
+                try await standing(try await execute(begun, observe: observe, performer: performer))
+            }
+        } catch {
             throw (error as? Misfit).map { RunError.invalid($0.description) } ?? error
         }
     }

@@ -1,5 +1,5 @@
 /// The status of a run.
-public enum RunStatus: String, Sendable, Hashable, CaseIterable {
+public enum RunStatus: String, Sendable, Hashable, CaseIterable, Codable {
     /// The run waits until another run of its thread has ended.
     case pending
     /// The run waits for a worker.

@@ -8,6 +8,12 @@ extension AgentRuns {
     /// - Parameter run: Limits the list to the questions of this run and of the runs below it.
     /// - Throws: ``RunError``
     public func approvals(of run: String? = nil, limit: Int = 100) async throws(RunError) -> [RunApproval] {
+        if let recorder = ClientCall.recorder {
+            let recorded = try await recorder.record("run.questions", ["run": .string(run ?? "")]) { _ in
+                try await approvals(of: run, limit: limit).map(RecordedApproval.init)
+            }
+            return recorded.compactMap(\.approval)
+        }
         if let run { return try await store.holding(run).approvals(of: latest(of: run), limit: limit) }
         let parts: [[RunApproval]] = try await store.partitions.gather { part throws(RunError) in
             try await part.approvals(of: nil, limit: limit)
@@ -40,6 +46,12 @@ extension AgentRuns {
     public func decide(
         _ approval: String, asked time: WallTime?, _ decision: RunDecision
     ) async throws(RunError) {
+        if let recorder = ClientCall.recorder {
+            let asked = time.map { JSONValue.integer($0.microseconds) } ?? .null
+            return try await recorder.recordAct("run.decide", ["question": .string(approval), "asked": asked]) {
+                try await decide(approval, asked: time, decision)
+            }
+        }
         _ = try await answer(approval, asked: time, decision)
     }
 
@@ -48,6 +60,23 @@ extension AgentRuns {
         let parts = id.split(separator: ":", omittingEmptySubsequences: false)
         guard parts.count >= 3, let place = CallPlace(parts.suffix(2).joined(separator: ":")) else { return nil }
         return (parts.dropLast(2).joined(separator: ":"), place)
+    }
+}
+
+/// An open question as the result of a step.
+private struct RecordedApproval: Codable {
+    let run: String
+    let asked: WallTime
+    let event: JSONValue
+
+    init(_ approval: RunApproval) {
+        run = approval.run
+        asked = approval.asked
+        event = RunEvent.asked(approval.place, approval.question).json
+    }
+
+    var approval: RunApproval? {
+        (try? RunEntry(number: 0, at: asked, kind: "asked", json: event)).flatMap { RunApproval($0, of: run) }
     }
 }
 

@@ -92,7 +92,7 @@ extension Effects {
     private func batch(from start: Cursor, _ filter: EffectFilter) async throws(RunError) -> ([Cursor], Cursor?) {
         var runFilter: RunFilter = start.isInRunning ? filter.runningFilter : filter.runFilter
         if !start.isInRunning { runFilter.statuses = Set(RunStatus.allCases).subtracting([.running]) }
-        let page: RunPage = try await runs.find(runFilter, before: start.run?.text, limit: Self.batch)
+        let page: RunPage = try await runs.page(runFilter, before: start.run?.text, limit: Self.batch)
         let candidates: [ListedRun] = page.runs.filter { run in filter.until.map { run.info.created < $0 } != false }
         let places: [Effects.Cursor] = candidates.map { Cursor(isInRunning: start.isInRunning, run: $0.place) }
         var next: Cursor? = start.isInRunning ? Cursor(isInRunning: false) : nil
@@ -131,7 +131,7 @@ extension Effects {
         var found: [ListedRun] = []
         var cursor: String?
         repeat {
-            let page: RunPage = try await runs.find(filter, before: cursor, limit: 200)
+            let page: RunPage = try await runs.page(filter, before: cursor, limit: 200)
             found += page.runs
             cursor = page.next
         } while cursor != nil

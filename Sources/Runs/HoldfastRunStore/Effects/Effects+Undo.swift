@@ -52,7 +52,7 @@ extension Effects {
         confirmed id: String, by: String, plan: () async throws -> UndoPlan
     ) async throws -> String {
         // Once the run has begun, the same selection gives another plan.
-        if try await runs.info(id)?.agent == UndoOrder.runName { return id }
+        if try await runs.currentInfo(id)?.agent == UndoOrder.runName { return id }
         let current: UndoPlan = try await plan()
         guard current.id == id else {
             throw RunError.wrongState("the effects are no longer those of the plan \(id.excerpt): make a new dry run")
@@ -93,7 +93,7 @@ extension Effects {
         try await follow(effect)
         while let id = open.popLast(), !found.isIncomplete {
             // The status comes first, so that a run which counts as ended has no further effects.
-            guard seen.insert(id).inserted, let info = try await runs.info(id) else { continue }
+            guard seen.insert(id).inserted, let info = try await runs.currentInfo(id) else { continue }
             found.isIncomplete = seen.count > StartedRuns.most + 1
             if !info.status.isOver {
                 found.live.insert(id)

@@ -19,6 +19,11 @@ public struct Effects: Sendable {
     public func set(
         _ setting: EffectSwitch.Setting, for scope: EffectScope, reason: String = "", by: String = ""
     ) async throws(RunError) -> ControlChange {
+        if let recorder = ClientCall.recorder {
+            return try await record("effects.switch", ["scope": .string("\(scope)")], through: recorder) {
+                try await set(setting, for: scope, reason: reason, by: by)
+            }
+        }
         try scope.check()
         guard reason.utf8.count <= 1000 else { throw .invalid("the reason of a switch has at most 1000 bytes") }
         let new = EffectSwitch(setting, scope, reason: reason, by: by, at: runs.client.runtime.wallTime)
@@ -48,7 +53,12 @@ public struct Effects: Sendable {
     /// - Throws: ``RunError``
     @discardableResult
     public func set(_ cap: EffectCap, by: String = "") async throws(RunError) -> ControlChange {
-        try await set(cap, by: by, isOperator: false)
+        if let recorder = ClientCall.recorder {
+            return try await record("effects.cap", ["name": .string(cap.name)], through: recorder) {
+                try await set(cap, by: by)
+            }
+        }
+        return try await set(cap, by: by, isOperator: false)
     }
 
     package func set(_ cap: EffectCap, by: String, isOperator: Bool) async throws(RunError) -> ControlChange {
@@ -74,6 +84,11 @@ public struct Effects: Sendable {
     /// - Throws: ``RunError``
     @discardableResult
     public func removeCap(_ name: String, by: String = "") async throws(RunError) -> Bool {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.record("effects.uncap", ["name": .string(name)]) { _ in
+                try await removeCap(name, by: by)
+            }
+        }
         var wasSet: Bool = false
         _ = try await change(.removeCap, by: by, ["cap": name]) {
             wasSet = $0.caps.contains { $0.name == name }
@@ -167,7 +182,7 @@ public struct Effects: Sendable {
     }
 
     func hasRuns(_ filter: RunFilter) async throws(RunError) -> Bool {
-        let page: RunPage = try await runs.find(filter, limit: 1)
+        let page: RunPage = try await runs.page(filter, limit: 1)
         return !page.runs.isEmpty || page.next != nil
     }
 }

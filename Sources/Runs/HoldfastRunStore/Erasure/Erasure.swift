@@ -43,7 +43,7 @@ public enum RunOwner: Sendable, Hashable {
 }
 
 /// The result of erasing an owner's data.
-public struct Erasure: Sendable, Hashable, Encodable {
+public struct Erasure: Sendable, Hashable, Codable {
     public var runs: Int = 0
     public var threads: Int = 0
     public var jobs: Int = 0

@@ -46,6 +46,9 @@ extension AgentRuns {
     /// does for statuses with at most one further condition.
     /// - Throws: ``RunError``
     public func count(_ filter: RunFilter) async throws(RunError) -> Int {
+        if let recorder = ClientCall.recorder {
+            return try await recorder.record("run.count", [:]) { _ in try await self.count(filter) }
+        }
         var page: RunPage = try await find(filter, limit: 1)
         if let count = page.count, filter.since == nil, filter.until == nil { return count }
         var count: Int = page.runs.count

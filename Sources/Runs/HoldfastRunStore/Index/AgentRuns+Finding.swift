@@ -14,6 +14,12 @@ extension AgentRuns {
     ///   - limit: The most runs on the page, at least 1.
     /// - Throws: ``RunError``
     public func find(_ filter: RunFilter, before: String? = nil, limit: Int = 50) async throws(RunError) -> RunPage {
+        guard let recorder = ClientCall.recorder else { return try await page(filter, before: before, limit: limit) }
+        return try await recorder.record("run.find", [:]) { _ in try await page(filter, before: before, limit: limit) }
+    }
+
+    /// The same, but never as a step of the calling workflow.
+    func page(_ filter: RunFilter, before: String? = nil, limit: Int) async throws(RunError) -> RunPage {
         var cursor: IndexPlace?
         if let before { cursor = try IndexPlace(before) }
         let limit: Int = max(1, limit)

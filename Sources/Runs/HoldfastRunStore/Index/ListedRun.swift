@@ -2,7 +2,7 @@ import HoldfastEncryption
 import HoldfastRuntime
 
 /// A run with what people find it by.
-public struct ListedRun: Sendable, Hashable {
+public struct ListedRun: Sendable, Hashable, Codable {
     public let info: RunInfo
     /// The beginning of the input.
     public private(set) var task: String
@@ -82,7 +82,7 @@ public struct ListedRun: Sendable, Hashable {
 }
 
 /// A part of a list of runs.
-public struct RunPage: Sendable, Hashable {
+public struct RunPage: Sendable, Hashable, Codable {
     /// Those that changed last come first.
     public var runs: [ListedRun]
     /// Where the next page begins. Nil on the last page. A page before it may be short, or even empty.

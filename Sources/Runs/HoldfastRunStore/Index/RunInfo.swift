@@ -1,7 +1,7 @@
 public import HoldfastRuntime
 
 /// The state of a run, as lists show it.
-public struct RunInfo: Sendable, Hashable {
+public struct RunInfo: Sendable, Hashable, Codable {
     public let id: String
     public let status: RunStatus
     /// The name of the agent.

@@ -68,7 +68,7 @@ extension AgentRuns {
     /// - Throws: ``RunError``, also `notFound` and `invalid`.
     package func isStreamOver(of run: String, after cursor: String?) async throws -> Bool {
         var merge: StreamMerge = StreamMerge(run: run, after: try StreamCursor(cursor))
-        guard let info = try await info(run) else { throw Self.notFound(run) }
+        guard let info = try await currentInfo(run) else { throw Self.notFound(run) }
         if info.status.isOver { _ = try await store.holding(run).read(into: &merge) }
         return merge.isOver && merge.takeEvents().isEmpty
     }

@@ -1,5 +1,6 @@
 import HoldfastAgents
 import HoldfastJobs
+import HoldfastRuntime
 import Synchronization
 
 extension CodeExecution {
@@ -11,11 +12,11 @@ extension CodeExecution {
         var shown = call.arguments
         shown["digest"] = .string(Self.key(driver.mask.masked(call.content).ignoringOrder.text))
         let arguments = driver.mask.masked(JSONValue.object(shown))
-        if state.withLock({ $0.halt == nil }), !channel.isPatched(Self.clientPatch) {
-            return try await send(unrecorded: call, arguments)
-        }
-        let tool = AnyTool(name: call.name, description: call.name, effect: call.send == nil ? .pure : .idempotent) {
-            _, context in
+        guard try await needsStep(call) else { return try await send(unrecorded: call, arguments) }
+        // A call that waits has a timeout of its own.
+        let tool = AnyTool(
+            name: call.name, description: call.name, effect: call.repetition.effect, timeLimit: .seconds(1_000_000_000)
+        ) { _, context in
             let key = Self.key(context.idempotencyKey)
             guard let send = call.send else { return .string(key) }
             if call.name == "run.start" { context.resultType?.value = ["only_starts": true] }
@@ -32,15 +33,35 @@ extension CodeExecution {
         }
     }
 
+    /// A cancelled run makes no more steps outside of a cleanup, but its code may still have to tell others.
+    private func needsStep(_ call: ClientCall) async throws -> Bool {
+        if state.withLock({ $0.halt != nil }) {
+            if Branch.current.isCleanup || driver.isCheck { return true }
+            return try await !driver.runtime.shielded { [driver] in try await driver.runs.isCancelled(driver.run) }
+        }
+        let cancelsItself = call.name == "run.cancel" && call.arguments["run"]?.string == driver.run
+        return cancelsItself ? driver.isCheck : channel.isPatched(Self.clientPatch)
+    }
+
     /// The key is equal in all later replays, so that they find this call while the store remembers it.
     private func send(unrecorded call: ClientCall, _ arguments: JSONValue) async throws -> JSONValue {
         let subject = "\(driver.run)\n\(Branch.current.author.path)\n\(call.name)\n\(arguments.text)"
         let key = Self.key("\(count(.call(subject))) \(subject)")
         guard let send = call.send else { return .string(key) }
-        return try await ClientCall.$inheritedRecorder.withValue(nil) { try await send(key, false) }
+        return try await ClientCall.unrecorded { try await send(key, false) }
     }
 
     static func key(_ text: String) -> String { String(RunNames.digest(text).prefix(32)) }
+}
+
+extension ClientCall.Repetition {
+    fileprivate var effect: ToolEffect {
+        switch self {
+        case .pure: .pure
+        case .idempotent: .idempotent
+        case .unprotected: .unprotected(onUnknown: .askHuman)
+        }
+    }
 }
 
 extension JSONValue {

@@ -268,10 +268,12 @@ class Connection:
 
     def _greet(self, program: str) -> None:
         try:
-            release = finish(self.call(True, "hello", **GREETING, keeps_locks=True, inspected=True))["release"]
+            greeting = finish(self.call(True, "hello", **GREETING, keeps_locks=True, inspected=True, repetitions=True))
+            release = greeting["release"]
             if _minor(release) < _minor(RELEASE):
                 # It would ignore the fields that it does not know, and with them rules.
                 raise VersionMismatch(f"{program} is {release}, and this package {RELEASE}: upgrade the program")
+            self.repetitions: Message = greeting["repetitions"]
         except Disconnected:
             status = self._process.wait()
             if status == 2:

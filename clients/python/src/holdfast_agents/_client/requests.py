@@ -11,7 +11,7 @@ from .._blocking import pause
 from .._bridge.connection import Connection, Message, result
 from .._durations import in_seconds
 from .._execution import recording
-from .._execution.request_keys import REQUESTS, key_in_step, lacks_key
+from .._execution.request_keys import KEYS, key_in_step, lacks_key
 from .._execution.slots import slot_field
 from .._strict_reads import open_transaction, refuse_in_transaction
 from ..calls import Call, current_call, started_in
@@ -19,6 +19,10 @@ from ..errors import Invalid, NotFound
 from ..postgres import _outbox
 
 OnBusy = Literal["reject", "queue", "interrupt", "replace"]
+_WAITS: frozenset[str] = frozenset(
+    {"run.wait", "run.result", "run.value", "run.request", "job.result", "thread.make_way"}
+)
+
 Delay = float | timedelta | datetime
 Connect = Callable[[], Connection]
 H = TypeVar("H", bound="_Handle")
@@ -34,8 +38,8 @@ class _Requests:
 
     async def _call(self, op: str, /, **fields: Any) -> Any:
         fields = {name: in_seconds(value) for name, value in fields.items()}
-        waits: bool = REQUESTS[op].waits
-        if REQUESTS[op].key is not None:
+        waits: bool = op in _WAITS
+        if op in KEYS:
             refuse_in_transaction(op.partition(".")[2], "use start or send with transaction=…")
 
         async def send(fields: Message) -> Message:

@@ -16,7 +16,7 @@ from ..runs import Run
 from ..steps import Step
 from ..tools import Effect, Tool
 from .recording import Send
-from .request_keys import REQUESTS, lacks_key, recorded
+from .request_keys import KEYS, lacks_key, recorded
 
 _REFUSALS: frozenset[str] = frozenset(
     {"invalid", "not_found", "wrong_state", "other_request", "thread_busy", "stale_token"}
@@ -43,7 +43,7 @@ class ReplayedCode:
         return self._run.perform(step) if is_awaited(tool.function) else self._run.sync.perform(step)
 
     async def request(self, op: str, fields: Message, send: Send, blocks: bool) -> Message:
-        if (usual := REQUESTS[op].effect) is None:
+        if (usual := self._run._execution.owner.connection.repetitions.get(op)) is None:
             return await send(fields)
         if op == "run.start" and self._run._execution.has_read:
             warn(
@@ -52,7 +52,7 @@ class ReplayedCode:
             )
 
         async def attempt() -> Any:
-            key: Message = {str(REQUESTS[op].key): _derived_id(op)} if lacks_key(op, fields) else {}
+            key: Message = {KEYS[op]: _derived_id(op)} if lacks_key(op, fields) else {}
             if op == "run.start":
                 call()._findings.watch.facts["only_starts"] = True
             return _outcome(op, await send(fields | key))
@@ -101,7 +101,8 @@ class CheckpointedCode:
 
     async def request(self, op: str, fields: Message, send: Send, blocks: bool) -> Message:
         if lacks_key(op, fields):
-            raise _refusal(op.partition(".")[2], f"pass {REQUESTS[op].keyword}=…, or call it inside a step")
+            keyword: str = "key" if KEYS[op] == "key" else "id"
+            raise _refusal(op.partition(".")[2], f"pass {keyword}=…, or call it inside a step")
         return await send(fields)
 
     async def child(self, fields: Message, execute: Callable[[Message], Any], blocks: bool) -> str:
