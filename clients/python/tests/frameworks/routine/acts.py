@@ -8,13 +8,16 @@ import subprocess
 import time
 from contextlib import suppress
 
+import httpx
 import psycopg
+import redis
 from archive_support import command
+from releases import free_port
 from support import eventually, holdfast
 
 import holdfast_agents as hf
 
-from .site import CHANGES, COLUMNS
+from .site import CHANGES, COLUMNS, SLOTS
 
 
 def kill(day, site):
@@ -266,6 +269,51 @@ def batch(day, site):
         day.object_to(saver.name, "the customer has waited for most of a batch")
 
 
+def deadly_run(day, site):
+    """A report kills the only worker again and again, sooner than the bank can answer a payment."""
+    site.stop_workers()
+    day.trade(0)
+    site.slow_down("all")
+    client = hf.default_client()
+    report = client.start("report", "deadly")
+    day.wait_until(lambda: site.start_workers(1) or client.info(report).status == "failed", attends=False)
+    site.slow_down(None)
+    site.start_workers()
+
+
+def hanging_runs(day, site):
+    """Reports hang in all threads of the only worker. A supervisor restarts it only if its health check fails."""
+    site.stop_workers()
+    client = hf.default_client()
+    reports = [client.start("report", "hanging") for _ in range(SLOTS)]
+    site.start_workers(1, port := free_port())
+    day.trade(0)
+
+    def is_unhealthy():
+        return httpx.get(f"http://127.0.0.1:{port}/health", trust_env=False, timeout=None).is_server_error
+
+    day.wait_until(is_unhealthy)
+    site.stop_workers(signal.SIGKILL)
+    for report in reports:
+        client.cancel(report)
+    site.start_workers()
+
+
+def full_store(day, site):
+    """The store's memory is full, and an order is cancelled meanwhile."""
+    customer = day.paid_order()
+    day.trade(day.random.uniform(0, 0.5))
+
+    def is_paid_back():
+        return f"cancellation/{customer.name}" in _payments()
+
+    with redis.Redis.from_url(site.store.url) as store:
+        store.config_set("maxmemory", 1)
+        customer.run.cancel()
+        day.wait_until(is_paid_back, attends=False)
+        store.config_set("maxmemory", 0)
+
+
 def _payments():
     import bank
 
@@ -280,4 +328,4 @@ def _has_tried(customer):
 
 ACTS = [kill, pause, deploy, roll_back, migrate, replace_column, restart_store, fail_over]
 ACTS += [restore_store, restore_database, replace_key, cancel, fork, erase, hold, cap]
-ACTS += [raise_exception, raise_sqlstate, long_outage, batch, undo]
+ACTS += [raise_exception, raise_sqlstate, long_outage, batch, undo, deadly_run, hanging_runs, full_store]

@@ -66,7 +66,7 @@ class Day:
         has_settled = self.wait_until(self._has_settled)
         self._send_home()
         self._judge(has_settled)
-        for run in self._runs():
+        for run in (one for one in self._runs() if one.name != "report"):
             feature, begin, end = self._span_of(run)
             self.meetings.update((act, feature) for act, start, stop in spans if begin < stop and start < end)
 

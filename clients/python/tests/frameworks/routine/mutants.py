@@ -3,8 +3,11 @@
 ROUTINE_MUTANT names one, and each process of the search applies it to itself.
 """
 
+import atexit
+import multiprocessing
 import os
 from dataclasses import replace
+from pathlib import Path
 
 import redis
 
@@ -12,7 +15,7 @@ import holdfast_agents as hf
 from holdfast_agents import durable, replay, workflows
 from holdfast_agents._client.effects import Effects
 from holdfast_agents._effect_watch import EffectWatch
-from holdfast_agents._execution import branch_arguments
+from holdfast_agents._execution import branch_arguments, hanging
 from holdfast_agents._findings import Findings
 from holdfast_agents._values.encoding import Mismatch
 from holdfast_agents.postgres import _databases
@@ -107,12 +110,40 @@ def started_runs():
     Findings.started_in = property(lambda self: None, lambda self, starter: None)
 
 
+def suspects():
+    """Runs that have been present at several deaths go on sharing a worker."""
+    _change_script(b"'hf_suspect') ~= '1'", b"'hf_suspect') ~= '2'")
+
+
+def threads():
+    """A worker does not count the threads that hang."""
+    hanging.WorkerThreads.counts = lambda self: {}
+
+
+def urgency():
+    """A full store hands out no job, not even that of a cancelled run."""
+    _change_script(b"first, 'hf_urgent')", b"first, 'hf_absent')")
+
+
 def switch():
     _forget_after("switch")
 
 
 def cap():
     _forget_after("cap")
+
+
+def _change_script(old, new):
+    """The search uses a copy of the program with another Lua script, and its workers inherit that copy."""
+    if multiprocessing.parent_process() is None:
+        program = Path(os.environ["HOLDFAST_PROGRAM"])
+        code = program.read_bytes()
+        assert old in code and len(old) == len(new)
+        copy = program.with_name(f"mutant-{os.getpid()}")
+        atexit.register(copy.unlink)
+        copy.write_bytes(code.replace(old, new))
+        copy.chmod(0o755)
+        os.environ["HOLDFAST_PROGRAM"] = str(copy)
 
 
 def _change_origins(**changes):
@@ -143,7 +174,7 @@ def _store():
 
 
 MUTANTS = [conditions, inputs, origins, receipts, fork, branches, replay_check, decisions, probes, turns, switch, cap]
-MUTANTS += [started_runs]
+MUTANTS += [started_runs, suspects, threads, urgency]
 
 
 def apply():

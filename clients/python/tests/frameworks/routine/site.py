@@ -23,6 +23,7 @@ from holdfast_agents.replay import check_replay
 from . import mutants
 
 EXAMPLE = Path(__file__).parents[5] / "Examples/support"
+SLOTS = 8
 CHANGES = {
     "parameter": [
         ("orders.py", "parcels: list[str])", "parcels: list[str], express: bool = False)"),
@@ -59,14 +60,26 @@ def served_by(release):
     return SERVED
 
 
-def work(release, started):
+@hf.workflow
+def report(run, kind: str):
+    """Another team's workflow on the same workers, which hangs or kills them."""
+
+    def render():
+        time.sleep(0.7 if kind == "deadly" else 3600)
+        os.killpg(0, signal.SIGKILL)
+
+    run.step(render, effect="pure", attempts=1, timeout=60 if kind == "deadly" else 0.2)
+
+
+def work(release, started, health_port):
     os.setsid()
     faulthandler.register(signal.SIGUSR1, chain=True)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     served = served_by(release)
     _let_bank_wait(release.parent)
     _let_orders_raise(release.parent)
-    with suppress(KeyboardInterrupt), hf.serving(*served, concurrency=8, lease=2, keep_in_memory=0):
+    options = {"concurrency": SLOTS, "lease": 2, "keep_in_memory": 0, "metrics_port": health_port}
+    with suppress(KeyboardInterrupt), hf.serving(*served, report, **options):
         started.send(True)
         # Another thread may get the signal, and Python handles it only when the main thread wakes up.
         while multiprocessing.parent_process().is_alive():
@@ -82,6 +95,8 @@ def _let_bank_wait(folder):
     def transfer_slowly(reference, cents):
         while (folder / "slow").read_text() == reference:
             time.sleep(0.05)
+        if (folder / "slow").read_text() == "all":
+            time.sleep(2)
         transfer(reference, cents)
 
     bank.transfer = transfer_slowly
@@ -220,9 +235,10 @@ class Site(ExitStack):
     def break_workers(self, exception):
         (self.folder / "exception").write_text(exception or "")
 
-    def start_workers(self):
-        while len(self.workers) < 2:
-            self.workers.append(forked(work, self.release(self.changes))[0])
+    def start_workers(self, count=2, health_port=None):
+        self.workers = [worker for worker in self.workers if worker.is_alive()]
+        while len(self.workers) < count:
+            self.workers.append(forked(work, self.release(self.changes), health_port)[0])
 
     def stop_worker(self, number=signal.SIGTERM):
         worker = self.workers[0]
