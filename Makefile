@@ -105,6 +105,7 @@ test-model:
 
 test-python: setup ## the types and tests of the Python package (parts of `make test` and `make test-slow`)
 	@scripts/build.sh --product holdfast
+	@scripts/build.sh --product transaction-player
 	@scripts/python-tests.sh
 
 test-frameworks: setup ## the suite of the Python frameworks, on the oldest and the newest versions that we allow
@@ -159,6 +160,7 @@ search-transactions: SEARCH = frameworks/test_strict_search.py
 search-chats: SEARCH = frameworks/test_chat_search.py
 search-replay search-spellings search-reads search-transactions search-chats: setup
 	@scripts/build.sh --product holdfast
+	@scripts/build.sh --product transaction-player
 	@HOLDFAST_SEEDS=$(SEEDS) scripts/python-tests.sh tests/$(SEARCH)
 
 failovers: setup-tools ## 200 seeded failovers of the store under load, on Redis and Valkey

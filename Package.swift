@@ -410,6 +410,9 @@ add(
                 "HoldfastAgents", "HoldfastJobs", "HoldfastRedis", "HoldfastTransactions", "HoldfastWorkflows",
                 "TransactionFaults",
             ]),
+        // Swift's side of the races in Tests/Conformance.
+        program(
+            "transaction-player", ["HoldfastAgents", "HoldfastRedis", "HoldfastTransactions", "HoldfastWorkflows"]),
         // A parent for the tests to kill: what it starts must die with it.
         program("holdfast-fixture", ["HoldfastCluster", "HoldfastProcess", "HoldfastRuntime"]),
         // All parsers of what comes from outside, for ParserTests and for `make fuzz`.

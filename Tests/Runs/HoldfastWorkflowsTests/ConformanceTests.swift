@@ -11,7 +11,9 @@ import Testing
 /// Tests/Conformance/README.md describes the scenarios.
 @Suite("The scenarios that Python's workflows pass too", .timeLimit(.minutes(3))) struct ConformanceTests {
     private struct Instruction: Decodable {
-        enum Kind: String, Decodable { case step, read, refuse, wait, start, enqueue, lock, retry }
+        enum Kind: String, Decodable {
+            case step, read, refuse, wait, start, enqueue, count, lock, retry, together, scope, cleanup
+        }
 
         let `do`: Kind
         let name: String?
@@ -54,6 +56,20 @@ import Testing
                 case .wait: _ = try await run.ask(name, about: 0)
                 case .start: try await cluster.runs.start("\(id)-other", "7")
                 case .enqueue: try await cluster.queue(id).enqueue("mail.send", 7)
+                case .count:
+                    let count = try await cluster.runs.list().count { $0.agent == "\(id)-other" }
+                    try await run.step(name, with: "\(count)", act)
+                case .together:
+                    try await withThrowingDiscardingTaskGroup { group in
+                        for one in body { group.addTask { try await play([one], in: run) } }
+                    }
+                case .scope: try await run.withReadScope { try await play(body, in: run) }
+                case .cleanup:
+                    try await run.withCleanup {
+                        try await play(body, in: run)
+                    } cleanup: {
+                        try await run.step(name, with: argument, act)
+                    }
                 case .lock: try await cluster.locks.withLock(id) { _ in try await play(body, in: run) }
                 case .retry: while (try? await play(body, in: run)) == nil {}
                 }

@@ -79,10 +79,13 @@ def holdfast(*arguments):
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, timeout=PATIENCE).stdout
 
 
+def store_url():
+    return "redis://" + json.loads(holdfast("cluster", "status", "--json"))["store"]["server"]
+
+
 def store(*command):
     """Send a command to the store, and return its reply."""
-    url = "redis://" + json.loads(holdfast("cluster", "status", "--json"))["store"]["server"]
-    return json.loads(subprocess.check_output(["redis-cli", "-u", url, "--json", *command], timeout=PATIENCE))
+    return json.loads(subprocess.check_output(["redis-cli", "-u", store_url(), "--json", *command], timeout=PATIENCE))
 
 
 @contextlib.contextmanager

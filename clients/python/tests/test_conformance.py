@@ -2,6 +2,8 @@
 
 import contextlib
 import json
+import re
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -9,7 +11,8 @@ from support import store
 
 import holdfast_agents as hf
 
-SCENARIOS = json.loads((Path(__file__).parents[3] / "Tests/Conformance/workflows.json").read_text())
+ROOT = Path(__file__).parents[3]
+SCENARIOS = json.loads((ROOT / "Tests/Conformance/workflows.json").read_text())
 ENDS = {
     hf.LeaseLost: ("was free while the run waited", "gap"),
     hf.RunFailed: ("has changed since", "changed"),
@@ -48,6 +51,19 @@ class Player:
                     self.client.start(f"{self.name}-other", "7").cancel()
                 case {"do": "enqueue"}:
                     self.client.enqueue("mail.send", 7, queue=self.name)
+                case {"do": "count", "name": name}:
+                    run.step(self.act, str(self.client.count(name=f"{self.name}-other")), name=name)
+                case {"do": "together", "body": body}:
+                    with ThreadPoolExecutor() as threads:
+                        list(threads.map(lambda one: self.play(run, [one]), body))
+                case {"do": "scope", "body": body}:
+                    with run.read_scope():
+                        self.play(run, body)
+                case {"do": "cleanup", "name": name, "with": argument, "body": body}:
+                    try:
+                        self.play(run, body)
+                    finally:
+                        run.step(self.act, argument, name=name)
                 case {"do": "lock", "body": body}:
                     with hf.lock(self.name):
                         self.play(run, body)
@@ -86,3 +102,10 @@ def test_a_scenario_has_its_result(client, name, scenario):
     assert client.count(name=f"{name}-other") == scenario.get("runs", 0)
     assert store("LLEN", f"rq:queue:{name}") == scenario.get("jobs", 0)
     assert client.map("holdfast/waiting-locks").range() == notes
+
+
+def test_the_guide_has_the_instructions_that_both_languages_play():
+    instructions = json.loads((ROOT / "Tests/Conformance/instructions.json").read_text())
+    assert set(re.findall(r'"do": "(\w+)"', json.dumps(SCENARIOS))) == instructions.keys()
+    rows = "".join(f"| {one['means']} | `{one['swift']}` | `{one['python']}` |\n" for one in instructions.values())
+    assert f"|---|---|---|\n{rows}\n" in (ROOT / "docs/swift/first-service.md").read_text(), rows

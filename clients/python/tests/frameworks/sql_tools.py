@@ -10,14 +10,18 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 import psycopg
+import swift_tools
 from transaction_groups import Group, rows
 
 import holdfast_agents as hf
 from holdfast_agents import postgres
 
 PATIENCE = 120
+CONFLICTS = (hf.Conflict, swift_tools.Conflict)
+FAILURES = (hf.StepFailed, swift_tools.Failure)
 
 
 class SQLTools:
@@ -55,6 +59,11 @@ class SQLTools:
         self.query = database.read(name="query")(read)
         self.change = database.write(name="change", **rules)(write)
 
+    def run(self, code, id=None):
+        """Calls `code` with the two tools of a new run."""
+        tools = (self.query, self.change)
+        return hf.run_sync("search", lambda run: code(*(partial(run.step, tool) for tool in tools)), id=id)
+
 
 def outside(function, *arguments):
     """Lets a tool's function do something as another program would."""
@@ -62,36 +71,38 @@ def outside(function, *arguments):
         return thread.submit(contextvars.Context().run, function, *arguments).result(PATIENCE)
 
 
-def play(group, tools, url, name, has_begun=False, disturb=lambda: None):
-    """Returns the rounds of results of each program."""
+def play(group, languages, url, name, has_begun=False, disturb=lambda: None):
+    """Returns the rounds of results of each program. The programs take the tools in `languages` in turn."""
     have_read = threading.Barrier(len(group.programs) + 1)
 
-    def code(run, program):
+    def code(program, query, change):
         seen = []
         while len(seen) < 6:
-            seen.append([run.step(tools.query, text) for text in program.reads])
+            seen.append([query(text) for text in program.reads])
             for _ in range(0 if has_begun or len(seen) > 1 else 2):
                 have_read.wait(PATIENCE)
-            with contextlib.suppress(hf.Conflict):
+            with contextlib.suppress(*CONFLICTS):
                 for write in program.decided(seen[-1]):
-                    run.step(tools.change, write)
+                    change(write)
                     disturb()
                 break
         return seen
 
     def execute(number, program):
-        return hf.run_sync("search", lambda run: code(run, program), id=f"{name}-{number}")
+        return languages[number % len(languages)].run(partial(code, program), id=f"{name}-{number}")
 
     def after(text):
         disturb()
         time.sleep(random.choice([0, 0.002, 0.01]))
 
-    tools.after = lambda text: None
+    for tools in languages:
+        tools.after = lambda text: None
     with ThreadPoolExecutor() as threads:
         runs = [threads.submit(execute, *each) for each in enumerate(group.programs)]
         if not has_begun:
             have_read.wait(PATIENCE)
-            tools.after = after
+            for tools in languages:
+                tools.after = after
             write_outside(group, url, lambda: have_read.wait(PATIENCE), runs[0].done)
         return [run.result(PATIENCE) for run in runs]
 
@@ -118,7 +129,7 @@ def play_until_killed(url, name, seed):
             os.kill(os.getpid(), signal.SIGKILL)
 
     hf.add_step_hook(lambda point, call: (point, call.name) == ("after", "change") and disturb())
-    play(group, SQLTools(postgres.Database(url, strict=True), "psycopg"), url, name, disturb=disturb)
+    play(group, [SQLTools(postgres.Database(url, strict=True), "psycopg")], url, name, disturb=disturb)
 
 
 if __name__ == "__main__":

@@ -1,102 +1,85 @@
-"""Plays the anomalies that Hermitage lists, with a run in place of a transaction, and checks the reference's table."""
+"""Plays Hermitage's anomalies in both languages, and checks the reference's table. See Tests/Conformance/README.md."""
 
 import contextlib
+import json
 import re
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
 import pytest
-from sql_tools import SQLTools, outside
-from support import eventually
+from sql_tools import CONFLICTS, FAILURES, PATIENCE, SQLTools, outside
+from support import eventually, store_url
+from swift_tools import SwiftTools
 
-import holdfast_agents as hf
-
-REFERENCE = Path(__file__).parents[4] / "docs/reference/transactions.md"
-TABLE = re.findall(r"^\| ([\w-]+) \| .* \| (p\w+) \| (p\w+) \|$", REFERENCE.read_text(), re.M)
-
-
-def setting(id, cents):
-    return f"UPDATE orders SET cents = {cents} WHERE id = {id}"
+ROOT = Path(__file__).parents[4]
+SUITE = json.loads((ROOT / "Tests/Conformance/anomalies.json").read_text())
+REFERENCE = (ROOT / "docs/reference/transactions.md").read_text()
+TABLE = {row[0]: row[1:] for row in re.findall(r"^\| ([\w-]+) \| .* \| (p\w+) \| (p\w+) \|$", REFERENCE, re.M)}
 
 
-class Scenes:
-    """Each scene says whether its anomaly has shown, or has led to a write."""
-
-    def __init__(self, shop):
-        self.shop, self.tools = shop, SQLTools(shop.database, "sqlalchemy")
-
-    def rival(self, code):
-        return outside(hf.run_sync, "rival", lambda run: code())
-
-    def during(self, statements, code):
-        """Returns the result of code that runs after the first of these statements."""
-        results = []
-        self.tools.after = lambda text: text == statements[0] and not results and results.append(code())
-        with contextlib.suppress(hf.StepFailed):
-            hf.run_sync("writer", lambda run: self.tools.change(statements))
-        return results[0]
-
-    def commits(self, before, rival, after):
-        with contextlib.suppress(hf.Conflict):
-            hf.run_sync("author", lambda run: (before(), run.step(lambda: self.rival(rival), effect="pure"), after()))
-            return True
-        return False
-
-    def overwriting(self):
-        with ThreadPoolExecutor() as thread:
-
-            def start():
-                both = [setting(1, 2), setting(2, 2)]
-                second = thread.submit(hf.run_sync, "second", lambda run: self.tools.change(both))
-                eventually(lambda: self.shop.sql("SELECT 1 FROM pg_locks WHERE NOT granted"))
-                return second
-
-            self.during([setting(1, 1), setting(2, 1)], lambda: outside(start)).result()
-        return self.shop.cents(1) != self.shop.cents(2)
-
-    def dirty(self, last):
-        return self.during([setting(1, 1), last], lambda: self.rival(lambda: self.shop.get(1))) == 1
-
-    def circular(self):
-        other = [setting(2, 1), "SELECT cents FROM orders WHERE id = 1"]
-        own = [setting(1, 1), "SELECT cents FROM orders WHERE id = 2"]
-        return self.during(own, lambda: self.rival(lambda: self.tools.change(other))) == [[1]]
-
-    def vanishing(self):
-        self.rival(lambda: self.tools.change([setting(1, 1), setting(2, 1)]))
-        seen = self.during([setting(1, 2), setting(2, 2)], lambda: self.rival(self.shop.list_all))
-        return seen[0][1] != seen[1][1]
-
-    def all(self):
-        shop, change = self.shop, self.tools.change
-        return {
-            "G0": self.overwriting,
-            "G1a": lambda: self.dirty("SELECT 1 / 0"),
-            "G1b": lambda: self.dirty(setting(1, 2)),
-            "G1c": self.circular,
-            "OTV": self.vanishing,
-            "PMP": lambda: self.commits(
-                lambda: shop.refunded(1),
-                lambda: shop.refund(1, 5),
-                lambda: shop.put(3, self.tools.query("SELECT count(*) FROM refunds")[0][0]),
-            ),
-            "P4": lambda: self.commits(lambda: shop.get(1), lambda: shop.put(1, 105), lambda: shop.put(1, 110)),
-            "G-single": lambda: self.commits(
-                lambda: shop.get(1), lambda: change([setting(1, 50), setting(2, 150)]), lambda: shop.put(3, shop.get(2))
-            ),
-            "G2-item": lambda: self.commits(
-                shop.list_all, lambda: (shop.list_all(), shop.put(2, 0)), lambda: shop.put(1, 0)
-            ),
-            "G2": lambda: self.commits(
-                lambda: shop.refunded(1),
-                lambda: (shop.list_all(), shop.refund(1, 5)),
-                lambda: change(["INSERT INTO orders VALUES (4, 0)"]),
-            ),
-        }
+def sql(name, *arguments):
+    return SUITE["statements"][name].format(*arguments)
 
 
-@pytest.mark.parametrize("strict", [True, False])
-@pytest.mark.parametrize("row", range(10))
-def test_the_reference_has_what_happens(open_shop, row, strict):
-    anomaly, scene = list(Scenes(open_shop("sqlalchemy", strict=strict)).all().items())[row]
-    assert (TABLE[row][0], TABLE[row][1 if strict else 2]) == (anomaly, "possible" if scene() else "prevented")
+class Scene:
+    def __init__(self, shop, scenario, author, rival):
+        self.shop = shop
+        self.scenario = scenario
+        self.author = author
+        self.rival = rival
+        self.thread = ThreadPoolExecutor()
+        self.rivals_result = None
+
+    def shows_anomaly(self):
+        ends = FAILURES if "fail" in str(self.scenario) else CONFLICTS
+        with self.thread, contextlib.suppress(*ends):
+            self.author.run(partial(self.play, self.author, self.scenario["author"]))
+        result = self.rivals_result.result(PATIENCE)
+        if "if" in self.scenario:
+            return self.shop.sql(self.scenario["if"])[0][0]
+        return (result[0][0] if isinstance(result, list) else result) == self.scenario["ifRivalReads"]
+
+    def admit_rival(self):
+        """Returns when the rival has ended, or waits for the author."""
+        if self.rivals_result is None:
+            code = partial(self.play, self.rival, self.scenario["rival"])
+            self.rivals_result = outside(self.thread.submit, self.rival.run, code)
+            eventually(lambda: self.rivals_result.done() or self.shop.sql("SELECT 1 FROM pg_locks WHERE NOT granted"))
+
+    def play(self, tools, instructions, query, change):
+        for instruction in instructions:
+            match instruction:
+                case ["rival"]:
+                    self.admit_rival()
+                case ["write", first, ["rival"], last]:
+                    tools.after = lambda text, first=first: text == sql(*first) and self.admit_rival()
+                    result = change([sql(*first), sql(*last)])
+                case ["write", *statements]:
+                    result = change([sql(*one) for one in statements])
+                # Without `strict`, it matters that the ORM shows the rows.
+                case [name, *arguments] if isinstance(tools, SQLTools) and hasattr(self.shop, name):
+                    result = getattr(self.shop, name)(*arguments)
+                case _:
+                    text = sql(*instruction)
+                    result = query(text) if text.startswith("SELECT") else change([text])
+        return result
+
+
+@pytest.mark.parametrize(
+    ("author", "rival", "strict"),
+    [
+        ("python", "python", False),
+        ("python", "python", True),
+        ("swift", "swift", True),
+        ("swift", "python", True),
+        ("python", "swift", True),
+    ],
+)
+@pytest.mark.parametrize("anomaly", SUITE["anomalies"])
+def test_the_reference_has_what_happens(open_shop, anomaly, author, rival, strict):
+    shop = open_shop("sqlalchemy", strict=strict)
+    with SwiftTools(store_url(), shop.url) as swift:
+        tools = {"python": SQLTools(shop.database, "sqlalchemy"), "swift": swift}
+        shows = Scene(shop, SUITE["anomalies"][anomaly], tools[author], tools[rival]).shows_anomaly()
+    assert TABLE[anomaly][0 if strict else 1] == ("possible" if shows else "prevented")

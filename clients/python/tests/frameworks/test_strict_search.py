@@ -5,20 +5,22 @@ import os
 import signal
 import subprocess
 import sys
+from contextlib import ExitStack, closing
 
 import pytest
 import sql_tools
 from shops import Shop
+from support import store_url
+from swift_tools import SwiftTools
 from transaction_groups import RESET, SCHEMA, Group
 
-import holdfast_agents as hf
 from holdfast_agents import postgres
 from holdfast_agents.postgres import _drivers, _links, _writes
 from holdfast_agents.postgres._validation import Validation
 
-COUNT = int(os.environ.get("HOLDFAST_SEEDS", "40"))
+COUNT = int(os.environ.get("HOLDFAST_SEEDS", "60"))
 SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
-KINDS = ["psycopg", "sqlalchemy", "sqlalchemy_async", "django"]
+KINDS = ["psycopg", "sqlalchemy", "sqlalchemy_async", "django", "swift", "swift and psycopg"]
 
 
 @pytest.fixture(scope="module")
@@ -37,10 +39,14 @@ def faults(connection, postgres_server, name):
     """Gives the fault of each seed that has one."""
     url = f"postgresql://postgres@/groups?host={postgres_server.directory}&port=5432"
 
+    def open_tools(kind, stack):
+        if kind == "swift":
+            return stack.enter_context(SwiftTools(store_url(), url))
+        return sql_tools.SQLTools(stack.enter_context(closing(Shop(kind, url, connection, strict=True))).database, kind)
+
     def search(kind, seeds, kills=False):
-        shop = Shop(kind, url, connection, strict=True)
-        tools = sql_tools.SQLTools(shop.database, kind)
-        try:
+        with ExitStack() as stack:
+            tools = [open_tools(one, stack) for one in kind.split(" and ")]
             for seed in seeds:
                 group, id = Group(seed), f"{name}-{seed}"
                 connection.execute(f"{RESET}; DELETE FROM holdfast.contended")
@@ -50,12 +56,10 @@ def faults(connection, postgres_server, name):
                     assert subprocess.run(command, check=False).returncode == -signal.SIGKILL
                 try:
                     fault = group.fault(connection, sql_tools.play(group, tools, url, id, has_begun=is_killed))
-                except hf.StepFailed as failure:  # No program fails in a serial order.
+                except sql_tools.FAILURES as failure:  # No program fails in a serial order.
                     fault = str(failure)
                 if fault:
                     yield f"seed {seed}: {fault}"
-        finally:
-            shop.close()
 
     return search
 
@@ -108,3 +112,9 @@ def test_each_step_of_the_protocol_is_needed(faults, monkeypatch, rule):
     mutant, *groups = MUTANTS[rule]
     monkeypatch.setattr(*mutant)
     assert any(faults("psycopg", seeds_with(*groups)))
+
+
+def test_both_languages_need_the_same_commit_lock(faults, monkeypatch):
+    monkeypatch.setattr(*skipping("lock_commit"))
+    pairs = (seed for seed in seeds_with("mixed") if len(Group(seed).programs) == 2)
+    assert any(faults("swift and psycopg", pairs))
