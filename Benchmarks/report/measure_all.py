@@ -24,7 +24,7 @@ PEERS: Path = ROOT / "Benchmarks/peers"
 RESULTS: Path = ROOT / ".build/bench-report"
 SUBJECTS: list[str] = [
     "locks", "fairness", "jobs", "runs-one-server", "runs", "runs-delayed", "swift-runs", "serving", "archive",
-    "agents", "waiting", "replicas", "shards", "python", "transactions", "documents", "gateway",
+    "agents", "waiting", "replicas", "shards", "python", "transactions", "documents", "gateway", "trouble",
 ]  # fmt: skip
 
 
@@ -93,6 +93,7 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
     runs = [PEERS / "runs.sh", holdfast, *length]
     transactions = [PEERS / "transactions.sh", holdfast, "--steps", options.steps, "--rounds", options.rounds]
     serving = [ROOT / "Benchmarks/serving/run.sh", holdfast, "--conversations", options.conversations]
+    trouble = [PEERS / "beside-dbos.sh", ROOT / "Benchmarks/trouble/measure_trouble.py", holdfast]
     whole_seconds = max(1, round(3 * seconds))
     gateway = [ROOT / "Benchmarks/gateway/run.sh", options.programs, "--streams", options.streams]
     return {
@@ -104,6 +105,7 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
         "runs-delayed": (plain("runs-delayed", *runs, "--delay", "1ms"), rounds(f"{seconds:g} s")),
         "swift-runs": (swift_runs, rounds(f"{seconds:g} s")),
         "serving": (plain("serving", *serving), "one round"),
+        "trouble": (plain("trouble", *trouble), "one round"),
         "archive": (plain("archive", ROOT / "Benchmarks/archive/run.sh", holdfast), "one round"),
         "agents": (agents, rounds(f"{options.steps} steps")),
         "waiting": (plain("waiting", sys.executable, PEERS / "agents/waiting.py", holdfast), "one round"),

@@ -1,14 +1,17 @@
 """Measures what runs in trouble cost the store and other runs, for `make bench SUBJECT=trouble`."""
 
 import argparse
+import json
 import logging
 import subprocess
 import sys
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from typing import Any
 
+import docs_page
 import holdfast_agents as hf
 import local_servers
 import psycopg
@@ -33,7 +36,7 @@ def used_memory(store: str) -> int:
     return next(int(line.partition(":")[2]) for line in lines if line.startswith("used_memory:"))
 
 
-def outage(program: str, count: int, seconds: int) -> str:
+def outage(program: str, count: int, seconds: int) -> list[str]:
     """PostgreSQL refuses the log-ins of `count` runs. The figures begin a minute after the last start."""
     with local_servers.postgresql() as url, psycopg.connect(url, autocommit=True) as admin, new_store(program) as store:
         postgres.install(admin)
@@ -57,13 +60,12 @@ def outage(program: str, count: int, seconds: int) -> str:
             admin.execute("ALTER ROLE shop LOGIN")
             for handle in handles:
                 handle.result(600)
-            recovery = time.time() - end
         entries = (entry for handle in handles for entry in hf.default_client().journal(handle.id))
         attempts = sum(entry["kind"] == "called" and begin <= entry["at"] < end for entry in entries)
-    return f"| {count:,} | {before / 1e6:.2f} MB | {after / 1e6:.2f} MB | {attempts:,} | {recovery:.0f} s |"
+    return [f"{count:,}", f"{before / 1e6:.2f} MB", f"{after / 1e6:.2f} MB", f"{attempts:,}"]
 
 
-def backlog(program: str, is_failing: bool) -> str:
+def backlog(program: str, is_failing: bool) -> list[str]:
     """Counts the executions of the batch that begin between the start of a chat and its first line."""
     executions = 0
 
@@ -92,7 +94,8 @@ def backlog(program: str, is_failing: bool) -> str:
                 time.sleep(0.3)
                 handle, before = chat.start(), executions
                 slots.append(handle.result(600) - before + 1)
-    return f"| {BATCH:,} {'failing' if is_failing else 'queued'} runs | {sorted(slots)[CHATS // 2]} | {max(slots)} |"
+    name = f"{BATCH:,} {'failing' if is_failing else 'queued'} runs"
+    return [name, str(sorted(slots)[CHATS // 2]), str(max(slots))]
 
 
 def main() -> None:
@@ -100,18 +103,21 @@ def main() -> None:
     parser.add_argument("program", help="the path of holdfast")
     parser.add_argument("--runs", type=int, nargs="*", default=[500, 5000], help="how many runs wait for PostgreSQL")
     parser.add_argument("--seconds", type=int, default=600, help="the length of each outage")
+    parser.add_argument("--json", type=Path, help="also write the tables to this file")
     options = parser.parse_args()
     if options.seconds <= 60:
         parser.error("--seconds must be more than 60")
     logging.getLogger("holdfast_agents").setLevel(logging.ERROR)
-    print("| a chat behind | gets the free slot number: median | worst |\n|---|--:|--:|")
-    for is_failing in (False, True):
-        print(backlog(options.program, is_failing), flush=True)
-    print(f"Each of the next rows takes more than {options.seconds} s.", file=sys.stderr)
-    print("\n| waiting runs | store after a minute | at the end | attempts in between | until all have completed |")
-    print("|--:|--:|--:|--:|--:|")
+    rows = [backlog(options.program, is_failing) for is_failing in (False, True)]
+    slots = docs_page.markdown([["a chat behind", "gets the free slot number: median", "worst"], *rows])
+    print(slots, end="\n\n", flush=True)
+    table = [["waiting runs", "store after a minute", "at the end", "attempts in between"]]
     for count in options.runs:
-        print(outage(options.program, count, options.seconds), flush=True)
+        print(f"{count:,} runs now wait for {options.seconds} s.", file=sys.stderr)
+        table.append(outage(options.program, count, options.seconds))
+    print(docs_page.markdown(table))
+    if options.json:
+        options.json.write_text(json.dumps({"table": table, "note": slots}))
 
 
 if __name__ == "__main__":
