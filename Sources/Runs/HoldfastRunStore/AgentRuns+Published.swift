@@ -9,7 +9,8 @@ extension AgentRuns {
     /// - Throws: ``RunError``, also `notFound`.
     public func published(by run: String) async throws(RunError) -> [String: JSONValue] {
         if let recorder = ClientCall.recorder {
-            return try await recorder.record("run.published", ["run": .string(run)]) { _ in try await published(by: run)
+            return try await recorder.record("run.published", ["run": .string(run)]) { _ in
+                try await published(by: run)
             }
         }
         return try await published(by: try await latest(of: run), only: nil)

@@ -22,7 +22,9 @@ extension AgentRuns {
     /// - Throws: ``RunError``
     public func list(_ statuses: Set<RunStatus> = [], limit: Int = 100) async throws(RunError) -> [RunInfo] {
         if let recorder = ClientCall.recorder {
-            return try await recorder.record("run.find", ["list": true]) { _ in try await list(statuses, limit: limit) }
+            return try await recorder.record("run.find", [:], content: .texts(statuses.map(\.rawValue))) { _ in
+                try await list(statuses, limit: limit)
+            }
         }
         let parts: [[RunInfo]] = try await store.partitions.gather { part throws(RunError) in
             try await part.list(statuses, limit: limit)

@@ -49,6 +49,11 @@ extension RunRequest {
     package var comparedInput: JSONValue { JSONValue(keepingDigits: Array(input.utf8)) ?? .string(input) }
 }
 
+extension RunFilter {
+    /// The filter as a replay compares it. Its times are left out, because they usually come from the clock.
+    package var compared: JSONValue { .texts(terms.joined() + statuses.map(\.rawValue)) }
+}
+
 extension RunError {
     fileprivate var refusal: ClientCall.Refusal? {
         switch self {

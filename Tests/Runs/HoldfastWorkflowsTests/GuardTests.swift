@@ -71,6 +71,22 @@ private struct Declined: StepRefusal { let missing: Int }
         }
     }
 
+    @Test(arguments: [false, true]) func clientCallsInAnotherOrderStopTheRun(erases: Bool) async throws {
+        try await WorkflowFixture.with { fixture in
+            func workflow(for thread: String) -> Workflow<String, Bool> {
+                Workflow("sweep") { run, _ in
+                    var filter = RunFilter()
+                    filter.thread = thread
+                    _ = try await erases ? fixture.runs.erase(.thread(thread)).runs : fixture.runs.count(filter)
+                    return try await run.ask("go on", about: 0).isApproved
+                }
+            }
+            _ = try await fixture.runs.run(workflow(for: "ann"), "go", id: "r")
+            #expect(try await fixture.runs.checkReplay(of: workflow(for: "ann")).isEmpty)
+            #expect(try await fixture.runs.checkReplay(of: workflow(for: "bob")).count == 1)
+        }
+    }
+
     @Test func aRunThatWaitsSurvivesTheChangeToArguments() async throws {
         let third = Decimal(1) / 3
         let old = Workflow("payroll") { [log] (run, _: String) in

@@ -25,7 +25,7 @@ extension AgentRuns {
         by: String = ""
     ) async throws -> Erasure {
         if let recorder = ClientCall.recorder {
-            return try await recorder.recordWait("run.erase", [:]) { _ in
+            return try await recorder.recordWait("run.erase", [:], content: owner.filter.compared) { _ in
                 try await erase(owner, libraries: libraries, namespaces: namespaces, patience: patience, by: by)
             }
         }

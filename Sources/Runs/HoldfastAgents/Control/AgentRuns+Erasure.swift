@@ -12,8 +12,7 @@ extension AgentRuns {
     /// - Throws: ``RunError``; `JobsError`; `CancellationError`.
     public func erase(_ owner: RunOwner, patience: Duration = .seconds(30), by: String = "") async throws -> Erasure {
         if let recorder = ClientCall.recorder {
-            // The journal must not keep the name of an owner who is erased.
-            return try await recorder.recordWait("run.erase", [:]) { _ in
+            return try await recorder.recordWait("run.erase", [:], content: owner.filter.compared) { _ in
                 try await erase(owner, patience: patience, by: by)
             }
         }

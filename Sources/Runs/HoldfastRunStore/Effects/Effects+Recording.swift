@@ -20,10 +20,10 @@ extension Effects {
                 inFlight: made.inFlight.map(\.id), released: made.released.map(\.id), warnings: made.warnings,
                 previous: made.previous.map { .object($0.members) })
         }
+        let previous = recorded.previous.flatMap { try? EffectCap($0) }
         return ControlChange(
             inFlight: try await remaining(recorded.inFlight), warnings: recorded.warnings,
-            released: try await remaining(recorded.released), previous: recorded.previous.flatMap { try? EffectCap($0) }
-        )
+            released: try await remaining(recorded.released), previous: previous)
     }
 
     private func remaining(_ ids: [String]) async throws(RunError) -> [RecordedEffect] {

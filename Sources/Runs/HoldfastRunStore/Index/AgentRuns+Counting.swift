@@ -47,7 +47,9 @@ extension AgentRuns {
     /// - Throws: ``RunError``
     public func count(_ filter: RunFilter) async throws(RunError) -> Int {
         if let recorder = ClientCall.recorder {
-            return try await recorder.record("run.count", [:]) { _ in try await self.count(filter) }
+            return try await recorder.record("run.count", [:], content: filter.compared) { _ in
+                try await self.count(filter)
+            }
         }
         var page: RunPage = try await find(filter, limit: 1)
         if let count = page.count, filter.since == nil, filter.until == nil { return count }

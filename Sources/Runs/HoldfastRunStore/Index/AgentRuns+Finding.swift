@@ -15,7 +15,9 @@ extension AgentRuns {
     /// - Throws: ``RunError``
     public func find(_ filter: RunFilter, before: String? = nil, limit: Int = 50) async throws(RunError) -> RunPage {
         guard let recorder = ClientCall.recorder else { return try await page(filter, before: before, limit: limit) }
-        return try await recorder.record("run.find", [:]) { _ in try await page(filter, before: before, limit: limit) }
+        return try await recorder.record("run.find", [:], content: filter.compared) { _ in
+            try await page(filter, before: before, limit: limit)
+        }
     }
 
     /// The same, but never as a step of the calling workflow.
