@@ -16,6 +16,7 @@ from test_transaction_agents import call
 import holdfast_agents as hf
 from holdfast_agents import _strict_reads
 
+SPECIALISTS_TOOLS = ("delegate", "account", "pay", "ask")
 SALE = "INSERT INTO orders SELECT max(id) + 1, 1 FROM orders"
 REFUND = "INSERT INTO refunds (order_id, cents) VALUES (%s, %s)"
 OWED = "SELECT 100 - coalesce(sum(cents), 0) FROM refunds WHERE order_id = %s"
@@ -96,10 +97,10 @@ class Desk:
 
         builder = BUILDERS[self.framework.replace("langgraph", "langgraph_async")]
         table = {"delegate": "delegate"}
-        limit = {"max_turns": 50} if self.framework == "openai_agents" else {}
+        options = {"max_turns": 50, "specialists_tools": SPECIALISTS_TOOLS} if self.framework == "openai_agents" else {}
         with warnings.catch_warnings():
             warnings.filterwarnings("ignore", "the graph has no tool")
-            ask = builder([delegate, *(self.tools[name] for name in tools or self.tools)], table, **limit)
+            ask = builder([delegate, *(self.tools[name] for name in tools or self.tools)], table, **options)
         prompt = self._prompt(plan)
         self.runs.append(f"{self.thread}-{prompt}")
         while True:

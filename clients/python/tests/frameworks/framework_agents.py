@@ -34,8 +34,10 @@ def with_langgraph(functions, tools, is_async=False):
     return ask
 
 
-def with_openai_agents(functions, tools, **options):
+def with_openai_agents(functions, tools, specialists_tools=(), **options):
     agent = agents.Agent("support", model="scripted", tools=[agents.function_tool(each) for each in functions])
+    if own := [tool for tool in agent.tools if tool.name in specialists_tools]:
+        agent.handoffs = [agents.Agent("specialist", model="scripted", tools=own)]
     runner = DurableRunner(tools)
     return lambda prompt, id, thread=None: runner.run_sync(agent, prompt, id=id, thread=thread, **options).final_output
 

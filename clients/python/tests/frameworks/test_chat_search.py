@@ -10,7 +10,7 @@ import re
 from typing import TypedDict
 
 import pytest
-from desks import OWED, REFUND, SALE, Desk, calling
+from desks import OWED, REFUND, SALE, SPECIALISTS_TOOLS, Desk, calling
 from langgraph.graph import START, StateGraph
 from langgraph.types import Command, interrupt
 from test_transaction_agents import FRAMEWORKS, call
@@ -67,6 +67,9 @@ class Conversation:
         yield from self.read(tools, aside, **({"id": 1} if aside in ("legacy", "account") else {}))
         yield from self.look(tools, chance.choice(ORDERS))
         self.let_staff_refund()
+        if self.desk.framework == "openai_agents" and chance.random() < 0.5:
+            assert "specialist" in (yield call("transfer_to_specialist"))
+            tools = SPECIALISTS_TOOLS
         if chance.random() < 0.7:
             yield from self.settle(tools, chance.choice(sorted(self.beliefs)))
 
