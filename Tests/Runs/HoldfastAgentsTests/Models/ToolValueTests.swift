@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastAgents
+import HoldfastJobs
 import TestWorld
 import Testing
 
@@ -52,6 +53,20 @@ import Testing
                 #expect(try await fixture.end(of: "r\(number)")?.text == Self.written)
                 #expect(try await agent.run("Go.").text == Self.written)
             }
+        }
+    }
+
+    @Test func theResultOfAJobKeepsItsOrder() async throws {
+        try await RunFixture.with { fixture in
+            let queue = try Queue("bank", client: fixture.client)
+            let tool = AnyTool.job(name: "pay", description: "", parameters: .object([]), function: "f", queue: queue)
+            let agent = Agent(model: Caller(), tools: try ToolSet([tool]))
+            var handlers = HandlerRegistry()
+            handlers.registerForeign("f") { _, _ in Array(Self.written.utf8) }
+            _ = try await Worker(queues: [queue.name], client: fixture.client, handlers: handlers).run {
+                try await fixture.run(agent, "Go.", id: "r")
+            }
+            #expect(try await fixture.end(of: "r")?.text == Self.written)
         }
     }
 
