@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import textwrap
 from collections.abc import Mapping
-from contextlib import nullcontext
 from dataclasses import dataclass
 from typing import Any
 
@@ -109,9 +108,8 @@ class StrictReads:
             outcome = newer
         return field
 
-    async def results(self, link: Link, tags: Mapping[str, str], is_discarded: bool = False) -> Results:
-        """`is_discarded` says that the caller rolls back after this one read, which then needs no savepoint."""
-        outcomes = await self._outcomes(link, tags, is_discarded)
+    async def results(self, link: Link, tags: Mapping[str, str]) -> Results:
+        outcomes = await self._outcomes(link, tags)
         return {name: {"digest": reader.digest(outcome)} for name, (reader, outcome) in outcomes.items()}
 
     async def _explained(self, link: Link, tags: Mapping[str, str]) -> Results:
@@ -131,16 +129,14 @@ class StrictReads:
                 results[name]["text"] = text
         return results
 
-    async def _outcomes(
-        self, link: Link, tags: Mapping[str, str], is_discarded: bool = False
-    ) -> dict[str, tuple[Reader, Outcome]]:
+    async def _outcomes(self, link: Link, tags: Mapping[str, str]) -> dict[str, tuple[Reader, Outcome]]:
         outcomes: dict[str, tuple[Reader, Outcome]] = {}
         for name, tag in tags.items():
             read = StrictRead.parse(tag)
             if (reader := self._readers.get(read.tool)) is None or (arguments := read.restored(reader)) is None:
                 continue
             try:
-                async with nullcontext() if is_discarded else link.discarded():
+                async with link.discarded():
                     outcome = await reader.call(link, arguments, None)
             except Exception as error:
                 # A missing column is no reason to wait if the author has read just that error.

@@ -70,17 +70,17 @@ class Validation:
 
     async def _inside(self, link: Link) -> Results:
         async with link.read_only():
-            return await self._round(link, is_discarded=True)
+            return await self._round(link)
 
-    async def _round(self, link: Link, is_discarded: bool = False) -> Results:
+    async def _round(self, link: Link) -> Results:
         """Repeat each read once. A round that overruns ends the try, and the second one ends the attempt."""
         results: Results = {}
         times: dict[str, float] = {}
         end = time.monotonic() + self._limit
-        for number, (name, tag) in enumerate(self._own.items(), 1):
+        for name, tag in self._own.items():
             start = time.monotonic()
             try:
-                results |= await self._reads.results(link, {name: tag}, is_discarded and number == len(self._own))
+                results |= await self._reads.results(link, {name: tag})
             except Exception as error:
                 # PostgreSQL also ends a transaction in which a function computes for that long.
                 if sqlstate(error) == _LOCK_TIMEOUT or time.monotonic() < end:
