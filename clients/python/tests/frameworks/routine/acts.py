@@ -309,7 +309,10 @@ def full_store(day, site):
 
     with redis.Redis.from_url(site.store.url) as store:
         store.config_set("maxmemory", 1)
-        customer.run.cancel()
+        try:
+            customer.run.cancel()
+        except hf.Error as error:
+            day.object_to(customer.name, f"the order cannot be cancelled: {error}")
         day.wait_until(is_paid_back, attends=False)
         store.config_set("maxmemory", 0)
 

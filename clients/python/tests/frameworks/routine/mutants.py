@@ -120,9 +120,9 @@ def threads():
     hanging.WorkerThreads.counts = lambda self: {}
 
 
-def urgency():
-    """A full store hands out no job, not even that of a cancelled run."""
-    _change_script(b"first, 'hf_urgent')", b"first, 'hf_absent')")
+def memory_limit():
+    """A cancellation does not get past the store's limit of memory."""
+    _change_script(b"redis.pcall('SET', P .. ':hf:nothing'", b" redis.call('SET', P .. ':hf:nothing'")
 
 
 def switch():
@@ -174,7 +174,7 @@ def _store():
 
 
 MUTANTS = [conditions, inputs, origins, receipts, fork, branches, replay_check, decisions, probes, turns, switch, cap]
-MUTANTS += [started_runs, suspects, threads, urgency]
+MUTANTS += [started_runs, suspects, threads, memory_limit]
 
 
 def apply():
