@@ -14,7 +14,7 @@ class EventReader:
     def __init__(self) -> None:
         self.failure: tuple[bytes, Any] | None = None
         """The first event that has reported an error, and that error."""
-        self._rest: bytes = b""
+        self._rest: bytearray = bytearray()
         self._start: int = 0
         self._has_calls: bool = False
 
@@ -22,7 +22,9 @@ class EventReader:
         """Yields each text with the offset of its event's end. That is None if a reader could act on the bytes."""
         self._rest += piece
         while (end := _END_OF_EVENT.search(self._rest)) is not None:
-            lines, self._rest = self._rest[: end.start()].splitlines(), self._rest[end.end() :]
+            lines = bytes(self._rest[: end.start()]).splitlines()
+            # A piece may be a whole answer, so the rest must not be copied for each event.
+            del self._rest[: end.end()]
             self._start += end.end()
             try:
                 event: Any = json.loads(b"\n".join(line[5:] for line in lines if line.startswith(b"data:")))
