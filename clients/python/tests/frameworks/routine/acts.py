@@ -276,9 +276,9 @@ def deadly_run(day, site):
     site.slow_down("all")
     client = hf.default_client()
     report = client.start("report", "deadly")
-    day.wait_until(lambda: site.start_workers(1) or client.info(report).status == "failed", attends=False)
+    day.wait_until(lambda: site.replace_dead_workers(1) or client.info(report).status == "failed", attends=False)
     site.slow_down(None)
-    site.start_workers()
+    site.replace_dead_workers(2)
 
 
 def hanging_runs(day, site):

@@ -9,6 +9,7 @@ import shutil
 import signal
 import sys
 import tempfile
+import threading
 import time
 from contextlib import ExitStack, suppress
 from pathlib import Path
@@ -65,7 +66,9 @@ def report(run, kind: str):
     """Another team's workflow on the same workers, which hangs or kills them."""
 
     def render():
-        time.sleep(0.7 if kind == "deadly" else 3600)
+        if kind == "hanging":
+            threading.Event().wait()
+        time.sleep(0.7)  # The other runs must get onto this worker first.
         os.killpg(0, signal.SIGKILL)
 
     run.step(render, effect="pure", attempts=1, timeout=60 if kind == "deadly" else 0.2)
@@ -235,8 +238,11 @@ class Site(ExitStack):
     def break_workers(self, exception):
         (self.folder / "exception").write_text(exception or "")
 
-    def start_workers(self, count=2, health_port=None):
+    def replace_dead_workers(self, count):
         self.workers = [worker for worker in self.workers if worker.is_alive()]
+        self.start_workers(count)
+
+    def start_workers(self, count=2, health_port=None):
         while len(self.workers) < count:
             self.workers.append(forked(work, self.release(self.changes), health_port)[0])
 
