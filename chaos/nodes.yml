@@ -1,3 +1,4 @@
+# A restored node votes at once, so it stays down for longer than a lease. Otherwise two clients could hold a lock.
 about: Lock nodes are killed, paused, emptied and rolled back; a majority always remembers.
 topology: {nodes: 5, workers: 4}
 workload: {kind: counter, lock-ttl: 600ms, keys: 2, concurrency: 2}

@@ -1,3 +1,5 @@
+# The nodes come back with their data, because a majority must remember open writes. The simulated person allows an
+# unprotected call again only when its attempt is over, because a late attempt could overwrite a later write.
 about: Agents read or list, think and write across records that nothing else protects, while workers, nodes and the store fail.
 topology: {nodes: 3, workers: 3}
 workload: {kind: races, lock-ttl: 500ms, job-lease: 1500ms, keys: 12, concurrency: 2, backlog: 12}

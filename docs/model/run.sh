@@ -5,6 +5,11 @@
 #   docs/model/run.sh --short      those that together need less than a minute
 #   docs/model/run.sh --show NAME  the shortest counterexample of one variant, step by step
 #
+# A counterexample counts attempts and nodes from 0. To see every variable in it, give Spin the variant's definitions:
+#
+#   spin -a -DNAMED -DA=2 -DNO_HOLDER holdfast.pml && gcc -O2 -DSAFETY -DREACH -o pan pan.c && ./pan -m200000 -i
+#   spin -t -p -g -DNAMED -DA=2 -DNO_HOLDER holdfast.pml
+#
 # Fails when a variant does not end as expected: a property that must hold is violated, one that must be violated is
 # not, or a search ended before it had seen every state.
 set -euo pipefail
