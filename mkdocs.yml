@@ -91,7 +91,6 @@ nav:
           - python/many-customers.md
           - python/testing.md
   - Agent files:
-      - agent-files/first-agent.md
       - agent-files/writing-a-file.md
       - agent-files/outside-services.md
       - agent-files/mcp.md
