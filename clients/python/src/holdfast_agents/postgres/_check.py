@@ -1,4 +1,17 @@
-"""Decides whether all that an author has read about the data of a write is still true. It has no effects."""
+"""Decides whether all that an author has read about the data of a write is still true. It has no effects.
+
+This is the rule for reads that are not strict. A read is *in doubt* if it may be stale and may matter to the write:
+
+- If each query of a read has loaded whole rows through the ORM, the read has a digest of each row. It is in doubt if
+  one of these rows has changed, and the write loads that row, changes it, points a foreign key to it, or reads its
+  table in another way. It is also in doubt if the write inserts into one of its tables.
+- Any other read is in doubt whenever the write uses one of its tables. These are reads with psycopg, raw SQL, a count,
+  single columns, a filter over other tables, an empty query, more than 1,000 rows, or a primary key that is not made of
+  integers, texts, UUIDs or dates.
+
+Each read in doubt is repeated in the snapshot of the write, and an equal result is no conflict. After the write, the
+reads that it has changed are repeated too, so that the author's own change causes no conflict later.
+"""
 
 from __future__ import annotations
 
