@@ -14,4 +14,4 @@ cp -r Examples/StockService "$work/stock/Sources/"
 sed -n '/^\/\/ swift-tools-version/,/^)$/p' docs/swift/first-service.md |
     sed "s|https://git.example.com/|file://$work/|" >"$work/stock/Package.swift"
 "${SWIFT:-swift}" build --package-path "$work/stock" --product StockService
-STOCK_SERVICE="$work/stock/.build/debug/StockService" scripts/test.sh --filter StockServiceTests
+STOCK_SERVICE="$work/stock/.build/debug/StockService" scripts/test.sh --suite StockServiceTests
