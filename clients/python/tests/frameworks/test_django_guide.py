@@ -59,11 +59,12 @@ def project(postgres_server, tmp_path_factory):
     database = {"ENGINE": "django.db.backends.postgresql", "NAME": "mysite", "USER": "postgres"}
     database |= {"HOST": str(postgres_server.directory), "ATOMIC_REQUESTS": True, "CONN_MAX_AGE": 600}
     append(folder / "mysite/settings.py", f"INSTALLED_APPS += ['shop']\nDATABASES = {{'default': {database}}}\n")
-    for name, code in re.findall(r"```python\n# (\S+)\n(.*?)```", GUIDE, re.DOTALL):
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(code)
-        if name == "shop/models.py":
-            python(folder, "manage.py", "makemigrations")
+    for name, code, command in re.findall(r"```python\n# (\S+)\n(.*?)```|manage.py (makemigrations)", GUIDE, re.DOTALL):
+        if command:
+            python(folder, "manage.py", command)
+        else:
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(code)
     python(folder, "manage.py", "migrate", "--skip-checks")
     return folder
 
