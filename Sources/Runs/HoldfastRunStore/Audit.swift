@@ -40,6 +40,8 @@ package enum Audit {
     package static let label: String = "holdfast.audit"
     /// The caller that a server has authenticated for this task.
     @TaskLocal package static var actor: Actor?
+    /// False while a benchmark removes the runs that it has made itself.
+    @TaskLocal package static var isRecording: Bool = true
 
     /// The user of this process, and its machine.
     package static let processUser: String = {
@@ -51,6 +53,7 @@ package enum Audit {
     package static func record(
         _ action: Action, run: String?, by claimed: String = "", _ details: [String: String] = [:]
     ) {
+        guard isRecording else { return }
         let who: Actor = actor ?? Actor(claimed.isEmpty ? processUser : claimed, .claimed)
         var fields: [String: String] = details
         fields["action"] = action.rawValue

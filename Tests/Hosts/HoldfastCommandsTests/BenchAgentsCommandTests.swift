@@ -10,6 +10,7 @@ import Testing
             ["bench", "agents", "--nodes", "3", "--writes", "--steps", "50", "--fsync", "no"])
         #expect(outcome.status == .exited(0), "\(outcome)")
         #expect(outcome.output.contains("calls with 'lock'") && outcome.output.contains("calls with 'writes'"))
+        #expect(!outcome.error.contains(#""audit""#), "\(outcome)")
     }
 
     @Test func wholeRunsUseTheServersOfClusterUp() async throws {

@@ -77,7 +77,9 @@ public struct AgentLoad: Sendable {
         let names = (0..<self.runs).map { "many-\(tag)-\($0)" }
         let elapsed = try await serve(runs, names, steps: shortSteps)
         figures.runs = Throughput(operations: names.count, elapsed: elapsed)
-        for name in [warm, long] + names { try await runs.delete(name) }
+        try await Audit.$isRecording.withValue(false) {
+            for name in [warm, long] + names { try await runs.delete(name) }
+        }
         return figures
     }
 
