@@ -46,5 +46,6 @@ def chat_memory(megabytes: Callable[[], float], move: Callable[[], None]) -> lis
         chat()
     live = megabytes()
     move()
-    both = "; ".join(f"{max(0, size - empty) * 1000 / CHATS:.0f} KB" for size in (live, megabytes()))
+    kilobytes = [(size - empty) * 1000 / CHATS for size in (live, megabytes())]
+    both = "; ".join("under 1 KB" if size < 1 else f"{size:.0f} KB" for size in kilobytes)
     return [[f"the store's memory for a chat of {EXCHANGES} exchanges: live; archived", both]]
