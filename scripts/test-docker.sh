@@ -5,6 +5,7 @@
 #   scripts/test-docker.sh [PART…]    the parts are images, compose and packages; the default is all three
 #
 # BUILDAH_FLAGS has further options of `buildah build`, such as a --volume with the certificates of a proxy.
+# An --env stays in the images, and the part compose runs them without that volume.
 # The images and their layers stay in .build/containers.
 set -euo pipefail
 cd "$(dirname "$0")/.."
