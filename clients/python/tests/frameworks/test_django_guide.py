@@ -1,5 +1,6 @@
 """docs/python/django.md, in a project that Django's own command has made."""
 
+import json
 import os
 import re
 import signal
@@ -23,8 +24,8 @@ holdfast = plugin.holdfast
 GUIDE = (Path(__file__).parents[4] / "docs/python/django.md").read_text()
 LOG_IN = """
 from django.test import Client
-(client := Client()).force_login(User.objects.create(username="ann"))
-Order.objects.create(pk=7, customer="ann", cents=500)
+(client := Client()).force_login(User.objects.get_or_create(username="ann")[0])
+Order(pk=7, customer="ann", cents=500).save()
 print(client.cookies["sessionid"].value)
 """
 # Python runs these hooks in reverse order, so the pools of threads have closed before this one.
@@ -78,6 +79,30 @@ def managing(project, *arguments):
             os.killpg(process.pid, signal.SIGKILL)
 
 
+def log_in(project):
+    """Returns the headers of a customer whose order 7 is not refunded."""
+    session, token = python(project, "manage.py", "shell", "-v0", "-c", LOG_IN).strip(), "t" * 32
+    return {"cookie": f"sessionid={session}; csrftoken={token}", "x-csrftoken": token}
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        return free.getsockname()[1]
+
+
+def wait_until_up(url):
+    def is_up():
+        with suppress(httpx.TransportError):
+            return HTTP.get(url)
+
+    eventually(is_up, pause=0.2)
+
+
+def refunds(postgres_server):
+    with postgres_server.connect("mysite") as connection:
+        return connection.execute("SELECT refunded FROM shop_order").fetchall()
+
+
 def run_test(project, change=str, status=0):
     (project / "shop/test_changed.py").write_text(change((project / "shop/test_agent.py").read_text()))
     plugins = ("--disable-plugin-autoload", "-p", "pytest_django.plugin", "-p", "holdfast_agents.testing.plugin")
@@ -108,6 +133,23 @@ def test_the_replay_check_sets_django_up(project, holdfast, monkeypatch):
     assert "0 of 0 runs" in python(project, *arguments)
 
 
+def test_the_request_refunds_with_the_scripted_model(project, holdfast, postgres_server, monkeypatch):
+    body, port = json.loads(re.search(r"```json\n(.*?)```", GUIDE, re.DOTALL)[1]), free_port()
+    url = f"http://127.0.0.1:{port}/chat"
+    command = [sys.executable, "scripted_model.py"]
+    with subprocess.Popen(command, cwd=project, stdout=subprocess.PIPE, text=True) as model:
+        try:
+            for variable in model.stdout.readline().split()[1:]:
+                monkeypatch.setenv(*variable.split("="))
+            headers = log_in(project)
+            with managing(project, "runserver", str(port)):
+                wait_until_up(url)
+                assert "Done." in HTTP.post(url, json=body, headers=headers).text
+        finally:
+            model.kill()
+    assert refunds(postgres_server) == [(200,)]
+
+
 def test_a_worker_finishes_the_chat_that_a_reload_has_cut_off(project, holdfast, postgres_server):
     turns = [("refundable", {"order": 7}), ("refund", {"order": 7, "cents": 200})]
 
@@ -118,27 +160,19 @@ def test_a_worker_finishes_the_chat_that_a_reload_has_cut_off(project, holdfast,
             threading.Event().wait(0.2)
         return {"calls": [{"tool": turns[turn][0], "arguments": turns[turn][1]}]} if turn < 2 else {"say": "Done."}
 
-    def is_up():
-        with suppress(httpx.TransportError):
-            return HTTP.get(url)
-
     holdfast.model(model)
-    session, token = python(project, "manage.py", "shell", "-v0", "-c", LOG_IN).strip(), "t" * 32
-    headers = {"cookie": f"sessionid={session}; csrftoken={token}", "x-csrftoken": token}
+    headers, port = log_in(project), free_port()
     append(project / "mysite/wsgi.py", SLOW_EXIT)
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
     url = f"http://127.0.0.1:{port}/chat"
     body = VercelPage(url).write("Refund 200 of order 7.").body()
     with managing(project, "runserver", str(port)):
-        eventually(is_up, pause=0.2)
+        wait_until_up(url)
         assert "Done." not in HTTP.post(url, json=body, headers=headers).raise_for_status().text
         (project / "may-exit").touch()
         (run,) = hf.default_client().runs()
         assert run.status != "failed"
         with managing(project, "worker"):
             eventually(lambda: hf.default_client().info(run.id).status == "completed", pause=0.2)
-        eventually(is_up, pause=0.2)
+        wait_until_up(url)
         assert "Done." in HTTP.post(url, json=body, headers=headers).text
-    with postgres_server.connect("mysite") as connection:
-        assert connection.execute("SELECT refunded FROM shop_order").fetchall() == [(200,)]
+    assert refunds(postgres_server) == [(200,)]
