@@ -4,7 +4,6 @@ import json
 import os
 import re
 import signal
-import socket
 import subprocess
 import sys
 import threading
@@ -13,6 +12,7 @@ from pathlib import Path
 
 import httpx
 import pytest
+from releases import free_port
 from support import PATIENCE, eventually
 from web_pages import HTTP, VercelPage
 
@@ -83,11 +83,6 @@ def log_in(project):
     """Returns the headers of a customer whose order 7 is not refunded."""
     session, token = python(project, "manage.py", "shell", "-v0", "-c", LOG_IN).strip(), "t" * 32
     return {"cookie": f"sessionid={session}; csrftoken={token}", "x-csrftoken": token}
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        return free.getsockname()[1]
 
 
 def wait_until_up(url):
