@@ -6,6 +6,7 @@ import pytest
 import released_agents
 import released_calls
 import released_controls
+import released_parked
 import released_runs
 import released_waits
 import releases
@@ -19,6 +20,7 @@ from holdfast_agents.langgraph import HoldfastSaver
 # Unlike `|`, this refuses a name that two cases have.
 CASES = dict(
     **released_runs.CASES,
+    **released_parked.CASES,
     **released_calls.CASES,
     **released_agents.CASES,
     **released_waits.CASES,

@@ -2,6 +2,7 @@
 
 import psycopg
 import pytest
+import released_parked
 import released_strict
 import released_transactions
 import releases
@@ -11,7 +12,7 @@ from test_released_runs import opened, servers
 
 from holdfast_agents import postgres
 
-CASES = released_transactions.CASES | released_strict.CASES
+CASES = released_transactions.CASES | released_strict.CASES | released_parked.TRANSACTION_CASES
 NAME = "transactions.tar.gz"
 DUMP = "shop.sql.gz"
 # A strict read knows the name of its database.
