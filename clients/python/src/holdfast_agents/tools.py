@@ -36,7 +36,7 @@ effect_names: set[str] = set()
 class Tool(Generic[P, T]):
     """A function with its rules, made by `@hf.tool`. In a run's code, each call of it is a step."""
 
-    _counts_rows: bool = False
+    # The class body must have no annotations: since Python 3.14 they would hide the type hints of the function.
 
     def __init__(
         self,
@@ -70,6 +70,7 @@ class Tool(Generic[P, T]):
         self.commutative, self.tags, self.refusals = commutative, tags, refusals
         self.attempts, self.retry, self.look_up = attempts, retry, look_up
         self._has_named_effect = False
+        self._counts_rows: bool | None = None
         self._parameters = signature_of(function.__func__ if isinstance(function, classmethod) else function).parameters
         if effect not in typing.get_args(Effect):
             raise Invalid(f"the effect of {self.name} must be one of {', '.join(typing.get_args(Effect))}")

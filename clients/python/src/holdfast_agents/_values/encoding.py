@@ -222,6 +222,17 @@ def read_signature(function: Any, follow_wrapped: bool = True, with_types: bool 
     return inspect.signature(function, follow_wrapped=follow_wrapped)
 
 
+def set_annotations(function: Any, annotations: dict[str, Any]) -> None:
+    """Since Python 3.14, `functools.wraps` passes on only `__annotate__`, which `__annotations__ = …` would clear."""
+    if sys.version_info >= (3, 14):
+        from annotationlib import Format, annotations_to_string
+
+        texts = annotations_to_string(annotations)
+        function.__annotate__ = lambda form: dict(texts if form == Format.STRING else annotations)
+    else:
+        function.__annotations__ = annotations
+
+
 signature_of: Callable[[Any], inspect.Signature] = _remembered(read_signature)
 _hints: Callable[[Any], dict[str, Any]] = _remembered(functools.partial(typing.get_type_hints, include_extras=True))
 

@@ -16,7 +16,7 @@ from .._blocking import finish
 from .._durations import Seconds
 from .._execution.recording import setting
 from .._rules import Approve, Names, Recheck
-from .._values.encoding import read_signature
+from .._values.encoding import read_signature, set_annotations
 from ..errors import Invalid, Unavailable
 from ..retries import Retry
 from ..tools import Tool
@@ -103,7 +103,7 @@ class _Declared:
         outer.__signature__ = self.signature
         hints = {name: parameter.annotation for name, parameter in self.signature.parameters.items()}
         hints["return"] = self.signature.return_annotation
-        outer.__annotations__ = {name: hint for name, hint in hints.items() if hint is not inspect.Signature.empty}
+        set_annotations(outer, {name: hint for name, hint in hints.items() if hint is not inspect.Signature.empty})
         return outer  # type: ignore[no-any-return]
 
 
