@@ -66,6 +66,7 @@ struct RunCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        if !BuildMode.isOptimised { print(BuildMode.unoptimisedNote) }
         let chosen = Set(benchmarks.isEmpty ? Benchmark.allCases : benchmarks)
         let span = Duration.seconds(seconds)
         try await withTemporaryCluster(

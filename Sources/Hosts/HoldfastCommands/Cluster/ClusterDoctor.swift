@@ -2,6 +2,7 @@ import ArgumentParser
 import HoldfastAgents
 import HoldfastConnection
 import HoldfastLocks
+import HoldfastMeasurement
 import HoldfastRedis
 import HoldfastRuntime
 
@@ -92,6 +93,7 @@ struct ClusterDoctor: AsyncParsableCommand {
         }
         let palette: Palette = Palette(for: .standard)
         let parts: [[String]?] = [
+            output.quiet || BuildMode.isOptimised ? nil : [BuildMode.unoptimisedNote],
             nodes.map { DiagnosisText($0, suffix: suffix, showsAll: all, isBrief: output.quiet).lines(palette) },
             output.quiet ? nil : store?.summary(palette), output.quiet ? nil : advice,
             output.quiet ? nil : archive?.lines.map(\.visible), store?.problemLines(palette),

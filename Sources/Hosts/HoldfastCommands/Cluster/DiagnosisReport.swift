@@ -1,4 +1,5 @@
 import HoldfastLocks
+import HoldfastMeasurement
 import HoldfastRedis
 import HoldfastRuntime
 
@@ -45,6 +46,7 @@ struct DiagnosisReport: Encodable {
     var nodes: [Node]
     var findings: [Finding]
     var store: StoreDiagnosis?
+    var optimised: Bool = BuildMode.isOptimised
 
     init(_ diagnosis: Diagnosis, store: StoreDiagnosis? = nil, suffix: String) {
         self.store = store
@@ -80,6 +82,7 @@ struct StoreReport: Encodable {
     var store: StoreDiagnosis
     /// The promises of its locks, and those that the next rung would add.
     var locks: String
+    var optimised: Bool = BuildMode.isOptimised
 }
 
 extension StoreDiagnosis {

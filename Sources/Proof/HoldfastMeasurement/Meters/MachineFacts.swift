@@ -34,11 +34,7 @@ package struct MachineFacts: Sendable, Encodable {
         system = Self.value(of: "PRETTY_NAME", in: "/etc/os-release")
         kernel = Self.value(of: "", in: "/proc/sys/kernel/osrelease")
         holdfast = version
-        #if DEBUG
-            isOptimised = false
-        #else
-            isOptimised = true
-        #endif
+        isOptimised = BuildMode.isOptimised
     }
 
     /// The rest of the first line that begins with `name`.

@@ -91,7 +91,7 @@ package struct BenchPage: Sendable {
             ("Repeat this run", "<pre>\(escape(command))</pre>"),
         ]
         let shown: [String] = sections.filter { !$0.body.isEmpty }.map { "<section><h2>\($0)</h2>\($1)</section>" }
-        let warning: String = "<p class=\"summary unknown\">This program was built without optimisation.</p>"
+        let warning: String = "<p class=\"summary unknown\">\(BuildMode.unoptimisedNote)</p>"
         let overlap: String? = Load.overlap(in: loads.map(\.results))
             .map { "<p class=\"summary invalid\">\(escape($0)).</p>" }
         return """

@@ -25,6 +25,7 @@ package struct BenchReport<Run: BenchRun>: Encodable {
     /// Writes tables for people.
     /// - Parameter loads: The description of each run.
     package func write(_ loads: [String], unit: String, to output: Output) throws {
+        if !machine.isOptimised { try output.line(BuildMode.unoptimisedNote + "\n") }
         if runs.count == 1 { try runs[0].write(loads[0], to: output) } else { try writeOverview(unit, to: output) }
         if let overlap { try output.line("\n\(overlap.visible).") }
         if isInterrupted { try output.line("\nThe benchmark was interrupted. These are its results so far.") }
