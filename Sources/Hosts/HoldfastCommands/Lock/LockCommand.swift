@@ -101,16 +101,7 @@ struct LockCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let status: HoldfastProcess.ExitStatus
-        do { status = try await runLocked() } catch let error as ProcessError {
-            throw CommandFailure("\(error)", code: Self.code(of: error))
-        }
-        switch status {
-        case .exited(0): return
-        case .exited(let code): throw ArgumentParser.ExitCode(code)
-        case .signalled(SIGINT) where LeasedProcess.sharesTerminal: throw EndedBySignal(signal: .interrupt)
-        case .signalled(let signal): throw ArgumentParser.ExitCode(128 + signal)
-        }
+        try await endLikeChild(runLocked)
     }
 
     private func runLocked() async throws -> HoldfastProcess.ExitStatus {
@@ -183,14 +174,6 @@ struct LockCommand: AsyncParsableCommand {
         if Signal.quit.wasIgnored { return nil }
         return try SignalHandler(.quit) {
             if interruption.signalled(.quit) { _exit(ExitCode.interrupted.rawValue) }
-        }
-    }
-
-    private static func code(of error: ProcessError) -> ExitCode {
-        switch error {
-        case .executableNotFound: .commandNotFound
-        case .notExecutable: .notExecutable
-        default: .failed
         }
     }
 }
