@@ -1,14 +1,18 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// One set of rules for every target of ours: Swift 6, no silent `any`, no transitive imports, no warning.
-let strict: [SwiftSetting] = [
-    .swiftLanguageMode(.v6),
-    .enableUpcomingFeature("ExistentialAny"),
-    .enableUpcomingFeature("MemberImportVisibility"),
-    .enableUpcomingFeature("InternalImportsByDefault"),
-    .treatAllWarnings(as: .error),
-]
+/// Only our CI asks for errors, so that a deprecation in a newer dependency breaks no user's build.
+let warnings: [SwiftSetting] =
+    Context.environment["HOLDFAST_WARNINGS_AS_ERRORS"] == "1" ? [.treatAllWarnings(as: .error)] : []
+
+/// One set of rules for every target of ours: Swift 6, no silent `any`, no transitive imports.
+let strict: [SwiftSetting] =
+    [
+        .swiftLanguageMode(.v6),
+        .enableUpcomingFeature("ExistentialAny"),
+        .enableUpcomingFeature("MemberImportVisibility"),
+        .enableUpcomingFeature("InternalImportsByDefault"),
+    ] + warnings
 
 func module(_ name: String, _ dependencies: [Target.Dependency] = [], resources: [Resource] = []) -> Target {
     .target(name: name, dependencies: dependencies, resources: resources, swiftSettings: strict)
@@ -19,7 +23,7 @@ func program(_ name: String, _ dependencies: [Target.Dependency], resources: [Re
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name, dependencies: dependencies + ["Checkout", "TestTags"], swiftSettings: strict)
+    .testTarget(name: name, dependencies: dependencies + ["CTestSetup", "Checkout", "TestTags"], swiftSettings: strict)
 }
 
 /// A product of a package that SwiftPM fetches only with the trait `Full`.
@@ -346,6 +350,7 @@ add(
                 .embedInCode("Documents/coffee-machine.md"), .embedInCode("Documents/warranty.html"),
                 .embedInCode("Documents/recall.eml"), .embedInCode("page.html"),
             ]),
+        program("Chairs", ["Holdfast", "HoldfastTesting"]),
         program("StockService", ["Holdfast", "HoldfastMetrics", "HoldfastServices", hummingbird, log, metrics]),
         program(
             "InsuranceClaim",
@@ -360,6 +365,7 @@ add("chaos/adapters", [program("LockAdapter", ["HoldfastRedis"])])
 add(
     "Tests/Support",
     [
+        .target(name: "CTestSetup"),
         module("Checkout"),
         module("TestTags"),
         module("TestWorld", ["HoldfastProcess", "HoldfastRuntime"]),
@@ -514,7 +520,12 @@ add(
     "Tests/Runs",
     [
         tests("HoldfastRunCoreTests", ["HoldfastRunCore", "HoldfastRuntime", "HoldfastValues", "TestWorld"]),
-        tests("HoldfastTests", ["Holdfast", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastTesting"]),
+        tests(
+            "HoldfastTests",
+            [
+                "Chairs", "Holdfast", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastProcess",
+                "HoldfastTesting",
+            ]),
         tests(
             "HoldfastWorkflowsTests",
             [

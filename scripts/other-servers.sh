@@ -12,6 +12,7 @@ cd "$(dirname "$0")/.."
 battery="${1:-short}"
 shift || true
 servers=.build/servers
+export HOLDFAST_SLOW_TESTS=1
 
 # Suites whose scripts use each command of Redis that we need, and those that read what versions tell differently.
 short='^(HoldfastRedisTests\.ServerTests|HoldfastResourcesTests\.(RedisResourceTests|LedgerTests)'

@@ -10,8 +10,8 @@ cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
 # Tests start Python hundreds of times. It compiles each module once, and keeps the result out of the sources.
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=
-# A test that forgets to name its servers must fail, and not leave some running.
-export HOLDFAST_EMBEDDED=off
+# Plain `swift test` skips the slow suites. This script chooses them by their names.
+export HOLDFAST_SLOW_TESTS=1
 tests="$("$swift" build --show-bin-path)/holdfastPackageTests.xctest"
 
 case "${1:-}" in

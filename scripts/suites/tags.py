@@ -6,7 +6,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-TAGGED: re.Pattern[str] = re.compile(r"[(\s]\.tags\(\.([^)]*)\).*?\b(struct|class|func) (\w+)", re.DOTALL)
+TAGGED: re.Pattern[str] = re.compile(r"[(\s]\.lane\(\.([^)]*)\).*?\b(struct|class|func) (\w+)", re.DOTALL)
 
 
 @dataclass(frozen=True)

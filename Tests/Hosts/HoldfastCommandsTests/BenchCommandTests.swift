@@ -6,7 +6,7 @@ import TestTags
 import Testing
 
 /// `holdfast bench`, as a user runs it.
-@Suite("The bench command", .serialized, .timeLimit(.minutes(2)), .tags(.slow)) struct BenchCommandTests {
+@Suite("The bench command", .serialized, .timeLimit(.minutes(2)), .lane(.slow)) struct BenchCommandTests {
     private struct Report: Decodable {
         struct Spans: Decodable {
             var p50, p99, p999, max: Double

@@ -7,7 +7,7 @@ import TestWorld
 import Testing
 
 /// `holdfast bench jobs`, as a user runs it.
-@Suite("The bench command, of jobs", .serialized, .timeLimit(.minutes(2)), .tags(.slow))
+@Suite("The bench command, of jobs", .serialized, .timeLimit(.minutes(2)), .lane(.slow))
 struct BenchJobsCommandTests {
     private struct Report: Decodable {
         struct Spans: Decodable {

@@ -12,7 +12,7 @@ import TestWorld
 import Testing
 
 /// Moves an installation with the commands of docs/operate/backup-and-restore.md and docs/operate/redis-cluster.md.
-@Suite(.tags(.heavy), .serialized, .timeLimit(.minutes(4))) struct ClusterBackupTests {
+@Suite(.lane(.heavy), .serialized, .timeLimit(.minutes(4))) struct ClusterBackupTests {
     private func manage(_ arguments: String...) async throws {
         let done = try await Invocation.run(["--cluster"] + arguments, program: "redis-cli")
         try #require(done.status == .exited(0), "\(done.output)\(done.error)")

@@ -8,7 +8,7 @@ import Testing
 @testable import HoldfastCommands
 
 /// `holdfast cluster doctor` and `holdfast cluster admit`, as an operator runs them.
-@Suite(.serialized, .timeLimit(.minutes(3)), .tags(.slow)) struct ClusterDoctorTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .lane(.slow)) struct ClusterDoctorTests {
     private func withNodes(
         _ count: Int, _ body: (LocalCluster, [String]) async throws -> Void
     ) async throws {
@@ -37,6 +37,7 @@ import Testing
             #expect(table.status == .exited(0) && table.error == "", "\(table)")
             #expect(table.output.contains("127.0.0.1:\(cluster.nodes[2].port)"))
             #expect(table.output.hasSuffix(" all right.\n") && !table.output.contains("\u{1B}"))
+            #expect(table.output.hasPrefix("This program was built without optimisation"))
             let all = try await Invocation.run(["cluster", "doctor", "--all"] + nodes)
             #expect(all.output.contains("ok admission, node-1 "))
             let json = try await Invocation.run(["cluster", "doctor", "--json"] + nodes)

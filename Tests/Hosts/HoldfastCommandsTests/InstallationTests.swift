@@ -6,7 +6,7 @@ import TestWorld
 import Testing
 
 /// What scripts/install.sh lays out, for `make install` and for the packages.
-@Suite("An installation", .tags(.slow)) struct InstallationTests {
+@Suite("An installation", .lane(.slow)) struct InstallationTests {
     private static let sources = Checkout.root
 
     @Test func isCompleteAndNamesItsCommit() async throws {

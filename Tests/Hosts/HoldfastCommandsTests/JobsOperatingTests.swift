@@ -9,7 +9,7 @@ import Testing
 @testable import HoldfastCommands
 
 /// The commands of an operator, as a user runs them: `job`, `queue`, `failed`, `workers`, `pool` and programs.
-@Suite("Operating jobs", .timeLimit(.minutes(2)), .tags(.slow)) struct JobsOperatingTests {
+@Suite("Operating jobs", .timeLimit(.minutes(2)), .lane(.slow)) struct JobsOperatingTests {
     private struct Store {
         let url: String
         let directory: String

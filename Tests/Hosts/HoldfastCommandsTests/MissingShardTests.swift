@@ -11,7 +11,7 @@ import Testing
 
 /// Commands, pages and health routes while one shard of three is down. Their URL allows an hour for a failover, so
 /// one that waits for the shard ends the test at its time limit.
-@Suite(.tags(.heavy), .serialized, .timeLimit(.minutes(8))) struct MissingShardTests {
+@Suite(.lane(.heavy), .serialized, .timeLimit(.minutes(8))) struct MissingShardTests {
     private enum Outcome {
         /// It shows the item of this kind from every partition that is up, and names the shard.
         case lists(String)

@@ -7,7 +7,7 @@ import TestWorld
 import Testing
 
 /// The pages, open loops, faults, baselines and adapters of `holdfast bench`, as a user runs them.
-@Suite("The suite of benchmarks", .serialized, .timeLimit(.minutes(5)), .tags(.heavy)) struct SlowBenchTests {
+@Suite("The suite of benchmarks", .serialized, .timeLimit(.minutes(5)), .lane(.heavy)) struct SlowBenchTests {
     private struct Report: Decodable {
         struct Spans: Decodable { var p50, max: Double }
         struct Point: Decodable { var at_s, per_s: Double }

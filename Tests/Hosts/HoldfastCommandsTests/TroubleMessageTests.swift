@@ -7,7 +7,7 @@ import Testing
 @testable import HoldfastCommands
 
 /// A command that cannot do its work names the true cause.
-@Suite(.timeLimit(.minutes(2)), .tags(.slow)) struct TroubleMessageTests {
+@Suite(.timeLimit(.minutes(2)), .lane(.slow)) struct TroubleMessageTests {
     /// Runs a script with both of its streams in one, and expects these texts in this order.
     private func expect(nodes: Int = 0, _ script: String, says texts: String...) async throws {
         try await withTemporaryCluster(nodes: nodes, stores: 1) { cluster in

@@ -7,7 +7,7 @@ import TestWorld
 import Testing
 
 /// `holdfast verify --adapter`: other lock libraries before the same judge.
-@Suite("Verifying other libraries", .serialized, .timeLimit(.minutes(5)), .tags(.slow)) struct VerifyAdapterTests {
+@Suite("Verifying other libraries", .serialized, .timeLimit(.minutes(5)), .lane(.slow)) struct VerifyAdapterTests {
     private let tenures = "tenures do not overlap"
     private let updates = "no update is lost"
 

@@ -8,7 +8,7 @@ import TestWorld
 import Testing
 
 /// `holdfast verify`, as the owner of some nodes runs it.
-@Suite("Verifying nodes", .serialized, .timeLimit(.minutes(4)), .tags(.heavy)) struct VerifyCommandTests {
+@Suite("Verifying nodes", .serialized, .timeLimit(.minutes(4)), .lane(.heavy)) struct VerifyCommandTests {
     private struct Result: Decodable {
         struct Fault: Decodable {
             var title: String

@@ -10,7 +10,7 @@ import TestWorld
 import Testing
 
 /// `holdfast verify` on nodes that are reached in other ways than by plain TCP without a password.
-@Suite("Verifying protected nodes", .serialized, .timeLimit(.minutes(4)), .tags(.slow))
+@Suite("Verifying protected nodes", .serialized, .timeLimit(.minutes(4)), .lane(.slow))
 struct VerifyConnectionTests {
     private static let durable = ["--appendonly", "yes", "--appendfsync", "always"]
 

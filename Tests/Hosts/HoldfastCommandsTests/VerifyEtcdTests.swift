@@ -4,7 +4,7 @@ import TestTags
 import Testing
 
 /// The adapter for etcd, with a real server.
-@Suite("Verifying etcd", .serialized, .timeLimit(.minutes(5)), .tags(.heavy)) struct VerifyEtcdTests {
+@Suite("Verifying etcd", .serialized, .timeLimit(.minutes(5)), .lane(.heavy)) struct VerifyEtcdTests {
     private func besideEtcd(_ command: [String]) async throws -> Invocation {
         let servers = Verified.repository + "/Benchmarks/servers/local_servers.py"
         return try await Invocation.run([servers, "etcd", "1"] + command, program: "python3")

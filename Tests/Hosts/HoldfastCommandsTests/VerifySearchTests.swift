@@ -6,7 +6,7 @@ import TestWorld
 import Testing
 
 /// `holdfast verify --adapter` as the one command of a CI job, in a folder without servers.
-@Suite("Searching lock libraries", .serialized, .timeLimit(.minutes(6)), .tags(.heavy)) struct VerifySearchTests {
+@Suite("Searching lock libraries", .serialized, .timeLimit(.minutes(6)), .lane(.heavy)) struct VerifySearchTests {
     private let adapters = Verified.repository + "/chaos/adapters"
 
     private func verify(_ adapter: String, _ more: [String]) async throws -> Invocation {

@@ -8,7 +8,7 @@ import TestTags
 import TestWorld
 import Testing
 
-@Suite("Workers that share only the store", .timeLimit(.minutes(5)), .tags(.heavy))
+@Suite("Workers that share only the store", .timeLimit(.minutes(5)), .lane(.heavy))
 struct SlowSeveralMachinesTests {
     @Test func allWorkersHaveTheSameFacts() async throws {
         try await Site.with { site in

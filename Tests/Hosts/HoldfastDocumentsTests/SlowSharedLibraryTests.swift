@@ -11,7 +11,7 @@ import Testing
 @testable import HoldfastDocuments
 @testable import HoldfastPostgres
 
-@Suite("Libraries in PostgreSQL", .timeLimit(.minutes(10)), .tags(.heavy)) struct SlowSharedLibraryTests {
+@Suite("Libraries in PostgreSQL", .timeLimit(.minutes(10)), .lane(.heavy)) struct SlowSharedLibraryTests {
     private static func long(_ word: String, paragraphs: Int = 150) -> [UInt8] {
         Array(
             (1...paragraphs).map { "\(word) \($0) " + String(repeating: "x", count: 1100) }.joined(separator: "\n\n")

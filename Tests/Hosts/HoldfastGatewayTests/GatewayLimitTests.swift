@@ -9,7 +9,7 @@ import Testing
 @testable import HoldfastGateway
 
 /// One client cannot take everything from the others.
-@Suite(.serialized, .timeLimit(.minutes(2)), .tags(.slow)) struct GatewayLimitTests {
+@Suite(.serialized, .timeLimit(.minutes(2)), .lane(.slow)) struct GatewayLimitTests {
     /// - Returns: the reply to the message with this number.
     private func say(_ number: Int64, _ socket: SocketClient) async throws -> JSONValue? {
         try await socket.send(["command": "message", "id": .integer(number), "text": "a"])

@@ -52,7 +52,7 @@ import Testing
     /// An independent program reads the document, and tries what it allows and what it forbids. One of its checks is
     /// left out: a request that fits the document may still be refused, for example for a stale token.
     @Test(
-        .enabled(if: FileManager.default.fileExists(atPath: schemathesis), "run scripts/venv.sh api"), .tags(.heavy)
+        .enabled(if: FileManager.default.fileExists(atPath: schemathesis), "run scripts/venv.sh api"), .lane(.heavy)
     )
     func theGatewayDoesWhatTheDocumentSays() async throws {
         try await GatewayFixture.with { fixture in

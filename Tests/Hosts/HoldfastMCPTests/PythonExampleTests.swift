@@ -19,7 +19,7 @@ enum Examples {
 
 /// Programs that use the released holdfast_lock.py keep working, with the real frameworks.
 /// This server plays the model, and the service that is deployed.
-@Suite(.timeLimit(.minutes(3)), .enabled(if: Examples.areInstalled, "run scripts/venv.sh examples"), .tags(.heavy))
+@Suite(.timeLimit(.minutes(3)), .enabled(if: Examples.areInstalled, "run scripts/venv.sh examples"), .lane(.heavy))
 struct PythonExampleTests {
     private static let arguments: JSONValue = #"{"service":"shop"}"#
 

@@ -12,7 +12,7 @@ import Testing
 /// Ours beside Python's `mcp`, in both directions and both protocols.
 @Suite(
     .timeLimit(.minutes(3)), .enabled(if: PythonMCP.isInstalled, "run `make setup` and scripts/venv.sh rq"),
-    .tags(.heavy))
+    .lane(.heavy))
 struct PythonPeerTests {
     private let context = ToolContext(runID: "r", step: 1, index: 0)
 

@@ -4,7 +4,7 @@ import HoldfastTesting
 import TestTags
 import Testing
 
-@Suite(.timeLimit(.minutes(4)), .enabled(if: Examples.areInstalled, "run scripts/venv.sh examples"), .tags(.heavy))
+@Suite(.timeLimit(.minutes(4)), .enabled(if: Examples.areInstalled, "run scripts/venv.sh examples"), .lane(.heavy))
 struct ShopExampleTests {
     @Test func twoCustomersAreServedAndOneIsErased() async throws {
         try await TestCluster.with { servers in

@@ -8,7 +8,7 @@ import Testing
     @Test func everyClaimIsPaidOnceWhileProcessesAreKilled() async throws { try await demonstrate() }
 }
 
-@Suite(.timeLimit(.minutes(3)), .tags(.heavy)) struct SlowInsuranceClaimTests {
+@Suite(.timeLimit(.minutes(3)), .lane(.heavy)) struct SlowInsuranceClaimTests {
     @Test func itRunsOnARedisCluster() async throws {
         try await withTemporaryCluster(nodes: 0, shards: 3, partitions: 6) {
             try await demonstrate(["--store", $0.storeURLs[0]])

@@ -7,7 +7,7 @@ import Testing
 @testable import HoldfastChaos
 
 /// Scenarios as their users run them: the real program, real processes, real harm.
-@Suite(.serialized, .tags(.heavy)) struct ChaosCommandTests {
+@Suite(.serialized, .lane(.heavy)) struct ChaosCommandTests {
     private func run(
         _ name: String, _ directory: String, _ more: [String] = []
     ) async throws -> (status: HoldfastProcess.ExitStatus, summary: BatterySummary) {

@@ -11,7 +11,7 @@ import TestWorld
 import Testing
 
 /// A real Redis Cluster as the store.
-@Suite(.serialized, .timeLimit(.minutes(4)), .tags(.heavy)) struct SlowRedisClusterTests {
+@Suite(.serialized, .timeLimit(.minutes(4)), .lane(.heavy)) struct SlowRedisClusterTests {
     /// Writes to two keys that it does not declare, as the scripts of jobs and runs do.
     private static let both = RedisScript(
         name: "both", "redis.call('INCR', ARGV[1]) return redis.call('INCR', ARGV[2])")

@@ -4,7 +4,7 @@ import TestTags
 import Testing
 
 /// Short forms of the scenario in which agents race for records. `make chaos` runs the long ones.
-@Suite(.serialized, .timeLimit(.minutes(4)), .tags(.heavy)) struct SlowRaceTests {
+@Suite(.serialized, .timeLimit(.minutes(4)), .lane(.heavy)) struct SlowRaceTests {
     private func run(seconds: Int, mutant: Mutant? = nil) async throws -> ChaosResult {
         var scenario = try Scenario(file: ChaosProgram.scenario("races"))
         scenario.budget.seconds = seconds

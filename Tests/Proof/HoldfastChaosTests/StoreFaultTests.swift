@@ -8,7 +8,7 @@ import TestWorld
 import Testing
 
 /// Short forms of the scenarios in which the store fails. scripts/failovers.sh runs the long ones.
-@Suite(.serialized, .timeLimit(.minutes(4)), .tags(.slow)) struct StoreFaultTests {
+@Suite(.serialized, .timeLimit(.minutes(4)), .lane(.slow)) struct StoreFaultTests {
     private func run(_ name: String, keeping kinds: [FaultSpec.Kind], mutant: Mutant? = nil, seed: UInt64 = 1)
         async throws -> ChaosResult
     {

@@ -10,7 +10,7 @@ import Testing
 @testable import HoldfastCrashTesting
 
 /// `holdfast verify agent`, as its user runs it.
-@Suite("The command of crash tests", .serialized, .timeLimit(.minutes(10)), .tags(.heavy)) struct SlowCommandTests {
+@Suite("The command of crash tests", .serialized, .timeLimit(.minutes(10)), .lane(.heavy)) struct SlowCommandTests {
     private static let program = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
         .appending(path: "holdfast").path
 

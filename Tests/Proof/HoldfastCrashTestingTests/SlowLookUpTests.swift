@@ -6,7 +6,7 @@ import Testing
 
 @testable import HoldfastCrashTesting
 
-@Suite("Crash tests of look-ups", .timeLimit(.minutes(10)), .tags(.heavy)) struct SlowLookUpTests {
+@Suite("Crash tests of look-ups", .timeLimit(.minutes(10)), .lane(.heavy)) struct SlowLookUpTests {
     /// A program that does not wait is too early however busy the machine is, because its bank takes an hour.
     @Test(arguments: [
         ("", "late", Outcome.right), ("", "pause-before", .right), ("", "503", .right), ("", "kill-after", .right),

@@ -11,7 +11,7 @@ import Testing
 @testable import HoldfastCrashTesting
 
 /// How effects and processes are seen, and what the test says if it sees too little.
-@Suite("What crash tests observe", .serialized, .timeLimit(.minutes(10)), .tags(.heavy))
+@Suite("What crash tests observe", .serialized, .timeLimit(.minutes(10)), .lane(.heavy))
 struct SlowObservationTests {
     @Test(arguments: [
         ("start: .*", "start: 'true'", "never asked the stand-in model"),

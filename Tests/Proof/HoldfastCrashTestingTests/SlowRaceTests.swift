@@ -7,7 +7,7 @@ import Testing
 
 /// The proof that the test bites: Tests/Support/CrashTesting/clerk.py is found with each weak protection, and with no
 /// good one.
-@Suite("Verdicts of race tests", .serialized, .timeLimit(.minutes(10)), .tags(.heavy)) struct SlowRaceTests {
+@Suite("Verdicts of race tests", .serialized, .timeLimit(.minutes(10)), .lane(.heavy)) struct SlowRaceTests {
     private static let deposits = String(CrashFile.raceExample.replacing(/(?m)^start: .*/, with: ""))
     private static let checkedDeposits = deposits.replacing(
         #""PUT /accounts/{name}""#, with: #""PUT /accounts/{name}", version: If-Match"#)

@@ -6,7 +6,7 @@ import Testing
 @testable import HoldfastCrashTesting
 
 /// The proof that the test bites: each flaw of one program is found, and without a flaw there is no alarm.
-@Suite("Verdicts of crash tests", .serialized, .timeLimit(.minutes(10)), .tags(.heavy)) struct SlowVerdictTests {
+@Suite("Verdicts of crash tests", .serialized, .timeLimit(.minutes(10)), .lane(.heavy)) struct SlowVerdictTests {
     private static let bills = Payer.script(
         [.init("balance")], [Payer.transfer("ann", 5), Payer.transfer("bob", 7), Payer.transfer("ann", 5)],
         [Payer.transfer("cy", 100)])

@@ -6,7 +6,7 @@ import TestWorld
 import Testing
 
 /// The file adapter is stopped, failed or cut off at every single call that it makes, and what is left is judged.
-@Suite(.serialized, .tags(.slow)) struct FileCrashTests {
+@Suite(.serialized, .lane(.slow)) struct FileCrashTests {
     enum Scenario: CaseIterable, Sendable { case fresh, existing, tidying }
     enum End: CaseIterable, Sendable { case death, powerLoss }
 

@@ -1,27 +1,23 @@
 import Checkout
 import Foundation
-import Holdfast
-import HoldfastTesting
+import HoldfastProcess
 import Testing
 
-/// The Swift example of the README is this target's own code, and it runs.
+/// The Swift example of the README is the program `Chairs`.
 @Suite struct ReadmeTests {
     @Test func theExampleIsTheOneThatRuns() throws {
-        let here = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        let source = try String(contentsOf: here.appendingPathComponent("ReadmeExample.swift"), encoding: .utf8)
+        let example = Checkout.root.appending(path: "Examples/Chairs/main.swift")
+        let source = try String(contentsOf: example, encoding: .utf8)
         let readme = try String(contentsOf: Checkout.root.appending(path: "README.md"), encoding: .utf8)
-        let begin = try #require(source.range(of: "// GUIDE begin\n"))
-        let end = try #require(source.range(of: "    // GUIDE end"))
-        let code = source[begin.upperBound..<end.lowerBound].replacing("    ", with: "")
-        #expect(readme.contains("HoldfastClient.connect()\n\(code)```"), "copy the example into README.md")
+        #expect(readme.contains("```swift\n\(source)```"), "copy the example into README.md")
     }
 
     @Test(.timeLimit(.minutes(2))) func theExampleDoesWhatItSays() async throws {
-        try await TestCluster.with { cluster in
-            let holdfast = try await HoldfastClient.connect(store: cluster.storeURL, nodes: cluster.nodeURLs)
-            for _ in 0..<2 { try await readmeExample(holdfast) }
-            #expect(try await holdfast.value("stock/chairs", initially: 0).read() == 9)
-            await holdfast.close()
-        }
+        let programs = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
+        var command = Command(programs.appending(path: "Chairs").path)
+        command.output = .pipe
+        let process = try await ChildProcess.start(command)
+        let printed = String(decoding: try await process.output?.readAll() ?? [], as: UTF8.self)
+        #expect(await process.wait() == .exited(0) && printed == "chairs: 9\n")
     }
 }

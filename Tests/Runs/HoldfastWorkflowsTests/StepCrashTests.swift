@@ -8,7 +8,7 @@ import TestWorld
 import Testing
 
 /// A worker process ends or freezes at a moment of a workflow, and another worker goes on: no effect happens twice.
-@Suite("Workflows survive their workers", .timeLimit(.minutes(10)), .tags(.slow)) struct StepCrashTests {
+@Suite("Workflows survive their workers", .timeLimit(.minutes(10)), .lane(.slow)) struct StepCrashTests {
     /// Every write of the run, when it is sent and when it is answered; and every step, before and after its effect.
     private static let moments: [(point: String, visit: Int)] =
         ["sent", "answered"].flatMap { moment in

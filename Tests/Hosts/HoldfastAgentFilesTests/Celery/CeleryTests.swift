@@ -94,7 +94,7 @@ enum CeleryChecks {
     }
 }
 
-@Suite(.timeLimit(.minutes(3)), .tags(.heavy)) struct CeleryThroughRedisTests {
+@Suite(.timeLimit(.minutes(3)), .lane(.heavy)) struct CeleryThroughRedisTests {
     @Test func aTaskIsSentOnce() async throws { try await CeleryChecks.aTaskIsSentOnce(.redis) }
 
     @Test func tasksTravelThroughTLS() async throws { try await CeleryChecks.tasksTravelThroughTLS(.redis) }
@@ -152,7 +152,7 @@ enum CeleryChecks {
     }
 }
 
-@Suite(.timeLimit(.minutes(3)), RabbitMQTrait(), .tags(.heavy)) struct CeleryThroughRabbitMQTests {
+@Suite(.timeLimit(.minutes(3)), RabbitMQTrait(), .lane(.heavy)) struct CeleryThroughRabbitMQTests {
     @Test(arguments: [CeleryPeer.Route.rabbitMQ, .rabbitMQAndRedis])
     func aTaskIsSentOnce(_ route: CeleryPeer.Route) async throws { try await CeleryChecks.aTaskIsSentOnce(route) }
 

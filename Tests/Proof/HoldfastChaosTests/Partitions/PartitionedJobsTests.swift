@@ -9,7 +9,7 @@ import TestTags
 import TestWorld
 import Testing
 
-@Suite(.serialized, .timeLimit(.minutes(4)), .tags(.heavy)) struct SlowPartitionedJobsTests {
+@Suite(.serialized, .timeLimit(.minutes(4)), .lane(.heavy)) struct SlowPartitionedJobsTests {
     private struct Failure: Error {}
 
     private func handlers(_ ran: Log<String> = Log()) -> HandlerRegistry {

@@ -9,7 +9,7 @@ import TestTags
 import TestWorld
 import Testing
 
-@Suite(.serialized, .timeLimit(.minutes(4)), .tags(.heavy)) struct SlowPartitionedRunsTests {
+@Suite(.serialized, .timeLimit(.minutes(4)), .lane(.heavy)) struct SlowPartitionedRunsTests {
     private func agent(calling tools: AnyTool...) throws -> Agent {
         let calls = tools.map { ScriptedModel.Turn(calls: [.init($0.name, $0.name == "ask" ? ["input": "Hi."] : [:])]) }
         return Agent(model: ScriptedModel(turns: calls + [.init(say: "Done.")]), tools: try ToolSet(tools))

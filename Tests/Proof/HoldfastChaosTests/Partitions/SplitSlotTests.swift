@@ -10,7 +10,7 @@ import TestWorld
 import Testing
 
 /// Moves of a partition that stop halfway, on a real cluster.
-@Suite(.serialized, .timeLimit(.minutes(4)), .tags(.heavy)) struct SlowSplitSlotTests {
+@Suite(.serialized, .timeLimit(.minutes(4)), .lane(.heavy)) struct SlowSplitSlotTests {
     private func problems(_ cluster: LocalCluster) async throws -> [String] {
         await StoreDiagnosis.examine(try RedisConfiguration(url: cluster.storeURLs[0])).problems.filter(\.isError)
             .map { "\($0.what): \($0.remedy)" }

@@ -8,7 +8,7 @@ import Testing
 @testable import HoldfastChaos
 
 /// The search against small locks with one mistake each, and against the same locks without it.
-@Suite(.serialized, .timeLimit(.minutes(12)), .tags(.heavy)) struct LockSearchTests {
+@Suite(.serialized, .timeLimit(.minutes(12)), .lane(.heavy)) struct LockSearchTests {
     struct Mistake: Sendable {
         let adapter: String
         let finding: String

@@ -5,7 +5,7 @@ import Testing
 @testable import HoldfastChaos
 
 /// A scene that is slow must not blame the lock.
-@Suite(.timeLimit(.minutes(2)), .tags(.heavy)) struct SlowSceneTests {
+@Suite(.timeLimit(.minutes(2)), .lane(.heavy)) struct SlowSceneTests {
     /// A right lock. A release of the scene's lock takes until the lease has ended, as it does when a server stalls.
     private static let adapter = """
         import time, protocol

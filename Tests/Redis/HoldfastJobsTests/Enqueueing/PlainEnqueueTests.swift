@@ -6,7 +6,7 @@ import Testing
 @testable import HoldfastJobs
 
 /// Batches of new ids without a placement have a section of their own in the script, which must come to the same.
-@Suite(.timeLimit(.minutes(2)), .tags(.heavy)) struct PlainEnqueueTests {
+@Suite(.timeLimit(.minutes(2)), .lane(.heavy)) struct PlainEnqueueTests {
     /// The script without that section.
     private func general() throws -> RedisScript {
         let test = "plain = plain and section.placement == ''"

@@ -10,7 +10,7 @@ import Testing
 @testable import HoldfastJobs
 
 /// Jobs that are hard on their worker: it must go on with the others.
-@Suite(.serialized, .timeLimit(.minutes(3)), .tags(.slow)) struct HardJobTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .lane(.slow)) struct HardJobTests {
     private func worker(
         _ redis: Fixture, _ handlers: HandlerRegistry, log: EventLog = EventLog(),
         _ change: (inout WorkerConfiguration) -> Void = { _ in }

@@ -11,7 +11,7 @@ import Testing
 
 /// Workers in processes of their own are killed and frozen at the moments between which work could be lost or done
 /// twice, while another one works on; then everything that is left is judged.
-@Suite(.serialized, .timeLimit(.minutes(5)), .tags(.slow)) struct KillTests {
+@Suite(.serialized, .timeLimit(.minutes(5)), .lane(.slow)) struct KillTests {
     private static let lease: Duration = .seconds(2)
 
     /// The moments, by kind; each round strikes at one of every kind.

@@ -10,7 +10,7 @@ import Testing
 @testable import HoldfastJobs
 
 /// What waits in a queue costs the server memory, not the worker.
-@Suite(.serialized, .timeLimit(.minutes(10)), .tags(.heavy)) struct MillionTests {
+@Suite(.serialized, .timeLimit(.minutes(10)), .lane(.heavy)) struct MillionTests {
     /// Enqueues 10,000 jobs as a foreign producer might, at the server: what is measured is the worker.
     /// KEYS: none. ARGV: the function's name, the number of the first job. Returns nothing.
     private static let produce = RedisScript(

@@ -13,7 +13,7 @@ import Testing
 
 /// Redis is killed in the middle of every script, with `appendfsync always`, and comes back: no job is lost, and the
 /// worker goes on.
-@Suite(.serialized, .timeLimit(.minutes(5)), .tags(.slow)) struct RedisDeathTests {
+@Suite(.serialized, .timeLimit(.minutes(5)), .lane(.slow)) struct RedisDeathTests {
     /// Kills the server when a script's call comes to a stage, once, and starts it again.
     private final class Assassin: Sendable {
         private let script: String

@@ -7,7 +7,7 @@ import Testing
 @testable import HoldfastJobs
 
 /// rq-dashboard, over HTTP, on our queues: its pages of queues, of every registry and of single jobs.
-@Suite(.serialized, .timeLimit(.minutes(3)), .tags(.heavy)) struct DashboardTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .lane(.heavy)) struct DashboardTests {
     @Test(arguments: Python.all) func itsPagesReadOurQueues(_ python: Python) async throws {
         var handlers = HandlerRegistry()
         handlers.register("mytasks.add") { (numbers: [Int], _) in numbers.reduce(0, +) }

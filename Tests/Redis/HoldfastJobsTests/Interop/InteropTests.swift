@@ -8,7 +8,7 @@ import Testing
 @testable import HoldfastJobs
 
 /// What RQ's users do with a job's whole life, across the border of the languages, with both versions of rq.
-@Suite(.serialized, .timeLimit(.minutes(5)), .tags(.heavy)) struct InteropTests {
+@Suite(.serialized, .timeLimit(.minutes(5)), .lane(.heavy)) struct InteropTests {
     struct Broken: Error {}
     struct Sum: Decodable { let a: Int, b: Int }
 

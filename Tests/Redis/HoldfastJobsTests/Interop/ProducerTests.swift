@@ -8,7 +8,7 @@ import Testing
 @testable import HoldfastJobs
 
 /// What a producer and a handler can say, against Python's real rq, both ways.
-@Suite(.timeLimit(.minutes(4)), .tags(.heavy)) struct ProducerTests {
+@Suite(.timeLimit(.minutes(4)), .lane(.heavy)) struct ProducerTests {
     struct Resize: Job {
         static let name = "mytasks.resize"
 

@@ -9,7 +9,7 @@ import Testing
 @testable import HoldfastJobs
 
 /// What the newest rq writes and accepts, beyond what its older versions do.
-@Suite(.timeLimit(.minutes(2)), .tags(.heavy)) struct RQTodayTests {
+@Suite(.timeLimit(.minutes(2)), .lane(.heavy)) struct RQTodayTests {
     private func echo() -> HandlerRegistry {
         var handlers = HandlerRegistry()
         handlers.register("mytasks.echo") { (text: String, _) in text }

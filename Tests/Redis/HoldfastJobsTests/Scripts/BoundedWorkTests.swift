@@ -9,7 +9,7 @@ import Testing
 
 /// However many jobs there are, one script does only some milliseconds of work, and somebody does the rest. The tests
 /// count the commands that the server has executed.
-@Suite(.timeLimit(.minutes(2)), .tags(.slow)) struct BoundedWorkTests {
+@Suite(.timeLimit(.minutes(2)), .lane(.slow)) struct BoundedWorkTests {
     /// A script does about a million commands in a second.
     private static let most = 4000
     /// More than one script handles.

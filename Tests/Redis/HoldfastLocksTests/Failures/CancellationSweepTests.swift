@@ -11,7 +11,7 @@ import Testing
 
 /// Cancels an operation at its first step, at its second, and so on until it gets through. After each there is no key,
 /// no task, no timer, no listener and no unanswered request left.
-@Suite(.serialized, .tags(.slow)) struct CancellationSweepTests {
+@Suite(.serialized, .lane(.slow)) struct CancellationSweepTests {
     private final class Victim: Sendable {
         private let task = Mutex<Task<Void, any Error>?>(nil)
 

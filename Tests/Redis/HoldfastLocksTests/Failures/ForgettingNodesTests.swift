@@ -10,7 +10,7 @@ import Testing
 @testable import HoldfastLocks
 
 /// Nodes that come back without what they knew, or with what they knew once.
-@Suite(.serialized, .tags(.slow)) struct ForgettingNodesTests {
+@Suite(.serialized, .lane(.slow)) struct ForgettingNodesTests {
     private func count(to number: Int64, _ stage: FailureStage) async throws {
         while try await stage.witness.counter(stage.name, at: 0) < number {
             await stage.locks.release(try await stage.locks.acquire(stage.name, ttl: .milliseconds(500)))

@@ -9,7 +9,7 @@ import Testing
 @testable import HoldfastLocks
 
 /// A short soak: many cycles with failures among them leave nothing behind. The long one is `make soak`.
-@Suite(.serialized, .tags(.heavy)) struct SoakTests {
+@Suite(.serialized, .lane(.heavy)) struct SoakTests {
     private func soak(
         _ cycles: Int, asks: LockClusterConfiguration.Asking = .all, patience: Duration = .seconds(30),
         beforeTheEnd: @escaping @Sendable (LockCluster) async throws -> Void = { _ in }

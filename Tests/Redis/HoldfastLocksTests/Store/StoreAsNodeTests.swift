@@ -8,7 +8,7 @@ import Testing
 
 @testable import HoldfastLocks
 
-@Suite(.serialized, .timeLimit(.minutes(2)), .tags(.slow)) struct StoreAsNodeTests {
+@Suite(.serialized, .timeLimit(.minutes(2)), .lane(.slow)) struct StoreAsNodeTests {
     enum Loss: CaseIterable { case emptyRestart, flush, eviction, promotion }
 
     private func suffer(_ loss: Loss, _ server: OneServer) async throws {

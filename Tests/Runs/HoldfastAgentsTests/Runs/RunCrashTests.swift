@@ -25,9 +25,9 @@ import Testing
     static let effects: [Moment] =
         [AgentPoint.decided, AgentPoint.effected].flatMap { point in (1...4).map { Moment(point: point, visit: $0) } }
 
-    @Test(.tags(.alone)) func aKillAroundAnEffectRepeatsNone() async throws { try await Self.sweep(Self.effects) }
+    @Test(.lane(.alone)) func aKillAroundAnEffectRepeatsNone() async throws { try await Self.sweep(Self.effects) }
 
-    @Test(.tags(.slow)) func aKillAroundAWriteRepeatsNoEffect() async throws { try await Self.sweep(Self.writes) }
+    @Test(.lane(.slow)) func aKillAroundAWriteRepeatsNoEffect() async throws { try await Self.sweep(Self.writes) }
 
     private static func sweep(_ moments: [Moment]) async throws {
         try await PurchaseFixture.with { fixture in

@@ -9,7 +9,7 @@ import Testing
 
 /// Searches seeded trees of runs for a violation of a rule. `HOLDFAST_SEEDS` says how many, and `HOLDFAST_SEED` where
 /// to begin.
-@Suite("The search for calls that break a rule", .timeLimit(.minutes(120)), .tags(.slow)) struct CallSearchTests {
+@Suite("The search for calls that break a rule", .timeLimit(.minutes(120)), .lane(.slow)) struct CallSearchTests {
     private typealias Finding = (plan: SearchPlan, violation: SearchViolation)
 
     private static let variables = ProcessInfo.processInfo.environment

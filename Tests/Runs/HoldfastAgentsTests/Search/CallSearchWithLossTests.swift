@@ -14,7 +14,7 @@ import Testing
 
 /// Lets a run pay, and then cuts the store's log at a seeded place, as a power failure does. `HOLDFAST_SEEDS` says how
 /// many trials there are, in twenties.
-@Suite(.timeLimit(.minutes(30)), .tags(.slow)) struct CallSearchWithLossTests {
+@Suite(.timeLimit(.minutes(30)), .lane(.slow)) struct CallSearchWithLossTests {
     enum Kind: String, CaseIterable { case local, job, child, jobOfChild }
 
     private struct Nothing: Codable {}

@@ -4,7 +4,7 @@ import TestTags
 import Testing
 
 /// Searches seeded backlogs for a limit that does not hold, and seeded conversations for a lost event.
-@Suite(.timeLimit(.minutes(120)), .tags(.slow)) struct WaitSearchTests {
+@Suite(.timeLimit(.minutes(120)), .lane(.slow)) struct WaitSearchTests {
     private static let variables = ProcessInfo.processInfo.environment
 
     private let first = variables["HOLDFAST_SEED"].flatMap { UInt64($0) } ?? 1

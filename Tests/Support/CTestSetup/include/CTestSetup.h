@@ -1,0 +1,1 @@
+// This module has no interface. Linking it into the tests is enough.
