@@ -13,6 +13,8 @@ MINUTES ?= 20
 # Of make search.
 IN ?= calls replay spellings reads transactions chats
 SEEDS ?= 2000
+# Of make example.
+NAME = Chairs
 # Of make install.
 PREFIX ?= /usr/local
 DESTDIR ?=
@@ -46,8 +48,8 @@ setup: ## install all system packages that are missing, those for tests too (qui
 	@scripts/setup.sh
 
 # Most targets need only a part of them.
-.PHONY: setup-program setup-tools setup-package setup-lint
-setup-program setup-tools setup-package setup-lint:
+.PHONY: setup-program setup-python setup-tools setup-package setup-lint
+setup-program setup-python setup-tools setup-package setup-lint:
 	@scripts/setup.sh $(@:setup-%=%)
 
 build: setup-program ## build the program .build/debug/holdfast, without optimisation
@@ -56,6 +58,11 @@ build: setup-program ## build the program .build/debug/holdfast, without optimis
 demo: setup-program ## agents move credits while workers and nodes die; ends with an audit
 	@scripts/build.sh --product holdfast-demo
 	@"$$($(SWIFT) build --show-bin-path)/holdfast-demo"
+
+.PHONY: example
+example: setup-program ## build and run a Swift program of Examples, without optimisation: NAME=Chairs
+	@scripts/build.sh --product $(NAME)
+	@"$$($(SWIFT) build --show-bin-path)/$(NAME)"
 
 chaos-smoke: setup-tools ## break things briefly, with a mutant, and judge what comes of it
 	@scripts/build.sh --product holdfast
@@ -111,6 +118,10 @@ test-python: setup ## the types and tests of the Python package (parts of `make 
 test-frameworks: setup ## the suite of the Python frameworks, on the oldest and the newest versions that we allow
 	@scripts/build.sh --product holdfast
 	@scripts/test-frameworks.sh
+
+.PHONY: test-first-steps
+test-first-steps: setup ## `pip install .` on the newest Python, the README's examples, and each framework's first one
+	@scripts/test-first-steps.sh
 
 .PHONY: test-upgrade
 test-upgrade: setup ## follow the upgrade steps from 0.5.0 with its own program, which it builds

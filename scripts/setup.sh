@@ -2,20 +2,28 @@
 # Installs the Debian packages that Holdfast is built, tested, checked and packaged with. Instant when none is missing.
 #
 #   scripts/setup.sh program   what builds the program and runs the demonstration
-#   scripts/setup.sh tools     also what reads documents, injects faults, checks scripts and the model, installs
+#   scripts/setup.sh python    also what the README's examples need: Python's venv, and PostgreSQL
+#   scripts/setup.sh tools     the first, and what reads documents, injects faults, checks scripts and the model, installs
 #   scripts/setup.sh package   the tools, and the static libraries and licences of `make package`
 #   scripts/setup.sh peers     the tools, and the servers that benchmarks compare with
 #   scripts/setup.sh lint      the tools, and the linters of the adapters in Go and Ruby
 #   scripts/setup.sh           those, and what only tests need: a browser, and the servers of other projects
+#
+# With --check in front it installs nothing, and says how to install what is missing.
 set -euo pipefail
 
 say() { echo "setup: $*" >&2; }
 has() { command -v "$1" >/dev/null 2>&1; }
 has_daemon() { has "$1" || [[ -x "/usr/sbin/$1" ]]; } # only root has that directory in PATH
 
+only_checks=no
+if [[ "${1:-}" == --check ]]; then
+    only_checks=yes
+    shift
+fi
 level="${1:-tests}"
-if [[ ! "$level" =~ ^(program|tools|package|peers|lint|tests)$ ]]; then
-    say "program, tools, package, peers, lint or nothing, not $level"
+if [[ ! "$level" =~ ^(program|python|tools|package|peers|lint|tests)$ ]]; then
+    say "program, python, tools, package, peers, lint or nothing, not $level"
     exit 2
 fi
 
@@ -37,28 +45,39 @@ if [[ -z "$version" ]] || ((major < 6 || (major == 6 && minor < 2))); then
 fi
 
 include() { # whether a C header is where the compiler looks
-    local header="$1" directory
-    for directory in /usr/include /usr/local/include /usr/include/*-linux-gnu; do
+    local header="$1" directory further
+    IFS=: read -ra further <<<"${CPATH:-}:${C_INCLUDE_PATH:-}"
+    for directory in /usr/include /usr/local/include /usr/include/*-linux-gnu "${further[@]}"; do
         [[ -e "$directory/$header" ]] && return 0
     done
     return 1
 }
 
 missing=()
-has make || missing+=(make)
 has git || missing+=(git)
-[[ -s /etc/ssl/certs/ca-certificates.crt ]] || missing+=(ca-certificates) # git and pip fetch with them
+has objcopy || missing+=(binutils)
+# git and pip fetch with them. Debian, Fedora and SUSE each have their own place.
+[[ -s /etc/ssl/certs/ca-certificates.crt || -s /etc/pki/tls/cert.pem || -s /etc/ssl/ca-bundle.pem ||
+    -s /etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem ]] || missing+=(ca-certificates)
 include hiredis/hiredis.h || missing+=(libhiredis-dev)
 include curl/curl.h || missing+=(libcurl4-openssl-dev)
 include zlib.h || missing+=(zlib1g-dev)
 include sqlite3.h || missing+=(libsqlite3-dev)
 include openssl/evp.h || missing+=(libssl-dev)
-include amqp.h || missing+=(librabbitmq-dev)
+include amqp.h || include rabbitmq-c/amqp.h || missing+=(librabbitmq-dev)
 has redis-server || has valkey-server || [[ -n "${HOLDFAST_REDIS_SERVER:-}" ]] || missing+=(redis-server)
 
 if [[ "$level" != program ]]; then
     # Other projects' programs run in environments of their own, see scripts/python-packages.sh.
     if ! python3 -c 'import ensurepip, venv' 2>/dev/null; then missing+=(python3 python3-venv python3-pip); fi
+fi
+
+if [[ "$level" == python || "$level" == peers || "$level" == tests ]]; then
+    compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || has initdb || missing+=(postgresql)
+fi
+
+if [[ "$level" != program && "$level" != python ]]; then
+    has make || missing+=(make)
     # They read documents, see docs/agent-files/documents.md.
     has pdftotext || missing+=(poppler-utils)
     has uchardet || missing+=(uchardet)
@@ -66,8 +85,7 @@ if [[ "$level" != program ]]; then
     has_daemon nft || missing+=(nftables)
     has ip || missing+=(iproute2)
     has shellcheck || missing+=(shellcheck)
-    # For make install and make package.
-    has objcopy || missing+=(binutils)
+    # For make package.
     has dpkg-shlibdeps || missing+=(dpkg-dev)
     # Both check the model of the lock protocol, see docs/model.
     has spin || missing+=(spin)
@@ -82,7 +100,6 @@ if [[ "$level" == package ]]; then
 fi
 
 if [[ "$level" == peers || "$level" == tests ]]; then
-    compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || has initdb || missing+=(postgresql)
     # The commands of the tutorial need it.
     has curl || missing+=(curl)
     has etcd || missing+=(etcd-server)
@@ -124,11 +141,20 @@ if ((EUID != 0)); then
     as_root=(sudo -n)
 fi
 by_hand="sudo apt-get update && sudo apt-get install --yes --no-install-recommends ${missing[*]}"
+if ! has apt-get && has dnf && [[ "$level" == program || "$level" == python ]]; then
+    declare -A fedora=([libhiredis-dev]=hiredis-devel [libcurl4-openssl-dev]=libcurl-devel [zlib1g-dev]=zlib-devel
+        [libsqlite3-dev]=sqlite-devel [libssl-dev]=openssl-devel [librabbitmq-dev]=librabbitmq-devel
+        [redis-server]=valkey [python3-venv]=python3-libs [postgresql]='postgresql-server libpq')
+    for index in "${!missing[@]}"; do missing[index]="${fedora[${missing[index]}]:-${missing[index]}}"; done
+    say "missing: ${missing[*]}. Install them with:"
+    echo "    sudo dnf install ${missing[*]}" >&2
+    exit 1
+fi
 if ! has apt-get; then
     say "missing: ${missing[*]} (Debian's names). There is no apt-get here: install their equivalents, then try again."
     exit 1
 fi
-if ((EUID != 0)) && { ! has sudo || ! sudo -n true 2>/dev/null; }; then
+if [[ "$only_checks" == yes ]] || { ((EUID != 0)) && { ! has sudo || ! sudo -n true 2>/dev/null; }; }; then
     say "missing: ${missing[*]}. Install them with:"
     echo "    $by_hand" >&2
     exit 1

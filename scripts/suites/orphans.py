@@ -12,6 +12,7 @@ RUNNERS: dict[str, str] = {
     "Tests/Proof/KnownRaces": "scripts/known_races.py",
     "Tests/Support/Examples/test_shop.py": "Tests/Hosts/HoldfastMCPTests/ShopExampleTests.swift",
     "Tests/Project/Docker": "scripts/test-docker.sh",
+    "Tests/Project/FirstSteps": "scripts/test-first-steps.sh",
     "Tests/Project/Upgrade/test_upgrade.py": "scripts/test-upgrade.sh",
 }
 """Python's tests outside the package, each with the file that runs them."""

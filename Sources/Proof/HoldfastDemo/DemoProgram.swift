@@ -6,6 +6,14 @@ import HoldfastTerminal
 /// `holdfast demo` with its defaults, for `make demo`. It needs no TLS, SQLite, HTTP server or argument parser, so it
 /// builds much faster than the whole program.
 @main enum DemoProgram {
+    private static let nextSteps: String = """
+
+        Next, install the Python package and the command holdfast. They reuse this build:
+          make setup-python
+          python3 -m venv .venv && . .venv/bin/activate && pip install .
+        Then run the examples of README.md, or 'holdfast demo --unsafe' to see these faults without fencing tokens.
+        """
+
     static func main() async {
         signal(SIGPIPE, SIG_IGN)
         let words: [String] = Array(CommandLine.arguments.dropFirst())
@@ -37,6 +45,7 @@ import HoldfastTerminal
         }
         try verdict.write(to: .standard, quiet: false)
         if !verdict.holds { exit(1) }
+        try Output.standard.line(nextSteps)
     }
 
     /// The demonstration starts this program again for each of its workers.

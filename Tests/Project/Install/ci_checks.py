@@ -11,7 +11,7 @@ from pathlib import Path
 
 GIVEN = Path(__file__).parent
 SCENARIOS = Path(sys.prefix) / "share/holdfast/chaos"
-CLERKS, RACE = re.findall(r"```python\n(.*?)```", (GIVEN / "README.md").read_text(), re.DOTALL)
+_, CLERKS, RACE = re.findall(r"```python\n(.*?)```", (GIVEN / "README.md").read_text(), re.DOTALL)
 
 
 def run(*command, status=0, **variables):

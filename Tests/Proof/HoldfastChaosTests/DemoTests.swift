@@ -5,7 +5,7 @@ import TestTags
 import Testing
 
 /// The demonstration as its user runs it: the real program, real processes, real signals.
-@Suite(.serialized, .tags(.heavy)) struct DemoTests {
+@Suite(.serialized, .lane(.heavy)) struct DemoTests {
     private struct Report: Decodable {
         struct Line: Decodable {
             var what: String
@@ -54,7 +54,7 @@ import Testing
         command.output = .pipe
         let process = try await ChildProcess.start(command)
         let text = String(decoding: try await process.output?.readAll() ?? [], as: UTF8.self)
-        #expect(await process.wait() == .exited(0) && text.hasSuffix("Every guarantee held.\n"), "\(text)")
+        #expect(await process.wait() == .exited(0) && text.contains("Every guarantee held.\n\nNext, "), "\(text)")
     }
 
     /// Whether a pause of real processes hits the one moment that harms is not the seed's to say, so that a run which

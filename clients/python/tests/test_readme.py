@@ -1,4 +1,4 @@
-"""The headline figures of the README. frameworks/test_readme_examples.py runs its code."""
+"""The headline figures of the README. Tests/Project/FirstSteps runs its code."""
 
 import re
 from pathlib import Path
@@ -14,3 +14,8 @@ def test_each_figure_is_in_the_table_that_it_links_to() -> None:
     for anchor, cells in rows:
         for figure in re.findall(r"\*\*(.+?)\*\*", cells):
             assert f"| {figure} " in tables[anchor], f"copy the new figures of #{anchor} into README.md"
+
+
+def test_the_race_is_the_one_that_the_guide_tests() -> None:
+    race = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)[-1]
+    assert race in (ROOT / "docs/verify/application-races.md").read_text()
